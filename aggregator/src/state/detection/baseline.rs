@@ -4,6 +4,7 @@
 //! site was first. It is then reported and joins the baseline. A host is known by its name, if it has one.
 
 use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::ops::Bound::{Included, Unbounded};
 use std::time::Duration;
@@ -259,14 +260,15 @@ impl State {
     pub(super) fn report_candidates(&mut self, now: Timestamp) {
         let table = &self.tables.candidates;
         let due = table.in_row_order().filter(|one| now.since(one.known_at) >= LATENESS);
-        let rivals = due.flat_map(|one| {
-            let from = (one.tenant.clone(), one.contact.counterpart.clone(), None);
-            let all = table.range((Included(from), Unbounded));
-            all.take_while(move |other| {
-                other.tenant == one.tenant && other.contact.counterpart == one.contact.counterpart
+        let due: BTreeSet<_> = due.map(|one| (&one.tenant, &one.contact.counterpart)).collect();
+        let rivals = due.into_iter().flat_map(|(tenant, counterpart)| {
+            let all =
+                table.range((Included((tenant.clone(), counterpart.clone(), None)), Unbounded));
+            all.take_while(move |one| {
+                one.tenant == *tenant && one.contact.counterpart == *counterpart
             })
         });
-        let due: std::collections::BTreeMap<_, _> =
+        let due: BTreeMap<_, _> =
             rivals.map(|one| ((one.contact.at, one.key()), one.clone())).collect();
         self.tables.candidates.remove(due.values().map(Entity::key));
         due.into_values().for_each(|candidate| self.report_contact(candidate));
