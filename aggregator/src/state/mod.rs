@@ -319,6 +319,7 @@ impl State {
                 self.record_unsuppressed();
                 self.watch_sensors(entry);
                 self.go_round(entry, effects);
+                self.evaluate_due_campaigns(entry);
                 self.watch_capacity();
                 Receipt::Done
             }

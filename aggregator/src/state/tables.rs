@@ -12,6 +12,7 @@ use super::State;
 use super::audit::Deed;
 use super::detection::announced::Announced;
 use super::detection::baseline::{Candidate, Familiar};
+use super::detection::campaigns::DueCampaign;
 use super::detection::changes::Change;
 use super::detection::context::Context;
 use super::detection::findings::Finding;
@@ -210,4 +211,5 @@ tables! {
     contacts: SiteContacts, "site contacts", since 2;
     risk_history: RiskHistory, "risk history", since 2;
     drills: Drill, "drills", since 2;
+    due_campaigns: DueCampaign, "due campaigns", since 2;
 }

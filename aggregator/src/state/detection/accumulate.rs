@@ -49,7 +49,7 @@ impl State {
             }
         }
         for (tenant, rule) in acts {
-            self.evaluate_campaign(entry, &tenant, rule);
+            self.review_campaign(entry, tenant, rule);
         }
     }
 

@@ -13,7 +13,32 @@ use crate::correlate::{
     CAMPAIGN, CAMPAIGN_SITES_MIN, INDICATOR_SEEN, Incident, NOTICED, REFERENCES_MAX, Spell,
     Subject, noticed_at,
 };
+use crate::state::storage::record::record;
+use crate::state::storage::table::{Entity, Removable};
 use crate::state::{Entry, State};
+
+/// The findings of one rule that are read for each command. Beyond this, its campaign is evaluated once a tick.
+const PROMPT_MAX: usize = 128;
+
+/// A rule whose campaign is evaluated at the next tick.
+#[derive(Clone, Debug)]
+pub(in crate::state) struct DueCampaign {
+    tenant: TenantId,
+    rule: String,
+}
+
+record!(DueCampaign { tenant, rule });
+
+impl Entity for DueCampaign {
+    type Key = (TenantId, String);
+    const KIND: u8 = 106;
+
+    fn key(&self) -> Self::Key {
+        (self.tenant.clone(), self.rule.clone())
+    }
+}
+
+impl Removable for DueCampaign {}
 
 /// A finding at one site, and its intervals of activity.
 pub(super) type Activity<'a> = (Cow<'a, Finding>, &'a [Spell]);
@@ -27,16 +52,20 @@ fn was_active_in(intervals: &[Spell], campaign: &Finding) -> bool {
 }
 
 impl State {
-    /// The unsuppressed activity of a rule or an indicator.
-    fn activity(&self, tenant: &TenantId, name: &str) -> Vec<Activity<'_>> {
+    /// The contexts of a rule's findings at all sites.
+    fn contexts_of_rule(&self, tenant: &TenantId, name: &str) -> impl Iterator<Item = &Context> {
         let first = cause(tenant, NOTICED, &format!("{name} at "));
-        let is_of_rule = |Context { cause, .. }: &&Context| {
+        let contexts = self.tables.finding_contexts.range((Included(first.clone()), Unbounded));
+        contexts.take_while(move |Context { cause, .. }| {
             cause.tenant == first.tenant
                 && cause.kind == first.kind
                 && cause.subject.starts_with(&first.subject)
-        };
-        let contexts = self.tables.finding_contexts.range((Included(first.clone()), Unbounded));
-        let sources = contexts.take_while(is_of_rule).filter_map(|context| {
+        })
+    }
+
+    /// The unsuppressed activity of a rule or an indicator.
+    fn activity(&self, tenant: &TenantId, name: &str) -> Vec<Activity<'_>> {
+        let sources = self.contexts_of_rule(tenant, name).filter_map(|context| {
             Some((
                 Cow::Borrowed(self.finding_by_cause(&context.cause)?),
                 context.intervals.as_slice(),
@@ -56,6 +85,27 @@ impl State {
     /// Whether a finding is suppressed, or would be if it were pending.
     fn is_excused(&self, finding: &Finding) -> bool {
         finding.status == Status::Suppressed || self.covering_suppression(finding).is_some()
+    }
+
+    /// Evaluates a rule's campaign after an alert, or at the next tick, so that an outbreak cannot slow ingest.
+    pub(super) fn review_campaign(&mut self, entry: &mut Entry, tenant: TenantId, rule: &str) {
+        let due = DueCampaign { tenant, rule: rule.to_owned() };
+        if self.tables.due_campaigns.get(&due.key()).is_some() {
+            return;
+        }
+        if self.contexts_of_rule(&due.tenant, rule).nth(PROMPT_MAX).is_some() {
+            self.tables.due_campaigns.insert(due);
+        } else {
+            self.evaluate_campaign(entry, &due.tenant, rule);
+        }
+    }
+
+    pub(in crate::state) fn evaluate_due_campaigns(&mut self, entry: &mut Entry) {
+        let due: Vec<_> = self.tables.due_campaigns.keys().cloned().collect();
+        self.tables.due_campaigns.remove(due.clone());
+        for (tenant, rule) in due {
+            self.evaluate_campaign(entry, &tenant, &rule);
+        }
     }
 
     /// Raises or updates the campaign of a rule or an indicator, if it is active at enough sites.

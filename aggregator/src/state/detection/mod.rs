@@ -4,7 +4,7 @@ mod accumulate;
 pub mod alerts;
 pub mod announced;
 pub(super) mod baseline;
-mod campaigns;
+pub(super) mod campaigns;
 mod capacity;
 pub mod changes;
 pub(super) mod classified;

@@ -159,6 +159,21 @@ fn a_suppressed_source_feeds_no_campaign_and_a_stranger_does() {
 }
 
 #[test]
+fn the_campaign_of_an_outbreak_is_raised_at_the_next_tick_even_after_a_restart() {
+    let mut fleet = Fleet::at(&["north", "south", "west"]);
+    let [mut north, mut south, mut west] = [1, 2, 3].map(|number| fleet.feed(number));
+    let outbreak: Vec<_> = (3..200).map(|number| signal("host-scan", number, 1)).collect();
+    fleet.hear(&mut north, &outbreak);
+    fleet.hear(&mut south, &[signal("host-scan", 1, 2)]);
+    fleet.hear(&mut west, &[signal("host-scan", 2, 3)]);
+    assert_eq!(of_rule(&fleet, "campaign"), []);
+    fleet.restart();
+    fleet.apply(Action::Tick);
+    assert_eq!(of_rule(&fleet, "campaign")[0].sites.len(), 3);
+    assert_eq!(fleet.state.tables.due_campaigns.len(), 0);
+}
+
+#[test]
 fn triage_survives_the_upgrade() {
     let mut fleet = Fleet::of_version(1, &["north"]);
     let mut feed = fleet.feed(1);
