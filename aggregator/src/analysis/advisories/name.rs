@@ -56,14 +56,19 @@ pub(crate) struct Lexicon {
     endings: BTreeMap<String, Option<(String, Vec<Word>)>>,
 }
 
+/// The catalogue's vendors that belong to a company.
+pub(crate) fn brands(knowledge: &Knowledge, company: &Company) -> BTreeSet<String> {
+    let products = knowledge.catalogues().flat_map(|catalogue| catalogue.products());
+    let vendors: BTreeSet<&String> = products.map(|product| &product.vendor).collect();
+    vendors.into_iter().filter(|name| company.has(&Maker::read(name))).cloned().collect()
+}
+
 impl Lexicon {
     pub(crate) fn new(knowledge: &Knowledge, company: Company, vendor: &str) -> Self {
-        let products = || knowledge.catalogues().flat_map(|catalogue| catalogue.products());
-        let vendors: BTreeSet<&String> = products().map(|product| &product.vendor).collect();
-        let brands: BTreeSet<_> =
-            vendors.into_iter().filter(|name| company.has(&Maker::read(name))).cloned().collect();
+        let products = knowledge.catalogues().flat_map(|catalogue| catalogue.products());
+        let brands = brands(knowledge, &company);
         let (mut synonyms, mut endings) = (Vec::new(), BTreeMap::new());
-        for product in products().filter(|product| brands.contains(&product.vendor)) {
+        for product in products.filter(|product| brands.contains(&product.vendor)) {
             synonyms.extend(product.synonyms.iter().map(|(from, to)| (fold(from), split(to))));
             for name in
                 [&product.name].into_iter().chain(&product.aliases).chain(product.synonyms.values())

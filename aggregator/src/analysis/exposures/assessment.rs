@@ -1,6 +1,6 @@
 //! The advisories, SBOMs and recalls that match one set of products. Devices with the same products share it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::OnceLock;
 
 use super::memo::Memo;
@@ -104,7 +104,13 @@ impl Assessment {
         }
         verdicts.sort_by_key(|one| (one.position.0, one.standing, one.position.1));
         let by_advisory = verdicts.chunk_by(|a, b| a.position.0 == b.position.0);
-        let matches = by_advisory.map(|all| Match::new(catalogue, all)).collect();
+        let mut names = HashMap::new();
+        let matches = by_advisory.map(|all| {
+            let own = &all[0].installed;
+            let name = names.entry((own.makers.clone(), own.name.clone()));
+            Match::new(catalogue, all, name.or_insert_with(|| standard_name(catalogue, own)))
+        });
+        let matches = matches.collect();
         Self {
             products,
             matches: without_repeated_vex(catalogue, matches),
@@ -143,6 +149,11 @@ impl Assessment {
     }
 }
 
+fn standard_name(catalogue: &Catalogue, own: &Installed) -> String {
+    let lexicon = Lexicon::new(&catalogue.knowledge, Company(own.makers.clone()), "");
+    lexicon.standard_name(&own.name).unwrap_or_else(|| own.name.clone())
+}
+
 /// Compares a product with a version or range that a user gave. An empty one covers every version.
 pub(super) fn has_firmware(installed: &Installed, firmware: &str) -> Membership {
     let range = if firmware.is_empty() { Range::all() } else { Range::read(firmware).exact() };
@@ -170,10 +181,9 @@ fn without_repeated_vex(catalogue: &Catalogue, matches: Vec<Match>) -> Vec<Match
 
 impl Match {
     /// Combines an advisory's verdicts, of which the first is the worst.
-    fn new(catalogue: &Catalogue, verdicts: &[Verdict]) -> Self {
+    fn new(catalogue: &Catalogue, verdicts: &[Verdict], model: &str) -> Self {
         let worst = &verdicts[0];
         let (advised, own) = (&catalogue.advisories[worst.position.0], &worst.installed);
-        let lexicon = Lexicon::new(&catalogue.knowledge, Company(own.makers.clone()), "");
         let counted =
             || verdicts.iter().filter(|one| one.standing.is_open() == worst.standing.is_open());
         let cves = counted().flat_map(|one| &one.vulnerabilities).filter_map(|at| advised.cve(*at));
@@ -201,7 +211,7 @@ impl Match {
             advisory: worst.position.0,
             product: worst.position.1,
             installed: own.clone(),
-            model: lexicon.standard_name(&own.name).unwrap_or_else(|| own.name.clone()),
+            model: model.to_owned(),
             version: worst.version.clone(),
             standing: worst.standing,
             reason: worst.reason.clone(),

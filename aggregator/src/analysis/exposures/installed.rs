@@ -6,7 +6,7 @@ use wardmesh_common::advisory::Maker;
 use wardmesh_common::fingerprint::{File, Pack};
 
 use crate::analysis::advisories::company::Company;
-use crate::analysis::advisories::name::Lexicon;
+use crate::analysis::advisories::name::{Lexicon, brands};
 use crate::analysis::advisories::version::Version;
 use crate::analysis::advisories::words::has_digit;
 use crate::analysis::classify::Knowledge;
@@ -145,7 +145,7 @@ fn makers(knowledge: &Knowledge, vendors: &[&str], model: &str) -> Vec<Maker> {
     let implied = vendors.is_empty().then(|| Company::of_model(knowledge, model));
     let stated = vendors.iter().flat_map(|name| {
         let company = Company::read(knowledge, name);
-        let is_known = Lexicon::new(knowledge, company.clone(), "").has_products();
+        let is_known = !brands(knowledge, &company).is_empty();
         let owner = (!is_known).then(|| Company::of_product(knowledge, &format!("{name} {model}")));
         [Some(company), owner.flatten()].into_iter().flatten()
     });
