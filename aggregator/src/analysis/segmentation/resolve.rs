@@ -142,12 +142,13 @@ pub(crate) fn resolve(definition: &Definition, history: &History<'_>) -> (Resolu
 
 /// Takes away the device addresses that are no longer current, and adds the present do-not-block list.
 pub(crate) fn refreshed(mut resolution: Resolution, site: &Site) -> Resolution {
-    let listed: AddressSet = do_not_block(site).into_iter().collect();
+    let prefixes = do_not_block(site);
+    let listed: AddressSet = prefixes.iter().copied().collect();
     resolution
         .devices
         .retain(|ip, device| site.addresses(*device).contains(ip) && !listed.contains(*ip));
     let exempt = resolution.peers.entry(Peer::role(DO_NOT_BLOCK)).or_default();
-    exempt.extend(do_not_block(site));
+    exempt.extend(prefixes);
     exempt.sort_unstable();
     exempt.dedup();
     resolution

@@ -2,12 +2,13 @@
 
 use std::cmp::Reverse;
 
-use super::resolve::{left_out, resolve};
-use super::ruleset::{DO_NOT_BLOCK, Ruleset, addresses_of};
+use super::addresses::AddressSet;
+use super::resolve::{do_not_block, left_out, resolve};
+use super::ruleset::Ruleset;
 use super::sample;
 use super::traffic::{Conversation, History};
 use crate::analysis::classify::Knowledge;
-use crate::state::segmentation::{Direction, Entry, Peer, Revision, Simulation};
+use crate::state::segmentation::{Direction, Entry, Revision, Simulation};
 
 /// The result to record, and each blocked conversation with the entry that blocks it. Answered ones come first.
 pub(crate) fn simulate<'a>(
@@ -18,7 +19,7 @@ pub(crate) fn simulate<'a>(
     let (site, definition) = (history.site, &policy.content.definition);
     let (resolution, notes) = resolve(definition, history);
     let rules = Ruleset::new(definition, &resolution);
-    let exempt = addresses_of(&Peer::role(DO_NOT_BLOCK), &resolution);
+    let exempt: AddressSet = do_not_block(site).into_iter().collect();
     let (mut flows, mut blocked) = (0, Vec::new());
     let is_other_end = |_: &Conversation, next: &Conversation| {
         next.direction == Direction::Inbound

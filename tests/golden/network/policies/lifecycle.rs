@@ -148,6 +148,19 @@ fn a_central_station_is_not_blocked_by_its_own_policy() {
 }
 
 #[test]
+fn a_device_that_is_only_bound_as_an_exempt_peer_is_simulated_as_it_is_exported() {
+    let ward = Cluster::ward("ct-scanner");
+    let blocked = |bindings: &str| {
+        let file = format!("class = 'ct-scanner'\ndefault = 'deny'\n{bindings}");
+        ward.ok("PUT policies/p", json!({"file": file}));
+        ward.ok("POST policies/p/simulate", json!({}))["blocked"].clone()
+    };
+    let plain = blocked("");
+    assert_ne!(plain, json!([]));
+    assert_eq!(blocked("[bindings.a]\n'role:do-not-block' = ['10.0.0.10']"), plain);
+}
+
+#[test]
 fn addresses_from_an_old_capture_are_exported_with_a_warning() {
     let mut ward = learned("ct-scanner");
     let later = ward.offline.state().at().plus(Duration::from_hours(60 * 24));
