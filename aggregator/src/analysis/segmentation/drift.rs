@@ -26,13 +26,10 @@ pub(super) fn leaks<'a>(
         });
         allowed.any(|entry| matches!(&entry.peer, Peer::Name(name) if one.totals.names.contains(name.as_str())))
     };
-    let leaked = history.conversations.iter().filter(|one| {
-        one.answered
-            && one.totals.last > deployment.at
-            && rules.devices.contains(one.address)
-            && rules.blocker(one.direction, one.peer.ip, one.protocol, one.port).is_some()
-            && !is_named(one)
-    });
+    let leaked = history
+        .conversations
+        .iter()
+        .filter(|one| one.answered && rules.forbids_after(one, deployment.at) && !is_named(one));
     leaked.collect()
 }
 

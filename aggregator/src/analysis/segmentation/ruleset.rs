@@ -2,7 +2,10 @@
 
 use std::net::IpAddr;
 
+use wardmesh_common::time::Timestamp;
+
 use super::addresses::AddressSet;
+use super::traffic::Conversation;
 use crate::state::segmentation::{
     Definition, Direction, Entry, Family, Peer, Ports, Protocol, Resolution, Verdict,
 };
@@ -113,6 +116,13 @@ impl Ruleset {
             rule.entry.covers(direction, protocol, port) && rule.peers.contains(peer)
         })?;
         first.denies().then_some(&first.entry)
+    }
+
+    /// Whether these rules forbid a conversation that went on after a time.
+    pub(super) fn forbids_after(&self, one: &Conversation, since: Timestamp) -> bool {
+        one.totals.last > since
+            && self.devices.contains(one.address)
+            && self.blocker(one.direction, one.peer.ip, one.protocol, one.port).is_some()
     }
 
     /// All peers for which [`Self::blocker`] finds an entry.

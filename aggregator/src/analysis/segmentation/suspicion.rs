@@ -110,11 +110,7 @@ impl Suspicions {
             .into_iter()
             .flatten()
             .find(|(_, since)| one.peer.external && one.totals.first >= *since);
-        let broken = self.broken.iter().find(|(_, rules, since)| {
-            one.totals.last > *since
-                && rules.devices.contains(one.address)
-                && rules.blocker(one.direction, one.peer.ip, one.protocol, one.port).is_some()
-        });
+        let broken = self.broken.iter().find(|(_, rules, since)| rules.forbids_after(one, *since));
         let rule = named.map(|(rule, _)| rule).or(external.map(|(rule, _)| rule));
         rule.or(broken.map(|(rule, ..)| rule)).map(String::as_str)
     }
