@@ -172,6 +172,8 @@ impl Sheet {
                     "line {line}: fewer cells than the header has: check that no value has shifted"
                 )
             }));
+            let rest = short.len().saturating_sub(FAULTS_SHOWN);
+            self.remarks.extend((rest > 0).then(|| format!("{rest} more lines have fewer cells")));
         }
         Ok(self)
     }

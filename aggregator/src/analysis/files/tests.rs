@@ -108,6 +108,13 @@ fn stray_quotes_never_hide_rows() {
 }
 
 #[test]
+fn short_rows_beyond_those_named_are_counted() {
+    let file = format!("serial,name\n{}", "1,a\n2,b\n3\n".repeat(1_003));
+    let layout = Sheet::read(file.as_bytes(), &FIELDS).unwrap().layout();
+    assert_eq!(layout.remarks[1_000..], ["3 more lines have fewer cells"]);
+}
+
+#[test]
 fn a_sparse_worksheet_is_streamed() {
     let sparse = "B2=serial XFD2=name B3=1e17 B1048576=14021877 XFD1048576=a,\"b";
     let rows = read(&workbook(&["A1=Cover", sparse], ("x", b"")), &Choices::default());
