@@ -184,7 +184,12 @@ impl Verb {
                 (path(name, "/withdraw"), json!({"site": site, "reason": reason.text}))
             }
         };
-        show::status(&client.post(&path, &body)?, access.output, out)
+        let policy = client.post(&path, &body)?;
+        show::status(&policy, access.output, out)?;
+        if matches!(self, Self::Approve { site: None, .. }) {
+            show::unapproved_sites(&policy);
+        }
+        Ok(())
     }
 }
 

@@ -162,6 +162,17 @@ pub(super) fn status(policy: &Value, format: Format, out: &mut dyn Write) -> Res
     Ok(())
 }
 
+/// Names the simulated sites that an approval for all sites left out.
+pub(super) fn unapproved_sites(policy: &Value) {
+    for site in items(&policy["sites"]).iter().filter(|site| site["status"] == "simulated") {
+        let reason = match site["simulated_flows"].as_u64() {
+            Some(0) => "its simulation saw no traffic",
+            _ => "its rules cover no device",
+        };
+        note(&format!("warning: {} was not approved, because {reason}", at(site, "/site")));
+    }
+}
+
 /// One line for each site of a simulation.
 pub(crate) fn totals(result: &Value, out: &mut dyn Write) -> Result<(), Failure> {
     let line = |site: &Value| {
