@@ -60,6 +60,7 @@ fn devices_are_found_ranked_and_exported() {
     exports(&ward);
     ranks(&ward);
     ranks_a_capture(&ward);
+    changes_several_devices(&ward);
 }
 
 fn finds_by_address(ward: &Ward, pump: &Value) {
@@ -150,4 +151,24 @@ fn ranks_a_capture(ward: &Ward) {
         worst["risk"]["reasons"][0]["detail"].as_str().unwrap().contains("FICTIONAL-26-001"),
         "{worst}"
     );
+}
+
+fn changes_several_devices(ward: &Ward) {
+    ward.run("devices label pump-1 zebra --asset-tag T-1", 0, 2);
+    ward.text("devices label pump-1 pump-2 --vendor Glucolux --model DropGas-2 --firmware 2.0.0");
+    assert_eq!(ward.rows("devices list --model DropGas-2").len(), 2);
+    let exposures = ward.rows("exposures list");
+    let advisory =
+        exposures.iter().find(|one| one["name"] == "pump-1").unwrap()["advisory"].clone();
+    let set = |devices: &str, until: &str, code: i32| {
+        let advisory = advisory.as_str().unwrap();
+        let line = format!(
+            "exposures set {devices} {advisory} --state accepted --reason x --until={until}"
+        );
+        ward.run(&line, 0, code).1
+    };
+    assert!(set("pump-1 pump-3", "30d", 2).contains("'pump-3' has no exposure"));
+    assert_eq!(ward.rows("exposures list"), exposures);
+    assert!(set("pump-1 pump-2", "2020-01-01T00:00:00Z", 0).contains("--until is in the past"));
+    assert!(ward.run("devices list --search spare", 0, 0).1.contains("not on the network"));
 }
