@@ -85,6 +85,7 @@ class Scenario:
         assert missing["from"][:19] <= first["observed_at"][:19] <= missing["until"][:19], missing
         hunt = fleet.hunt(node, f"--lookup {INDICATOR}")
         assert not hunt["hits"] and hunt["unsearched"][-1]["until"] >= missing["until"], hunt
+        fleet.cli.refused(node, f"hunts get {hunt['id']}", "exited with 8", "the hunt is incomplete")
         fleet.cli.refused(node, f"events get {first['id']} --timeout 2", "ClickHouse is unavailable")
         export = f"events export {fleet.folder}/part.parquet --until 2025-06-15T15:07:00Z"
         fleet.cli.refused(node, export, "exited with 8", "may be missing: unavailable")
@@ -110,7 +111,7 @@ class Scenario:
 
         began = time.monotonic()
         hunt = fleet.hunt(node, INDICATOR)
-        assert hunt["events"] == fleet.emitted(), hunt
+        assert hunt["events"] == fleet.emitted() and not hunt["incomplete"], hunt
         assert [(hit["site"], hit["count"]) for hit in hunt["hits"]] == [("a", 1), ("b", 1)], hunt
         assert [period["from"] for period in hunt["unsearched"]] == [None], hunt
         say(f"a hunt searched them in {time.monotonic() - began:.1f} s and found the indicator")

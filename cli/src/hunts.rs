@@ -101,10 +101,17 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             access.client().post(&format!("/api/v1/hunts/{id}/stop"), &json!({}))?
         }
     };
-    if access.output == Format::Table {
-        return Ok(show(hunt, out)?);
+    let is_incomplete = hunt["incomplete"] == true && !matches!(args.verb, Verb::Stop { .. });
+    match access.output {
+        Format::Table => show(hunt, out)?,
+        format => output::thing(&hunt, format, out)?,
     }
-    Ok(output::thing(&hunt, access.output, out)?)
+    if is_incomplete {
+        return Err(Failure::Partial(
+            "the hunt is incomplete, because ClickHouse was unavailable or lacked events: start it again when it has recovered".to_owned(),
+        ));
+    }
+    Ok(())
 }
 
 fn show(mut hunt: Value, out: &mut dyn Write) -> std::io::Result<()> {
@@ -130,6 +137,9 @@ fn show(mut hunt: Value, out: &mut dyn Write) -> std::io::Result<()> {
         }
         None if hunt["state"] == "lost" => {
             writeln!(out, "The search did not finish; start it again.")
+        }
+        None if hunt["incomplete"] == true => {
+            writeln!(out, "No hits in the events that were read.")
         }
         None => writeln!(out, "No hits in the searched period."),
     }

@@ -145,6 +145,11 @@ impl Scan {
         self.report.gaps.extend((from < Some(until)).then_some(Gap { from, until }));
     }
 
+    /// Records that ClickHouse failed to return events that it should hold.
+    pub(crate) const fn note_failed_read(&mut self) {
+        self.report.has_failed_read = true;
+    }
+
     pub(crate) fn has_results(&self) -> bool {
         self.size > 0 || !self.report.gaps.is_empty()
     }

@@ -117,10 +117,11 @@ fn gaps(hunt: &Value) -> Markup {
     html! {
         @if hunt["state"] == "running" { div data-reload { (ui::notice(Tone::Info, "Searching", "This page updates when the search ends.")) } }
         @if hunt["state"] == "lost" { (ui::notice(Tone::High, "The search was interrupted", "Its node stopped. Start the hunt again.")) }
+        @if hunt["incomplete"].flag() { (ui::notice(Tone::High, "ClickHouse was unavailable or lacked events", "Start the hunt again when it has recovered.")) }
         @if hunt["truncated"].flag() { (ui::notice(Tone::Medium, "There are more hits than a hunt can list", "Hunt for fewer indicators or sites.")) }
         @for period in hunt["unsearched"].items() {
             (ui::notice(Tone::Medium, "Part of the period was not searched", html! {
-                "No events are retained "
+                "No events were available "
                 @if period["from"].is_string() { "between " (ui::time(&period["from"])) " and " } @else { "before " }
                 (ui::time(&period["until"])) "."
             }))

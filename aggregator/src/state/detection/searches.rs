@@ -95,9 +95,11 @@ pub struct SearchReport {
     pub(crate) events: u64,
     pub(crate) hits: Vec<IndicatorHit>,
     pub(crate) gaps: Vec<Gap>,
+    /// ClickHouse failed to return events that it should hold.
+    pub(crate) has_failed_read: bool,
 }
 
-record!(SearchReport { hunt, is_live, after, through, events, hits, gaps });
+record!(SearchReport { hunt, is_live, after, through, events, hits, gaps, has_failed_read });
 
 /// A hunt, without its indicators and hits.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -118,6 +120,7 @@ pub(crate) struct Search {
     pub(crate) hit_count: u32,
     pub(crate) is_truncated: bool,
     pub(crate) gaps: Vec<Gap>,
+    pub(crate) has_failed_read: bool,
 }
 
 record!(Search {
@@ -133,7 +136,8 @@ record!(Search {
     events,
     hit_count,
     is_truncated,
-    gaps
+    gaps,
+    has_failed_read
 });
 
 impl Search {
@@ -153,6 +157,7 @@ impl Search {
             hit_count: progress.hits.len() as u32,
             is_truncated: progress.hits.len() >= hunts::HITS_MAX,
             gaps: Vec::new(),
+            has_failed_read: false,
         }
     }
 
@@ -273,6 +278,7 @@ impl State {
             hit_count: 0,
             is_truncated: false,
             gaps: Vec::new(),
+            has_failed_read: false,
         };
         if !self.make_room_for_search(&search) {
             return Receipt::Refused(format!(
@@ -319,6 +325,7 @@ impl State {
         }
         *cursor = report.through.map(|through| (through, call.entry.at));
         search.events = search.events.saturating_add(report.events);
+        search.has_failed_read |= report.has_failed_read;
         for gap in &report.gaps {
             match search.gaps.get_mut(GAPS_MAX - 1) {
                 Some(last) => {

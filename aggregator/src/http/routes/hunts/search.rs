@@ -66,6 +66,10 @@ impl Runner {
         loop {
             let Recalled { page, missing, ruled_out, earliest } = self.read(&query).await?;
             scan.rule_out(ruled_out, earliest);
+            if missing.iter().any(|one| matches!(one.cause, Cause::Unavailable | Cause::Incomplete))
+            {
+                scan.note_failed_read();
+            }
             gaps.extend(missing.iter().map(|period| (period.from, period.until)));
             gaps.dedup();
             let through = (page.next.unwrap_or(end), started);

@@ -38,6 +38,8 @@ pub(super) struct HuntView {
     /// Periods that could not be searched, because their events are deleted, unrecorded or unavailable.
     /// Complete once the hunt is no longer `running`.
     unsearched: Vec<UnsearchedPeriod>,
+    /// Whether ClickHouse was unavailable or lacked events. Repeat such a hunt when it has recovered.
+    incomplete: bool,
     /// Number of events scanned.
     events: u64,
     /// Number of listed hits, counting each indicator once per site.
@@ -159,6 +161,7 @@ impl HuntView {
             expires: time_of(hunt.options.watch_until),
             since: time_of(hunt.options.since),
             unsearched: gaps.collect(),
+            incomplete: hunt.has_failed_read,
             events: hunt.events,
             met: hunt.hit_count,
             truncated: hunt.is_truncated,
