@@ -63,6 +63,7 @@ guides! {
     "dicom-refusals",
     "dicom-title-sweep",
     "hard-coded-peer",
+    "history-incomplete",
     "history-lagging",
     "host-scan",
     "identity-concurrent",

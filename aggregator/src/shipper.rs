@@ -24,6 +24,8 @@ use crate::state::effects::AppliedBatch;
 use crate::state::shipped::Span;
 use crate::store::StoreError;
 
+mod verify;
+
 /// The pause after a small insert: each one makes a part that ClickHouse has to merge.
 const PERIOD: Duration = Duration::from_secs(1);
 
@@ -149,7 +151,7 @@ impl Shipper {
     }
 
     async fn keep_maintaining(&self) {
-        let mut verified = 0;
+        let mut verified = verify::Cursors::default();
         loop {
             sleep(UPKEEP_PERIOD).await;
             if self.leads().await && self.replica.state().shipped_from(0).next().is_some() {
@@ -179,34 +181,6 @@ impl Shipper {
             self.commit(Intent::ExpireShipped(span.last)).await?;
         }
         self.blocking(move |this| Ok(this.history.drop_before(limit)?)).await
-    }
-
-    /// Counts the events of the span after index `verified`, and ships it again if ClickHouse has lost some.
-    /// ClickHouse acknowledges an insert before it is synced or replicated.
-    async fn verify(&self, verified: &mut u64) -> Result<()> {
-        let from = self.replica.store().history_from();
-        let first_from = |index| {
-            self.replica
-                .state()
-                .shipped_from(index)
-                .find(|span| span.first >= index && !span.is_expired)
-        };
-        let Some(span) = first_from(from.max(*verified + 1)).or_else(|| first_from(from)) else {
-            return Ok(());
-        };
-        *verified = span.last;
-        // Replicas need time to fetch the newest rows.
-        sleep(UPKEEP_PERIOD).await;
-        if self.blocking(move |this| Ok(this.history.holds(&span)?)).await? {
-            return Ok(());
-        }
-        tracing::warn!(span.first, span.last, "ClickHouse lacks events; shipping them again");
-        let mut next = span.first;
-        while next <= span.last {
-            next = self.blocking(move |this| this.ship(span.cluster, next..=span.last)).await?.last
-                + 1;
-        }
-        Ok(())
     }
 
     async fn keep_measuring(&self, failure: &Failure) {

@@ -16,6 +16,7 @@ pub(crate) mod coverage;
 mod filter;
 mod keys;
 pub(crate) mod lag;
+pub(crate) mod loss;
 mod read;
 mod row;
 mod schema;

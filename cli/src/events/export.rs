@@ -51,7 +51,7 @@ pub(super) fn run(
         fetched.meta["missing"].as_array().into_iter().flatten().map(|period| &period["reason"]);
     if reasons.any(|reason| reason == "unavailable" || reason == "incomplete") {
         return Err(Failure::Partial(
-            "the export is incomplete: repeat it when ClickHouse has recovered".to_owned(),
+            "the export is incomplete: repeat it when ClickHouse is available and its lost events are restored".to_owned(),
         ));
     }
     Ok(())

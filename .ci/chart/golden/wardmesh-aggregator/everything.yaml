@@ -826,7 +826,7 @@ spec:
             runbook_url: https://example.org/wardmesh/docs/alerts.md#wardmeshattack
             summary: 'Wardmesh detected an attack: {{ $labels.rule }}'
           expr: max by (rule) (wardmesh_findings_unacknowledged{namespace="wardmesh",job="wardmesh-nodes",severity=~"high|critical",
-            rule!~"sensor-(silent|blind|forked)|site-blind|.*-full|capacity-low|certificate-ends|clock-suspect|sink-failing|history-lagging"}
+            rule!~"sensor-(silent|blind|forked)|site-blind|.*-full|capacity-low|certificate-ends|clock-suspect|sink-failing|history-.*"}
             and on (pod) wardmesh_raft_has_leader{namespace="wardmesh",job="wardmesh-nodes"}
             == 1) > 0
           labels:

@@ -8,6 +8,7 @@ const NAMES: &[&str] = &[
     "audit-undelivered",
     "bulk-dicom-transfer",
     "capacity-low",
+    "history-incomplete",
     "history-lagging",
     "policy-drift",
     "policy-retirement",
