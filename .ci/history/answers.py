@@ -79,12 +79,12 @@ def check(fleet: Fleet, server: Endpoint, is_cluster: bool) -> None:
     assert "missing" not in node.get("events", since=EVER)["meta"]
     server.sql("SYSTEM START MERGES")
 
-    server.sql(f"RENAME TABLE {local} TO {local}_kept")
-    server.sql(f"CREATE TABLE {local} AS {local}_kept")
+    server.sql(f"CREATE TABLE {table}_kept ENGINE = Memory AS SELECT * FROM {table}")
+    server.sql(f"TRUNCATE TABLE {local}")
     until("the finding about lost rows", lambda: node.rows("findings", rule="history-incomplete"))
-    fleet.cli.refused(node, "doctor", "exited with 1")
-    server.sql(f"INSERT INTO {local} SELECT * FROM {local}_kept")
-    assert "missing" not in node.get("events", since=EVER)["meta"]
+    fleet.cli.refused(node, "doctor", "exited with 1", "ClickHouse lacks events of")
+    server.sql(f"INSERT INTO {table} SELECT * FROM {table}_kept")
+    until("the restored rows", lambda: stored() == len(events))
 
     library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
     ENVIRONMENT.update(LD_PRELOAD=str(library), FAKETIME="+2d", DONT_FAKE_MONOTONIC="1")

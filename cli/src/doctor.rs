@@ -16,6 +16,7 @@ use crate::output::{Format, at};
 
 mod capacity;
 mod cluster;
+mod history;
 mod machine;
 mod node;
 mod sensors;
@@ -70,6 +71,14 @@ pub(crate) fn look(access: &Access, say: Say<'_>) {
                 // Older nodes lack the route, and site-scoped tokens may not read it.
                 if let Ok(capacity) = client.get("/api/v1/capacity", &[]) {
                     capacity::judge(&capacity, say);
+                }
+                for rule in history::RULES {
+                    let query = vec![("rule", rule.to_owned())];
+                    if let Ok(page) =
+                        client.pages("/api/v1/findings", query, usize::MAX).collect_items()
+                    {
+                        history::judge(&page.items, say);
+                    }
                 }
             }
         }
