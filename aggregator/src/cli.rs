@@ -10,6 +10,7 @@ use wardmesh_common::{shutdown, supervisor, telemetry};
 
 use crate::aggregator::Aggregator;
 use crate::config::{Config, Extras};
+use crate::history::History;
 
 /// What a node can be asked to do.
 #[derive(Debug, Subcommand)]
@@ -121,6 +122,9 @@ fn run_node(path: &Path) -> anyhow::Result<()> {
 
 fn check(path: &Path) -> anyhow::Result<()> {
     load(path)?;
+    let layers = Layers::of_process(Some(path), Vec::new());
+    let history = Extras::load(&layers)?.history.clickhouse.map(History::new).transpose();
+    history.map_err(|fault| layers.refuse("history.clickhouse", fault))?;
     writeln!(io::stdout(), "the configuration is valid")?;
     Ok(())
 }
