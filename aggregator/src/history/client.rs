@@ -124,6 +124,10 @@ impl Client {
                 request.config().timeout_global(Some(left)).max_idle_age(Duration::from_secs(2));
             match request.build().send(body).map_err(|cause| cause.to_string()).and_then(answer) {
                 Ok(bytes) => return Ok(bytes),
+                // The TLS library's words for an answer in plain text.
+                Err(cause) if cause.contains("InvalidContentType") => {
+                    failures.push(format!("{url}: this port does not speak TLS"));
+                }
                 Err(cause) => failures.push(format!("{url}: {cause}")),
             }
             self.preferred.store(number + 1, Ordering::Relaxed);
