@@ -397,12 +397,14 @@ fn a_backup_with_overlaps_and_a_hole_restores_each_event_once() {
     let (root, cluster) = (root.path(), Default::default());
     fs::create_dir(archive::ArchiveBackup::folder(root, cluster)).unwrap();
     let mut backup = archive::ArchiveBackup::open(root, cluster).unwrap();
-    for (first, last) in [(0, 30), (20, 50), (61, 99)] {
+    for (first, last) in [(5, 6), (0, 30), (20, 50), (61, 99)] {
         let node = open(&root.join(first.to_string()), first);
         (first..=last).for_each(|entry| node.commit(entry, fleet.rows(entry)));
         node.archive_up_to(last, &fleet.log).unwrap();
         node.archive().files().iter().for_each(|file| drop(backup.add(&file.path).unwrap()));
     }
+    let kept = archive::ArchiveBackup::open(root, cluster).unwrap();
+    assert!(kept.files().iter().all(|file| file.first != 5), "{:?}", kept.files());
     assert_eq!(backup.lacking(1..=120), [51..=60, 100..=120]);
     let now = Timestamp::from_parts(5_000, 0);
     backup.restore(&root.join("new/archive"), 90, (1_000_000_000, now)).unwrap();

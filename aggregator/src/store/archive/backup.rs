@@ -62,7 +62,7 @@ impl ArchiveBackup {
         runs
     }
 
-    /// Checks every byte of a synced download and moves it into the backup.
+    /// Checks every byte of a synced download and moves it into the backup. Files that it contains are removed.
     ///
     /// # Errors
     /// If it is damaged or cannot be renamed.
@@ -72,7 +72,13 @@ impl ArchiveBackup {
         let path = self.folder.join(file::name(sealed.summary.first, sealed.summary.through));
         writer::publish(download, &path)?;
         let added = ArchiveFile { path, ..sealed.summary };
-        self.files.retain(|file| file.path != added.path);
+        let is_contained =
+            |file: &mut ArchiveFile| added.first <= file.first && file.through <= added.through;
+        for ArchiveFile { path, .. } in self.files.extract_if(.., is_contained) {
+            if path != added.path {
+                fs::remove_file(&path).map_err(StoreError::io("remove", &path))?;
+            }
+        }
         self.files
             .insert(self.files.partition_point(|file| file.first < added.first), added.clone());
         Ok(added)
