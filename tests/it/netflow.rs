@@ -52,9 +52,9 @@ fn every_version_gives_the_connections_of_the_capture() {
         softflowd.current_dir(world.folder()).args(["-d", "-c", "none", "-n", &address, "-r"]);
         softflowd.arg(site.capture.file_name().unwrap()).args(flags.split(' '));
         assert!(softflowd.stdin(Stdio::null()).output().unwrap().status.success());
-        (site, sensor, flags)
+        (name, site, sensor, flags)
     });
-    for (site, _sensor, flags) in sites {
+    for (name, site, _sensor, flags) in sites {
         let inspected =
             Command::new(PROGRAM).args(["sensor", "inspect"]).arg(&site.capture).output().unwrap();
         let events = serde_json::Deserializer::from_slice(&inspected.stdout).into_iter();
@@ -63,5 +63,11 @@ fn every_version_gives_the_connections_of_the_capture() {
         let collected = || totals(&world.events(0, site.files.sensor).0);
         wait_until(flags, || collected().len() >= expected.len());
         assert_eq!(collected(), expected, "{flags}");
+        let devices = world.get(0, "/api/v1/devices", &[("site", name)])["data"].to_string();
+        for (key, [_, answers]) in &expected {
+            let server = key.split(' ').nth(1).unwrap();
+            let is_due = *answers > 0 && server.starts_with("\"10.");
+            assert!(!is_due || devices.contains(server), "{flags}: {server} is not listed");
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Turns NetFlow v5, v9 (RFC 3954) and IPFIX (RFC 7011) datagrams into flow events.
+//! Turns NetFlow v5, v9 (RFC 3954) and IPFIX (RFC 7011) datagrams into flows and sightings of their servers.
 //!
 //! Pure: datagrams and the time go in, events and counts come out.
 
@@ -11,23 +11,26 @@ use wardmesh_common::time::Timestamp;
 mod decoder;
 mod pairing;
 mod record;
+mod servers;
 #[cfg(test)]
 mod tests;
 
 use decoder::Decoder;
 use pairing::Pairing;
+use servers::Servers;
 
 /// Collects the flow records of any number of exporters.
 pub struct Collector {
     decoder: Decoder,
     pairing: Pairing,
+    servers: Servers,
 }
 
 impl Collector {
     /// `key` seeds the hashes of its tables.
     #[must_use]
     pub fn new(key: HashKey) -> Self {
-        Self { decoder: Decoder::new(key), pairing: Pairing::new(key) }
+        Self { decoder: Decoder::new(key), pairing: Pairing::new(key), servers: Servers::new(key) }
     }
 
     /// Reads one datagram. Returns a counter name for each part of it that was lost.
@@ -41,11 +44,22 @@ impl Collector {
 
     /// Appends the flows that have waited long enough for their other direction.
     pub fn tick(&mut self, now: Timestamp, out: &mut Vec<Event>) {
-        out.extend(std::iter::from_fn(|| self.pairing.pop_due(now)));
+        while let Some(flow) = self.pairing.pop_due(now) {
+            self.report(flow, out);
+        }
     }
 
     /// Appends every flow that is still waiting.
     pub fn finish(&mut self, out: &mut Vec<Event>) {
-        out.extend(std::iter::from_fn(|| self.pairing.pop()));
+        while let Some(flow) = self.pairing.pop() {
+            self.report(flow, out);
+        }
+    }
+
+    fn report(&mut self, (flow, is_answered): (Event, bool), out: &mut Vec<Event>) {
+        if is_answered {
+            out.extend(self.servers.sighting(&flow));
+        }
+        out.push(flow);
     }
 }

@@ -26,6 +26,7 @@ const KNOWN_MAX: usize = 262_144;
 const TCP: u8 = 6;
 const UDP: u8 = 17;
 const SYN: u8 = 0x02;
+const RST: u8 = 0x04;
 const ACK: u8 = 0x10;
 
 /// The protocol and both ends, sorted. Arrays below are indexed like the ends.
@@ -107,14 +108,15 @@ impl Pairing {
         is_free
     }
 
-    pub(super) fn pop_due(&mut self, now: Timestamp) -> Option<Event> {
+    /// The oldest flow that has waited long enough, and whether its server answered.
+    pub(super) fn pop_due(&mut self, now: Timestamp) -> Option<(Event, bool)> {
         let arrived = self.waiting.at(self.waiting.oldest()?)?.1.arrived;
         let is_due =
             now < arrived || now.since(arrived) >= WAIT || self.waiting.len() > WAITING_MAX;
         if is_due { self.pop() } else { None }
     }
 
-    pub(super) fn pop(&mut self) -> Option<Event> {
+    pub(super) fn pop(&mut self) -> Option<(Event, bool)> {
         let (key, waiting) = self.waiting.remove(self.waiting.oldest()?)?;
         let mut forgotten = Known::default();
         let known = self.known.get(&key).unwrap_or(&mut forgotten);
@@ -124,7 +126,11 @@ impl Pairing {
             .unwrap_or_else(|| waiting.likely_client(key.1));
         // Without ports, either end may begin the next exchange.
         known.client = matches!(key.0, TCP | UDP).then_some(client);
-        Some(waiting.event(key, client))
+        // A firewall may send a reset or an ICMP error for a host that does not exist.
+        let is_refusal = waiting.flags[1 - client] & (SYN | RST) == RST;
+        let is_answered =
+            matches!(key.0, TCP | UDP) && waiting.volumes[1 - client].packets > 0 && !is_refusal;
+        Some((waiting.event(key, client), is_answered))
     }
 }
 

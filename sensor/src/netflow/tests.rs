@@ -67,6 +67,9 @@ fn collect(collector: &mut Collector, version: u64, records: &[(u8, Vec<Field>)]
     assert_eq!(events, []);
     collector.tick(NOW.plus(Duration::from_secs(10)), &mut events);
     let describe = |event: &Event| {
+        if event.peer.is_none() {
+            return format!("{} is there", event.device.ip.unwrap());
+        }
         let [sent, received] = ["bytes", "peer_bytes"].map(|key| event.count(key).unwrap());
         format!(
             "{} to {}: {sent}/{received}",
@@ -87,7 +90,10 @@ fn two_directions_through_two_routers_are_one_flow_of_the_client() {
         (flow((5, 50_000), (2, 2_575), 0x18, 7), flow((2, 2_575), (5, 50_000), 0x18, 3));
     let records = [(1, reply.clone()), (2, reply), (2, request.clone()), (1, request)];
     for version in [9, 10] {
-        assert_eq!(collect(&mut collector(), version, &records), ["10.0.0.5 to 2575: 5000/2000"]);
+        assert_eq!(
+            collect(&mut collector(), version, &records),
+            ["10.0.0.2 is there", "10.0.0.5 to 2575: 5000/2000"]
+        );
     }
 }
 
@@ -95,7 +101,10 @@ fn two_directions_through_two_routers_are_one_flow_of_the_client() {
 fn the_handshake_outweighs_the_ports_for_the_whole_connection() {
     let (pump, server, mut collector) = ((5, 1_025), (2, 51_244), collector());
     let opening = [(1, flow(server, pump, 0x1a, 2)), (1, flow(pump, server, 0x1a, 1))];
-    assert_eq!(collect(&mut collector, 9, &opening), ["10.0.0.5 to 51244: 5000/2000"]);
+    assert_eq!(
+        collect(&mut collector, 9, &opening),
+        ["10.0.0.2 is there", "10.0.0.5 to 51244: 5000/2000"]
+    );
     assert_eq!(
         collect(&mut collector, 9, &[(1, flow(server, pump, 0x18, 9))]),
         ["10.0.0.5 to 51244: 0/2000"]
@@ -104,6 +113,13 @@ fn the_handshake_outweighs_the_ports_for_the_whole_connection() {
         collect(&mut collector, 9, &[(1, flow((6, 53), server, 0x02, 9))]),
         ["10.0.0.6 to 51244: 6000/0"]
     );
+}
+
+#[test]
+fn a_refusal_shows_no_server() {
+    let (client, absent) = ((5, 50_000), (2, 104));
+    let records = [(1, flow(client, absent, 0x02, 1)), (1, flow(absent, client, 0x14, 2))];
+    assert_eq!(collect(&mut collector(), 9, &records), ["10.0.0.5 to 104: 5000/2000"]);
 }
 
 #[test]
@@ -118,7 +134,7 @@ fn sampled_and_firewall_counters_are_read() {
             [&flow((5, 20), (2, 50_000), 0, 0)[..5], &[(231, 8, 70), (232, 8, 90)]].concat();
         assert_eq!(
             collect(&mut collector(), version, &[(1, firewall)]),
-            ["10.0.0.5 to 50000: 70/90"]
+            ["10.0.0.2 is there", "10.0.0.5 to 50000: 70/90"]
         );
     }
 }
