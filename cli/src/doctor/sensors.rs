@@ -1,15 +1,61 @@
 //! Traffic that sensors received but could not read.
 
 use serde_json::Value;
-use wardmesh_sensor::doctor::{Say, unread_frames};
+use wardmesh_sensor::doctor::{Finding, Say, unread_frames};
 
 use crate::output::at;
+
+/// Counters of lost NetFlow, what they count, and the remedy. Missing templates are normal after a start.
+const NETFLOW_LOSSES: [(&str, &str, &str); 5] = [
+    (
+        "unknown_exporter",
+        "datagrams came from an unlisted sender",
+        "add the sender in the sensor's log to 'exporters'",
+    ),
+    ("unknown_format", "datagrams were in another format", "export NetFlow v5, v9 or IPFIX"),
+    ("malformed", "datagrams were damaged", "check the exporter"),
+    (
+        "fields_missing",
+        "records lacked addresses, protocol or counters",
+        "add them to the exporter's template",
+    ),
+    (
+        "sequence_gaps",
+        "gaps show lost datagrams",
+        "check the path, and raise net.core.rmem_max to 16 MiB",
+    ),
+];
+
+fn unread_exports(count: impl Fn(&str) -> u64) -> impl Iterator<Item = Finding> {
+    NETFLOW_LOSSES.into_iter().filter_map(move |(key, what, fix)| {
+        let lost = count(&format!("dropped.netflow.{key}"));
+        (lost > 0).then(|| {
+            Finding::doubtful("netflow", format!("{lost} {what}"), fix).measured(key, lost)
+        })
+    })
+}
 
 /// Judges the health counters of each sensor that is not revoked.
 pub(super) fn judge(sensors: &[Value], say: Say<'_>) {
     for sensor in sensors.iter().filter(|sensor| sensor["revoked_at"].is_null()) {
-        for finding in unread_frames(|key| sensor["health"][key].as_u64().unwrap_or(0)) {
+        let count = |key: &str| sensor["health"][key].as_u64().unwrap_or(0);
+        for finding in unread_frames(count).into_iter().chain(unread_exports(count)) {
             say(finding.of(format!("{}/{}", at(sensor, "/site"), at(sensor, "/name"))));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn dropped_netflow_is_reported_with_its_sensor() {
+        let health = serde_json::json!({"dropped.netflow.unknown_exporter": 20, "dropped.netflow.no_template": 3});
+        let mut said = String::new();
+        let sensor = serde_json::json!({"site": "a", "name": "core", "health": health});
+        super::judge(&[sensor], &mut |finding| said += &finding.to_string());
+        assert_eq!(
+            said,
+            "! netflow a/core: 20 datagrams came from an unlisted sender; add the sender in the sensor's log to 'exporters'"
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind};
 use std::net::UdpSocket;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use wardmesh_common::clock;
 use wardmesh_common::event::Event;
@@ -11,12 +11,15 @@ use super::{Outlet, PATIENCE, Read, Reader, random_key};
 use crate::netflow::Collector;
 use crate::privacy::Prefix;
 
+const WARN_EVERY: Duration = Duration::from_secs(60);
+
 impl<O: Outlet<Error = io::Error>> Reader<O> {
     /// Reads the datagrams of these exporters until it is stopped.
     pub(crate) fn netflow(mut self, socket: &UdpSocket, exporters: &[Prefix]) -> io::Result<Read> {
         socket.set_read_timeout(Some(PATIENCE))?;
         let (mut collector, mut heard) = (Collector::new(random_key()), Instant::now());
         let (mut buffer, mut flows) = (vec![0; usize::from(u16::MAX)], Vec::new());
+        let mut warned = None;
         while !self.is_stopped() {
             match socket.recv_from(&mut buffer) {
                 Ok((length, from))
@@ -27,7 +30,13 @@ impl<O: Outlet<Error = io::Error>> Reader<O> {
                         self.pipeline.count_dropped(loss, 1);
                     }
                 }
-                Ok(_) => self.pipeline.count_dropped("netflow.unknown_exporter", 1),
+                Ok((_, from)) => {
+                    self.pipeline.count_dropped("netflow.unknown_exporter", 1);
+                    if warned.is_none_or(|at: Instant| at.elapsed() >= WARN_EVERY) {
+                        tracing::warn!(sender = %from.ip(), "NetFlow is dropped: the sender is not in 'exporters'");
+                        warned = Some(Instant::now());
+                    }
+                }
                 Err(cause)
                     if matches!(cause.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
                 Err(cause) => return Err(cause),
