@@ -43,7 +43,7 @@ pub(super) enum Entry {
 struct Table {
     r#type: Type,
     path: Option<PathBuf>,
-    listen: Option<SocketAddr>,
+    listen: Option<String>,
     #[serde(default)]
     exporters: Vec<Prefix>,
 }
@@ -79,6 +79,9 @@ impl TryFrom<Table> for Entry {
                 Err("a log source needs 'path', and takes no 'listen' or 'exporters'")
             }
             (Type::Netflow, None, Some(listen), 1..=256) => {
+                let listen = listen
+                    .parse()
+                    .map_err(|_| "'listen' needs an address and a port, as in '0.0.0.0:2055'")?;
                 Ok(Self::Netflow(NetflowConfig { listen, exporters }))
             }
             (Type::Netflow, ..) => Err(
@@ -109,6 +112,13 @@ pub(crate) fn netflow(layers: &Layers) -> Result<Vec<NetflowConfig>, ConfigError
 /// Refuses sources that could not be followed, with the dotted key.
 pub(super) fn check(sources: &[Entry]) -> Result<(), (String, String)> {
     for (index, source) in sources.iter().enumerate() {
+        if let Entry::Netflow(NetflowConfig { listen, .. }) = source {
+            let is_taken = |before: &Entry| matches!(before, Entry::Netflow(before) if before.listen.port() == listen.port());
+            if listen.port() == 0 || sources.iter().take(index).any(is_taken) {
+                let fault = "each NetFlow source needs a port of its own, as in '0.0.0.0:2055'";
+                return Err((format!("source[{index}].listen"), fault.to_owned()));
+            }
+        }
         let Some(source) = source.logs() else { continue };
         let refuse = |fault: String| Err((format!("source[{index}].path"), fault));
         let place = match Place::of(source.tool, &source.path) {
@@ -126,4 +136,26 @@ pub(super) fn check(sources: &[Entry]) -> Result<(), (String, String)> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn netflow_sources_need_distinct_ports() {
+        let source = |port| {
+            Entry::Netflow(NetflowConfig {
+                listen: ([0, 0, 0, 0], port).into(),
+                exporters: Vec::new(),
+            })
+        };
+        for (ports, fault) in [
+            ([2_055, 2_056], None),
+            ([2_055, 2_055], Some("source[1].listen")),
+            ([0, 9], Some("source[0].listen")),
+        ] {
+            assert_eq!(check(&ports.map(source)).err().map(|(key, _)| key).as_deref(), fault);
+        }
+    }
 }
