@@ -182,7 +182,7 @@ pub(crate) fn with_view_flag(command: clap::Command) -> clap::Command {
         .action(clap::ArgAction::Append)
         .value_delimiter(',')
         .value_parser(clap::value_parser!(Episode))
-        .help("Add a routine operation or an attack (repeatable)");
+        .help("Add a routine operation or an attack (repeatable; needs --view)");
     command.arg(flag.value_parser(clap::value_parser!(View)).help(help)).arg(episode)
 }
 
