@@ -61,6 +61,12 @@ leg_fuzz_lock() {
     within 300 cargo metadata --locked --format-version 1 --manifest-path fuzz/Cargo.toml >"$scratch/metadata.json"
 }
 
+# No other leg compiles the fuzz targets. Building them for a run of .ci/fuzz takes far longer.
+leg_fuzz_targets() {
+    need g++
+    CARGO_TARGET_DIR=$PWD/target/fuzz-targets within 1800 cargo clippy --locked --manifest-path fuzz/Cargo.toml -- -D warnings
+}
+
 leg_clippy() {
     within 1800 cargo clippy --locked --workspace --all-targets -- -D warnings
 }
