@@ -361,10 +361,10 @@ fn why(cause: &ureq::Error) -> String {
         ureq::Error::Io(cause) if is_lookup(cause) => format!("the name has no address: {cause}"),
         ureq::Error::Io(cause) => cause.to_string(),
         ureq::Error::ConnectProxyFailed(answer) if answer.contains("407") => {
-            "it wants a valid login, as in WARDMESH_PROXY=http://USER:PASSWORD@HOST:PORT".to_owned()
+            "it needs a valid login (407), as in http://USER:PASSWORD@HOST:PORT".to_owned()
         }
         ureq::Error::ConnectProxyFailed(answer) if answer.contains("403") => {
-            "it forbids CONNECT to this host or port".to_owned()
+            "it forbids CONNECT to this host or port (403)".to_owned()
         }
         other => other.to_string(),
     }
