@@ -55,7 +55,7 @@ def check(case, folder, certificate, key):
             path.write_text(certificate)
         elif path.name.endswith(KEYS):
             path.write_text(key)
-        elif path.name.endswith(TOKENS):
+        elif path.name.endswith(TOKENS) or path.name == "password":
             path.write_text("0123456789abcdef" * 4)
         else:
             path.mkdir(parents=True, exist_ok=True)
