@@ -24,6 +24,8 @@ fn main() -> ExitCode {
         report.target("ten times the rows", long / short, "times as long", Target::AtMost(12.0));
         report.summary("ratio", long / short);
         report.summary("rows_per_s", rows as f64 / long);
+        // `measure` fails on a wrong reconciliation.
+        report.summary("verified", true);
         Ok(report.print()?)
     })
 }
