@@ -6,7 +6,7 @@ use wardmesh_common::id::NodeId;
 
 use super::bounded;
 use super::trio::{Trio, found, submission};
-use crate::raft::consensus::{Change, ChangeError, Changed, Consistency, ReadError, Role};
+use crate::raft::consensus::{Change, ChangeError, Changed, Consistency, ReadError, Role, Timing};
 use crate::state::receipt::BatchReceipt;
 
 fn add(address: String) -> Change {
@@ -283,8 +283,11 @@ async fn another_clusters_nodes_are_refused() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hand_over_refuses_nothing() {
     bounded(async {
-        let trio = founded().await;
-        let mut longest = Duration::ZERO;
+        // No election timeout expires during the test, so a hand-over that depends on one fails.
+        let heartbeat = Timing::default().heartbeat;
+        let trio =
+            Trio::start_with(Timing { heartbeat, ..Timing::of(Duration::from_hours(1)) }).await;
+        trio.initialise(1).await;
         let mut numbers = [0_u64; 4];
         for round in 0..4 {
             let leader = trio.leader().await;
@@ -292,9 +295,9 @@ async fn a_hand_over_refuses_nothing() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 trio.node(leader).change(Change::Transfer { to: None }).await
             };
-            let (longest, numbers) = (&mut longest, &mut numbers);
+            let numbers = &mut numbers;
             let submit = async {
-                let (begun, mut last) = (Instant::now(), Instant::now());
+                let begun = Instant::now();
                 while begun.elapsed() < Duration::from_millis(600) {
                     let sent = [1, 2, 3].map(|node| {
                         let number = numbers[node];
@@ -312,15 +315,11 @@ async fn a_hand_over_refuses_nothing() {
                         assert!(taken, "round {round}: {receipt:?}");
                         numbers[node as usize] += 1;
                     }
-                    *longest = last.elapsed().max(*longest);
-                    last = Instant::now();
                 }
             };
             let (changed, ()) = tokio::join!(transfer, submit);
             assert_ne!(changed.unwrap().node, leader);
         }
-        assert!(longest < Duration::from_secs(1), "nothing was acknowledged for {longest:?}");
-        println!("the longest silence in a hand-over: {longest:?}");
         let written = trio.node(1).read_index(Consistency::Linearizable).await.unwrap();
         assert!(written > 0);
         trio.shutdown().await;

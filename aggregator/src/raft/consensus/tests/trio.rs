@@ -210,11 +210,16 @@ fn settings(
 
 impl Trio {
     pub(super) async fn start() -> Self {
+        Self::start_with(Timing::default()).await
+    }
+
+    pub(super) async fn start_with(timing: Timing) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let authority = Authority::new("test").unwrap();
         let (mut nodes, unarchived) = (BTreeMap::new(), Arc::default());
         for node_id in 1..=3 {
             let (settings, free) = settings(&folder, &authority, &unarchived, node_id);
+            let settings = Settings { timing, ..settings };
             nodes.insert(node_id, Seat { settings, free, running: None });
         }
         let mut trio = Self { authority, nodes, folder, unarchived };
