@@ -8,15 +8,15 @@ const SEEDS: u64 = 20;
 
 /// Runs seeds until one is red by an invariant; what it says.
 fn found(plant: Plant) -> String {
-    red(&format!("{plant:?}"), Some(plant))
+    // Where a library's own check ended a node before, that says nothing of the checks here.
+    red(&format!("{plant:?}"), Some(plant), |fault| !fault.starts_with("I11"))
 }
 
-fn red(what: &str, plant: Option<Plant>) -> String {
+fn red(what: &str, plant: Option<Plant>, counts: fn(&str) -> bool) -> String {
     let red = (0..SEEDS).find_map(|seed| {
         let outcome = run(Plan { plant, ..Plan::of(seed) });
         let fault = outcome.faults.first()?;
-        // Where a library's own check ended a node before, that says nothing of the checks here.
-        (!fault.starts_with("I11")).then(|| (seed, fault.clone()))
+        counts(fault).then(|| (seed, fault.clone()))
     });
     let (seed, fault) = red.unwrap_or_else(|| panic!("{what} was not found in {SEEDS} seeds"));
     eprintln!("{what}: seed {seed}: {fault}");
@@ -90,6 +90,10 @@ mod in_the_product {
     #[ignore = "runs under the fault, started by the test above"]
     fn dedupe_off() {
         assert!(planted(Fault::DedupeOff), "the fault is not planted");
-        one_of(&red("DedupeOff", None), &["I3"]);
+        // The fault also skips the check for gaps, so a seed may break the order (I6) first.
+        one_of(
+            &red("DedupeOff", None, |fault| !fault.starts_with("I6") && !fault.starts_with("I11")),
+            &["I3"],
+        );
     }
 }
