@@ -2,12 +2,16 @@
 
 import difflib
 import json
+import time
 from pathlib import Path
 from typing import Any
 
 from fleet import EVER, Fleet, metric, say
 from nodes import ENVIRONMENT, Client, until
 from servers import CLUSTER, Endpoint
+
+# The shipper counts a repaired span again after ten seconds.
+RECOUNT_SECONDS = 12
 
 
 def difference(*answers: Any) -> str:
@@ -40,6 +44,45 @@ def ask(fleet: Fleet, clients: list[Client], events: list[Any], device: str) -> 
     return answers
 
 
+def count(server: Endpoint, table: str) -> int:
+    return int(server.sql(f"SELECT count() FROM {table} FINAL"))
+
+
+def empty_archive(fleet: Fleet, settings: dict[str, Any]) -> None:
+    node = fleet.nodes[0]
+    fleet.configure(1, **settings)
+    node.start(fleet.build)
+    fleet.cli(node, "cluster snapshot")
+    until("an archive without events", lambda: metric(node, "store_size_bytes") < 10_000)
+
+
+def check_losses(fleet: Fleet, server: Endpoint, settings: dict[str, Any], table: str, local: str) -> None:
+    """Extend a span that has left the archive, then lose its archived part, and then all of it."""
+    node, older = fleet.nodes[0], count(server, table)
+    boundary = int(server.sql(f"SELECT max(log_index) FROM {table}"))
+    fleet.configure(1 << 30, **settings)
+    node.start(fleet.build)
+    fleet.simulate(9)
+    total = fleet.emitted()
+    until("the newer events", lambda: older + metric(node, "history_shipped_events_total") == total)
+    server.sql(f"CREATE TABLE {table}_kept ENGINE = Memory AS SELECT * FROM {table}")
+
+    node.kill()
+    server.sql(f"ALTER TABLE {local} DELETE WHERE log_index > {boundary}")
+    until("the loss of the newer rows", lambda: count(server, table) == older)
+    node.start(fleet.build)
+    until("the repair of the newer rows", lambda: count(server, table) == total)
+    time.sleep(RECOUNT_SECONDS)
+    assert not node.rows("findings", rule="history-incomplete")
+
+    server.sql(f"TRUNCATE TABLE {local}")
+    until("the finding about lost rows", lambda: node.rows("findings", rule="history-incomplete"))
+    until("the rows that the archive has", lambda: count(server, table) == total - older)
+    fleet.cli.refused(node, "doctor", "exited with 1", "ClickHouse lacks events of")
+    server.sql(f"INSERT INTO {table} SELECT * FROM {table}_kept")
+    until("the restored rows", lambda: count(server, table) == total)
+
+
 def check(fleet: Fleet, server: Endpoint, is_cluster: bool) -> None:
     node, database = fleet.nodes[0], fleet.folder.name
     table = f"`{database}`.events"
@@ -48,7 +91,7 @@ def check(fleet: Fleet, server: Endpoint, is_cluster: bool) -> None:
     settings |= {"cluster": CLUSTER} if is_cluster else {}
 
     def stored() -> int:
-        return int(server.sql(f"SELECT count() FROM {table} FINAL"))
+        return count(server, table)
 
     fleet.start(1)
     fleet.simulate(8)
@@ -70,22 +113,17 @@ def check(fleet: Fleet, server: Endpoint, is_cluster: bool) -> None:
     server.sql(f"INSERT INTO {table} SELECT * FROM {table} WHERE position % 3 = 0")
     until("copies", lambda: int(server.sql(f"SELECT count() FROM {table}")) > len(events))
 
-    fleet.configure(1, **settings)
-    node.start(fleet.build)
-    fleet.cli(node, "cluster snapshot")
-    until("an archive without events", lambda: metric(node, "store_size_bytes") < 10_000)
+    empty_archive(fleet, settings)
     for question, answer in ask(fleet, clients, events, device).items():
         assert answer == expected[question], f"{question}: {difference(expected[question], answer)}"
     assert "missing" not in node.get("events", since=EVER)["meta"]
     server.sql("SYSTEM START MERGES")
 
-    server.sql(f"CREATE TABLE {table}_kept ENGINE = Memory AS SELECT * FROM {table}")
-    server.sql(f"TRUNCATE TABLE {local}")
-    until("the finding about lost rows", lambda: node.rows("findings", rule="history-incomplete"))
-    fleet.cli.refused(node, "doctor", "exited with 1", "ClickHouse lacks events of")
-    server.sql(f"INSERT INTO {table} SELECT * FROM {table}_kept")
-    until("the restored rows", lambda: stored() == len(events))
+    check_losses(fleet, server, settings, table, local)
 
+    # The archive always keeps its newest file.
+    fleet.cli(node, "cluster snapshot")
+    empty_archive(fleet, settings)
     library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
     ENVIRONMENT.update(LD_PRELOAD=str(library), FAKETIME="+2d", DONT_FAKE_MONOTONIC="1")
     node.start(fleet.build)

@@ -28,7 +28,7 @@ impl Shipper {
         // Replicas need time to fetch the newest rows.
         sleep(UPKEEP_PERIOD).await;
         for span in spans.into_iter().flatten() {
-            if !self.blocking(move |this| Ok(this.history.holds(&span)?)).await? {
+            if !self.is_stored(span).await? {
                 self.repair(span, &mut cursors.salvaged).await?;
             }
         }
@@ -45,30 +45,40 @@ impl Shipper {
         first_from(*cursor + 1).or_else(|| first_from(0)).inspect(|span| *cursor = span.last)
     }
 
-    /// Ships again what the archive has of a span, and reports the rest as lost.
+    /// Ships again what the archive has of a span, and reports the span if it remains incomplete.
     async fn repair(&self, span: Span, salvaged: &mut u64) -> Result<()> {
-        let mut next = span.first.max(self.replica.store().history_from());
-        let is_whole = next == span.first;
-        let alerts = loss::alerts(&self.replica.state(), &span).filter(|_| !is_whole);
-        if let Some(alerts) = alerts {
-            tracing::error!(
-                span.first,
-                span.last,
-                "ClickHouse lacks events that have left the archive"
-            );
-            self.commit(Intent::Alerts(alerts)).await?;
+        let first = span.first.max(self.replica.store().history_from());
+        if first <= span.last && *salvaged != span.last {
+            self.ship_again(span, first).await?;
+            if first == span.first {
+                return Ok(());
+            }
+            sleep(UPKEEP_PERIOD).await;
+            if self.is_stored(span).await? {
+                return Ok(());
+            }
+            *salvaged = span.last;
         }
-        if next > span.last || *salvaged == span.last {
-            return Ok(());
-        }
+        let alerts = loss::alerts(&self.replica.state(), &span);
+        let Some(alerts) = alerts else { return Ok(()) };
+        tracing::error!(
+            span.first,
+            span.last,
+            "ClickHouse lacks events that have left the archive"
+        );
+        self.commit(Intent::Alerts(alerts)).await
+    }
+
+    async fn ship_again(&self, span: Span, mut next: u64) -> Result<()> {
         tracing::warn!(first = next, span.last, "ClickHouse lacks events; shipping them again");
         while next <= span.last {
             next = self.blocking(move |this| this.ship(span.cluster, next..=span.last)).await?.last
                 + 1;
         }
-        if !is_whole {
-            *salvaged = span.last;
-        }
         Ok(())
+    }
+
+    async fn is_stored(&self, span: Span) -> Result<bool> {
+        self.blocking(move |this| Ok(this.history.holds(&span)?)).await
     }
 }
