@@ -15,6 +15,7 @@ mod connection;
 mod datagrams;
 pub(crate) mod lru;
 mod names;
+pub(crate) mod presence;
 mod proxy;
 mod reassembly;
 mod record;

@@ -5,7 +5,6 @@
 
 use std::hash::{Hash, Hasher};
 use std::net::IpAddr;
-use std::time::Duration;
 
 use wardmesh_common::event::{Counter, Event, EventKind, Name, Party};
 use wardmesh_common::net::{MacAddress, is_public};
@@ -16,12 +15,9 @@ use crate::decode::{Body, Packet};
 use crate::dissect::attribute;
 use crate::flow::HashKey;
 use crate::flow::lru::LruMap;
+pub use crate::flow::presence::{SIGHTING_INTERVAL, SIGHTINGS_MAX};
 use crate::tally::Tally;
 
-/// 10 min: presence is known this well; more often would only fill the uplink.
-pub const SIGHTING_INTERVAL: Duration = Duration::from_mins(10);
-/// 65,536 sightings of about 120 bytes: 8 MiB, ten times a large site's stations.
-pub const SIGHTINGS_MAX: usize = 65_536;
 /// 32,768 stations are watched for routing at once.
 pub const STATIONS_MAX: usize = 32_768;
 /// 16: a host with this many public addresses of its own is rare, a router exceeds it within seconds.

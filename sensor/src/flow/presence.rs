@@ -1,0 +1,8 @@
+//! How often a sensor reports that a host is present, from packets and from flow exports alike.
+
+use std::time::Duration;
+
+/// Ten minutes, which is below the 15 minutes of silence that end a device's visit.
+pub const SIGHTING_INTERVAL: Duration = Duration::from_mins(10);
+/// Hosts remembered, ten times a large site's. At about 120 bytes each, they take 8 MiB.
+pub const SIGHTINGS_MAX: usize = 65_536;
