@@ -90,13 +90,13 @@ pub fn run(command: Command) -> ExitCode {
     }
 }
 
-fn load(path: &Path) -> anyhow::Result<Config> {
-    Ok(Config::load(&Layers::of_process(Some(path), Vec::new()))?)
+fn layers(path: &Path) -> Layers {
+    Layers::of_process(Some(path), Vec::new())
 }
 
 fn run_node(path: &Path) -> anyhow::Result<()> {
-    let config = load(path)?;
-    let extras = Extras::load(&Layers::of_process(Some(path), Vec::new()))?;
+    let layers = layers(path);
+    let (config, extras) = (Config::load(&layers)?, Extras::load(&layers)?);
     telemetry::init(&config.log)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let end = runtime.block_on(async {
@@ -121,8 +121,8 @@ fn run_node(path: &Path) -> anyhow::Result<()> {
 }
 
 fn check(path: &Path) -> anyhow::Result<()> {
-    load(path)?;
-    let layers = Layers::of_process(Some(path), Vec::new());
+    let layers = layers(path);
+    Config::load(&layers)?;
     let history = Extras::load(&layers)?.history.clickhouse.map(History::new).transpose();
     history.map_err(|fault| layers.refuse("history.clickhouse", fault))?;
     writeln!(io::stdout(), "the configuration is valid")?;
@@ -130,7 +130,7 @@ fn check(path: &Path) -> anyhow::Result<()> {
 }
 
 fn show(path: &Path, origin: bool) -> anyhow::Result<()> {
-    let shown = Layers::of_process(Some(path), Vec::new()).show(origin)?;
+    let shown = layers(path).show(origin)?;
     Ok(io::stdout().write_all(shown.as_bytes())?)
 }
 
