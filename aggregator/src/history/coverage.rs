@@ -21,6 +21,11 @@ pub(crate) enum Cause {
 }
 
 impl Cause {
+    /// Whether the events should be in ClickHouse, so that a later read may find them.
+    pub(crate) const fn is_fault(self) -> bool {
+        matches!(self, Self::Unavailable | Self::Incomplete)
+    }
+
     pub(crate) const fn as_str(self) -> &'static str {
         match self {
             Self::Unavailable => "unavailable",

@@ -97,9 +97,7 @@ impl Api {
         let recall = Recall { query, devices: Vec::new(), from: at, last: at.index, keys: None };
         let Recalled { mut page, missing, .. } = self.read_history(recall).await?;
         let event = page.events.pop().filter(|event| event.reference == at);
-        let fault = missing
-            .iter()
-            .find(|period| matches!(period.cause, Cause::Unavailable | Cause::Incomplete));
+        let fault = missing.iter().find(|period| period.cause.is_fault());
         let (None, Some(period)) = (&event, fault) else { return Ok(event) };
         let detail = format!(
             "Event {at} has left the archive, and the history in ClickHouse is {} from {} until {}.",

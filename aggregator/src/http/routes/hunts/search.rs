@@ -66,8 +66,7 @@ impl Runner {
         loop {
             let Recalled { page, missing, ruled_out, earliest } = self.read(&query).await?;
             scan.rule_out(ruled_out, earliest);
-            if missing.iter().any(|one| matches!(one.cause, Cause::Unavailable | Cause::Incomplete))
-            {
+            if missing.iter().any(|one| one.cause.is_fault()) {
                 scan.note_failed_read();
             }
             gaps.extend(missing.iter().map(|period| (period.from, period.until)));
