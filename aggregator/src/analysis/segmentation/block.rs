@@ -5,7 +5,6 @@ use std::net::IpAddr;
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_common::time::Timestamp;
 
-use super::resolve::do_not_block;
 use super::site::{Devices, Site};
 use crate::state::alerts::{Endpoint, Facts};
 use crate::state::profile::Category;
@@ -47,9 +46,8 @@ impl Block {
         if addresses.is_empty() {
             return Err("the finding names no offender that has a current address and is not a medical device: choose one with --peer".to_owned());
         }
-        if let Some(prefix) = do_not_block(site)
-            .iter()
-            .find(|prefix| addresses.iter().any(|ip| prefix.0.contains(ip)))
+        if let Some(prefix) =
+            site.do_not_block.iter().find(|prefix| addresses.iter().any(|ip| prefix.0.contains(ip)))
         {
             return Err(format!(
                 "{prefix} is a central station or on the do-not-block list of {}",

@@ -9,7 +9,6 @@ use super::ruleset::{DNS, DO_NOT_BLOCK, NTP};
 use super::sample;
 use super::site::{Devices, Site};
 use super::traffic::{Conversation, History};
-use crate::state::devices::Device;
 use crate::state::evidence::Field;
 use crate::state::segmentation::{
     Definition, Direction, Peer, Prefix, Protocol, Resolution, Role, Verdict,
@@ -27,22 +26,6 @@ const COMMON_CLASSES: [&str; 4] = ["computer", "workstation", "dicom-node", "hl7
 
 fn parsed(prefixes: &[&str]) -> Vec<Prefix> {
     prefixes.iter().filter_map(|text| text.parse().ok()).collect()
-}
-
-fn addresses_where(site: &Site, is_wanted: impl Fn(&Device) -> bool) -> BTreeSet<Prefix> {
-    site.select(is_wanted)
-        .into_iter()
-        .flat_map(|id| site.addresses(id))
-        .map(|ip| Prefix::from(*ip))
-        .collect()
-}
-
-/// The site's list and its central stations.
-pub(super) fn do_not_block(site: &Site) -> BTreeSet<Prefix> {
-    let mut all =
-        addresses_where(site, |device| device.value(Field::Class) == Some("central-station"));
-    all.extend(&site.do_not_block);
-    all
 }
 
 /// Resolves a policy, and describes the bindings that it had to infer or could not make.
@@ -79,12 +62,12 @@ pub(crate) fn resolve(definition: &Definition, history: &History<'_>) -> (Resolu
                     .iter()
                     .filter_map(|id| site.value(*id, Field::Vendor))
                     .collect();
-                addresses_where(site, |device| {
+                site.addresses_where(|device| {
                     device.value(Field::Vendor).is_some_and(|own| vendors.contains(own))
                 })
             }
             Peer::Name(name) => addresses_named(history, name),
-            Peer::Role(name) if name == DO_NOT_BLOCK => do_not_block(site),
+            Peer::Role(name) if name == DO_NOT_BLOCK => site.do_not_block.clone(),
             Peer::Role(_) if bound(peer).is_some() => BTreeSet::new(),
             Peer::Role(name) if name == DNS || name == NTP => {
                 let servers = servers(history, if name == DNS { 53 } else { 123 });
@@ -142,13 +125,11 @@ pub(crate) fn resolve(definition: &Definition, history: &History<'_>) -> (Resolu
 
 /// Takes away the device addresses that are no longer current, and adds the present do-not-block list.
 pub(crate) fn refreshed(mut resolution: Resolution, site: &Site) -> Resolution {
-    let prefixes = do_not_block(site);
-    let listed: AddressSet = prefixes.iter().copied().collect();
     resolution
         .devices
-        .retain(|ip, device| site.addresses(*device).contains(ip) && !listed.contains(*ip));
+        .retain(|ip, device| site.addresses(*device).contains(ip) && !site.exempt.contains(*ip));
     let exempt = resolution.peers.entry(Peer::role(DO_NOT_BLOCK)).or_default();
-    exempt.extend(prefixes);
+    exempt.extend(&site.do_not_block);
     exempt.sort_unstable();
     exempt.dedup();
     resolution
@@ -164,11 +145,10 @@ pub(crate) fn protected(resolution: &Resolution, site: &Site) -> Devices {
 
 /// One line for each subject that rules with these addresses do not cover.
 pub(crate) fn left_out(subjects: &Devices, resolution: &Resolution, site: &Site) -> Vec<String> {
-    let listed: AddressSet = do_not_block(site).into_iter().collect();
     let line = |id| {
         let reason = match site.addresses(id) {
             [] => "has no current, undisputed address here",
-            addresses if addresses.iter().any(|ip| listed.contains(*ip)) => {
+            addresses if addresses.iter().any(|ip| site.exempt.contains(*ip)) => {
                 "is a central station or on the do-not-block list"
             }
             _ => "has an address that was not in the approved simulation",
@@ -196,7 +176,7 @@ pub(crate) fn unbound(
 fn addresses_named(history: &History<'_>, name: &str) -> BTreeSet<Prefix> {
     let is_same = |other: &str| other.trim_end_matches('.').eq_ignore_ascii_case(name);
     let mut found =
-        addresses_where(history.site, |device| device.value(Field::Hostname).is_some_and(is_same));
+        history.site.addresses_where(|device| device.value(Field::Hostname).is_some_and(is_same));
     let reached = history.conversations.iter().filter(|one| {
         one.direction == Direction::Outbound && one.totals.names.iter().any(|own| is_same(own))
     });
@@ -206,7 +186,7 @@ fn addresses_named(history: &History<'_>, name: &str) -> BTreeSet<Prefix> {
 
 /// The internal hosts that serve a UDP port to any device of the site, so that a standby server is included.
 fn servers(history: &History<'_>, port: u16) -> BTreeSet<Prefix> {
-    let mut found = addresses_where(history.site, |device| {
+    let mut found = history.site.addresses_where(|device| {
         device
             .services
             .iter()

@@ -2,8 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::addresses::AddressSet;
-use super::resolve::{do_not_block, left_out, resolve};
+use super::resolve::{left_out, resolve};
 use super::ruleset::Ruleset;
 use super::sample;
 use super::traffic::{Conversation, History};
@@ -19,7 +18,6 @@ pub(crate) fn simulate<'a>(
     let (site, definition) = (history.site, &policy.content.definition);
     let (resolution, notes) = resolve(definition, history);
     let rules = Ruleset::new(definition, &resolution);
-    let exempt: AddressSet = do_not_block(site).into_iter().collect();
     let (mut flows, mut blocked) = (0, Vec::new());
     let is_other_end = |_: &Conversation, next: &Conversation| {
         next.direction == Direction::Inbound
@@ -27,12 +25,14 @@ pub(crate) fn simulate<'a>(
     };
     for ends in history.conversations.chunk_by(is_other_end) {
         flows += ends.first().map_or(0, |one| one.totals.flows);
-        blocked.extend(ends.iter().filter(|one| !exempt.contains(one.address)).find_map(|one| {
-            Some((
-                one,
-                rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port)?.clone(),
-            ))
-        }));
+        blocked.extend(ends.iter().filter(|one| !site.exempt.contains(one.address)).find_map(
+            |one| {
+                Some((
+                    one,
+                    rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port)?.clone(),
+                ))
+            },
+        ));
     }
     blocked.sort_by_key(|(one, _)| Reverse((one.answered, one.totals.flows)));
 

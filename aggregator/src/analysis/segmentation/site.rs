@@ -10,6 +10,7 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
+use super::addresses::AddressSet;
 use super::suspicion::Suspicions;
 use crate::analysis::classify::Knowledge;
 use crate::analysis::profiling::explain;
@@ -43,7 +44,10 @@ pub(crate) struct Site {
     /// The present holder of each address that a device has used.
     pub(crate) holders: BTreeMap<IpAddr, DeviceId>,
     pub(super) networks: Vec<Prefix>,
-    pub(super) do_not_block: Vec<Prefix>,
+    /// The site's do-not-block list and its central stations.
+    pub(super) do_not_block: BTreeSet<Prefix>,
+    /// `do_not_block`, indexed for lookups.
+    pub(super) exempt: AddressSet,
     pub(super) suspicions: Suspicions,
     pub(super) silent_sensors: Vec<String>,
     wholes: BTreeMap<DeviceId, DeviceId>,
@@ -81,7 +85,22 @@ impl Site {
                 }
             }
         }
-        sites.into_values().map(|site| site.without_stale().without_disputes()).collect()
+        sites
+            .into_values()
+            .map(|site| site.without_stale().without_disputes().with_central_stations())
+            .collect()
+    }
+
+    fn with_central_stations(mut self) -> Self {
+        let is_station = |device: &Device| device.value(Field::Class) == Some("central-station");
+        self.do_not_block.extend(self.addresses_where(is_station));
+        self.exempt = self.do_not_block.iter().copied().collect();
+        self
+    }
+
+    pub(super) fn addresses_where(&self, is_wanted: impl Fn(&Device) -> bool) -> BTreeSet<Prefix> {
+        let addresses = self.select(is_wanted).into_iter().flat_map(|id| self.addresses(id));
+        addresses.map(|ip| Prefix::from(*ip)).collect()
     }
 
     fn new(state: &State, tenant: &TenantId, id: &SiteId) -> Self {
@@ -98,7 +117,8 @@ impl Site {
             hosts: BTreeMap::new(),
             holders: BTreeMap::new(),
             networks: networks.map(|row| Prefix(row.network.prefix)).collect(),
-            do_not_block: state.do_not_block(tenant, id).to_vec(),
+            do_not_block: state.do_not_block(tenant, id).iter().copied().collect(),
+            exempt: AddressSet::default(),
             suspicions: Suspicions::at(state, tenant, id),
             silent_sensors: silent.map(|sensor| sensor.name.clone()).collect(),
             wholes: BTreeMap::new(),
