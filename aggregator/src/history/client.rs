@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use data_encoding::BASE64;
+use rustls::InvalidMessage;
 use url::Url;
 
 use crate::config::ClickHouseConfig;
@@ -122,17 +123,26 @@ impl Client {
             // Servers close idle connections after as little as three seconds.
             let request =
                 request.config().timeout_global(Some(left)).max_idle_age(Duration::from_secs(2));
-            match request.build().send(body).map_err(|cause| cause.to_string()).and_then(answer) {
+            match request.build().send(body).map_err(|cause| describe(&cause)).and_then(answer) {
                 Ok(bytes) => return Ok(bytes),
-                // The TLS library's words for an answer in plain text.
-                Err(cause) if cause.contains("InvalidContentType") => {
-                    failures.push(format!("{url}: this port does not speak TLS"));
-                }
                 Err(cause) => failures.push(format!("{url}: {cause}")),
             }
             self.preferred.store(number + 1, Ordering::Relaxed);
         }
         Err(HistoryError(failures.join("; ")))
+    }
+}
+
+fn describe(cause: &ureq::Error) -> String {
+    let tls = match cause {
+        ureq::Error::Io(cause) => cause.get_ref().and_then(|inner| inner.downcast_ref()),
+        _ => None,
+    };
+    match tls {
+        Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType)) => {
+            "this port does not speak TLS".to_owned()
+        }
+        _ => cause.to_string(),
     }
 }
 

@@ -145,6 +145,23 @@ fn configured_names_and_urls_are_checked() {
 }
 
 #[test]
+fn an_https_url_for_a_plain_port_is_explained() {
+    use std::io::{Read, Write};
+
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let config = format!("url = 'https://{}'", listener.local_addr().unwrap());
+    let history = History::new(toml::from_str(&config).unwrap()).unwrap();
+    std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        stream.write_all(b"HTTP/1.0 400 Bad Request\r\n\r\n").unwrap();
+        // Closing with unread data would reset the connection.
+        let _ = stream.read_to_end(&mut Vec::new());
+    });
+    let error = history.migrate().unwrap_err().to_string();
+    assert!(error.ends_with("this port does not speak TLS"), "{error}");
+}
+
+#[test]
 fn spans_count_once_join_within_an_hour_and_expire() {
     let mut fleet = Fleet::at(&["a"]);
     for span in [
