@@ -101,8 +101,19 @@ pub(crate) fn fetch(
     if !missing.is_empty() {
         meta["missing"] = missing.into();
     }
+    keep_queried_sites(&mut meta, &query);
     resolve::check_filters(&client, &query, rows > 0)?;
     Ok(Fetched { rows, meta, query, limit, more: pages.more() })
+}
+
+/// A silent sensor at a site that the query excludes does not make its answer incomplete.
+fn keep_queried_sites(meta: &mut Value, query: &Query) {
+    let sites: Vec<_> = query.iter().filter(|one| one.0 == "site").map(|one| &one.1).collect();
+    if let Some(Value::Array(partial)) = meta.get_mut("partial_sites")
+        && !sites.is_empty()
+    {
+        partial.retain(|id| sites.iter().any(|site| id == site.as_str()));
+    }
 }
 
 /// Like [`fetch`], for a short list that is needed whole.
@@ -192,8 +203,26 @@ pub fn caveats(meta: &Value) {
         meta["partial_sites"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     if !partial.is_empty() {
         let sites = partial.join(", ");
-        note(&format!(
-            "note: what was seen lately is incomplete: no word from a sensor at {sites}"
-        ));
+        note(&format!("note: recent data is incomplete: a sensor is not reporting at {sites}"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_the_queried_sites_count_as_incomplete() {
+        for (filter, value, expected) in [
+            ("site", "b", json!(["b"])),
+            ("site", "c", json!([])),
+            ("class", "b", json!(["a", "b"])),
+        ] {
+            let mut meta = json!({ "partial_sites": ["a", "b"] });
+            keep_queried_sites(&mut meta, &vec![(filter, value.to_owned())]);
+            assert_eq!(meta["partial_sites"], expected, "{filter}={value}");
+        }
     }
 }
