@@ -35,4 +35,6 @@ pub const TARGETS: &[Target] = &[
     Target { name: "packs", run: |bytes| _ = fuzzing::packs(bytes) },
     Target { name: "phrases", run: |bytes| _ = fuzzing::phrases(bytes) },
     Target { name: "tables", run: |bytes| _ = fuzzing::tables(bytes) },
+    Target { name: "stored", run: |bytes| _ = wardmesh_aggregator::history::fuzz_stored(bytes) },
+    Target { name: "proxy", run: |bytes| _ = wardmesh_sensor::uplink::fuzz_proxy(bytes) },
 ];

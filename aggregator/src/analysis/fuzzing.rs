@@ -11,6 +11,7 @@ use super::remote_access::window::Window;
 use super::search::Order;
 use super::{advisories, cmms, feeds, networks, recalls, registry, sbom, segmentation};
 use crate::state::sboms::Model;
+use crate::state::segmentation::{Peer, Ports, Protocol};
 
 /// CSV and workbooks, as equipment, subnet, lease and MAC registry lists.
 pub fn tables(bytes: &[u8]) -> bool {
@@ -38,14 +39,19 @@ pub fn packs(bytes: &[u8]) -> bool {
     ImportedPack::compile("fuzzed", &String::from_utf8_lossy(bytes)).is_ok()
 }
 
-/// Version ranges, product identifiers, maintenance windows and sort orders. A second line is a version.
+/// Version ranges, product identifiers, maintenance windows, sort orders and policy terms.
+/// A second line is a version.
 pub fn phrases(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let (text, version) = text.split_once('\n').unwrap_or((&text, ""));
     let range = advisories::range::Range::read(text);
     std::hint::black_box(range.contains(version));
+    std::hint::black_box(advisories::name::Name::prose(text));
     range.first_unaffected(Some(version)).is_some()
         | advisories::identifier::Identifier::read(text).is_some()
         | text.parse::<Window>().is_ok()
         | text.parse::<Order>().is_ok()
+        | text.parse::<Peer>().is_ok()
+        | text.parse::<Ports>().is_ok()
+        | text.parse::<Protocol>().is_ok()
 }

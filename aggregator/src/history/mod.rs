@@ -92,3 +92,10 @@ fn day(at: Timestamp) -> u16 {
 fn midnight(day: u16) -> Timestamp {
     Timestamp::EPOCH.plus(DAY * day.into())
 }
+
+/// For `fuzz/`: whether the bytes are a ClickHouse row or a part of a rollup file.
+#[doc(hidden)]
+#[must_use]
+pub fn fuzz_stored(bytes: &[u8]) -> bool {
+    row::decode(&mut { bytes }).is_some() | crate::store::rollups::fuzzing::decode(bytes)
+}

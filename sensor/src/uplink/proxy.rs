@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
 use std::str::FromStr;
+use std::task::{Context, Poll, Waker};
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 use ipnet::IpNet;
@@ -151,6 +152,22 @@ async fn read_status(socket: &mut (impl AsyncRead + Unpin)) -> io::Result<u16> {
     let status =
         head.strip_prefix("HTTP/1.").and_then(|rest| rest.split_whitespace().nth(1)?.parse().ok());
     status.ok_or_else(|| io::Error::other("the proxy's response is not HTTP"))
+}
+
+/// For `fuzz/`: reads lines with a proxy's URL, `NO_PROXY` and a target, then the proxy's response.
+/// Returns whether the tunnel opened.
+#[must_use]
+pub fn fuzz(input: &[u8]) -> bool {
+    let mut parts = input.splitn(4, |byte| *byte == b'\n');
+    let mut line = || String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned();
+    let variables = ["HTTPS_PROXY", "NO_PROXY"].map(|name| (name.to_owned(), line()));
+    let target = line();
+    let proxy = Proxy::from_environment(&variables.into());
+    let Some(proxy) = proxy.filter(|proxy| proxy.applies_to(&target)) else { return false };
+    let mut socket = tokio::io::join(parts.next().unwrap_or_default(), tokio::io::sink());
+    // Reading from memory never waits.
+    let request = std::pin::pin!(proxy.request(&mut socket, &target));
+    matches!(request.poll(&mut Context::from_waker(Waker::noop())), Poll::Ready(Ok(())))
 }
 
 #[cfg(test)]

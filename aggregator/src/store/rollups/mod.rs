@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 
 mod bundle;
 mod disk;
+pub(crate) mod fuzzing;
 mod manifest;
 mod memtable;
 mod ranges;

@@ -67,7 +67,7 @@ impl Footer {
         out
     }
 
-    fn decode(bytes: &[u8], length: u64) -> Option<Self> {
+    pub(super) fn decode(bytes: &[u8], length: u64) -> Option<Self> {
         let mut fields = Fields(checked(bytes)?.strip_prefix(&MAGIC)?);
         let [day, received] = [fields.varint()?, fields.varint()?].map(Timestamp::from_nanos);
         let index = fields.varint()?;

@@ -1,0 +1,7 @@
+//! Fuzzes the readers of ClickHouse rows and rollup files.
+
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    _ = wardmesh_aggregator::history::fuzz_stored(bytes);
+});
