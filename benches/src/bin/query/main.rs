@@ -41,6 +41,9 @@ const PAGE: usize = 100;
 /// Vendors and classes repeat after so many devices: a filter by one of them matches this part.
 const KINDS: u64 = 20;
 
+/// How long classification may take after the devices are introduced.
+const CLASSIFIED_WITHIN: Duration = Duration::from_mins(5);
+
 /// Address blocks (IEEE OUI) of makers, in turn.
 const BLOCKS: [[u8; 3]; 4] = [[0, 9, 0xfb], [0, 0x50, 0x56], [0, 0x1b, 0x21], [0, 0x04, 0xac]];
 
@@ -67,6 +70,7 @@ fn bench() -> anyhow::Result<()> {
     let node = &cluster.mesh.nodes()[place];
     let pid = node.child().context("the node has ended")?.id();
     let paths = if advisories == 0 {
+        wait_until_classified(&node.http_address, devices)?;
         pin_apart(&cluster, pid)?;
         paths(&node.http_address)?
     } else {
@@ -160,6 +164,25 @@ fn advisory(number: u64) -> serde_json::Value {
             "branches": [{"category": "product_name", "name": name, "branches": [range]}]}]},
         "vulnerabilities": [{"cve": format!("CVE-2026-{number:04}"), "product_status": {"known_affected": ["P"]}}],
     })
+}
+
+/// The leader classifies in the background, and the filters need its results.
+fn wait_until_classified(address: &str, devices: u64) -> anyhow::Result<()> {
+    let printers = devices.div_ceil(KINDS);
+    let deadline = Instant::now() + CLASSIFIED_WITHIN;
+    loop {
+        let answer = once(address, "/api/v1/devices/counts?by=class")?;
+        let counts: serde_json::Value = serde_json::from_str(&answer)?;
+        let has = |class: &str, expected: u64| {
+            let mut groups = counts["data"].as_array().into_iter().flatten();
+            groups.any(|group| group["values"]["class"] == class && group["count"] == expected)
+        };
+        if has("printer", printers) && has("ct-scanner", devices - printers) {
+            return Ok(());
+        }
+        anyhow::ensure!(Instant::now() < deadline, "the devices were not classified: {answer}");
+        std::thread::sleep(Duration::from_millis(250));
+    }
 }
 
 fn paths(address: &str) -> anyhow::Result<Vec<(&'static str, String, Aim)>> {
