@@ -112,7 +112,7 @@ fn keep_queried_sites(meta: &mut Value, query: &Query) {
     if let Some(Value::Array(partial)) = meta.get_mut("partial_sites")
         && !sites.is_empty()
     {
-        partial.retain(|id| sites.iter().any(|site| id == site.as_str()));
+        partial.retain(|id| sites.iter().any(|site| *id == site.to_lowercase()));
     }
 }
 
@@ -216,7 +216,7 @@ mod tests {
     #[test]
     fn only_the_queried_sites_count_as_incomplete() {
         for (filter, value, expected) in [
-            ("site", "b", json!(["b"])),
+            ("site", "B", json!(["b"])),
             ("site", "c", json!([])),
             ("class", "b", json!(["a", "b"])),
         ] {
