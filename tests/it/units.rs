@@ -96,7 +96,8 @@ fn listed(folder: &Path) -> PathBuf {
     let script = format!(
         "#!/bin/sh\nexport NOTIFY_SOCKET='{at}/notify' WATCHDOG_USEC=900000\ncase \"$*\" in\n\
         serve*) set -- strace -D -f -qq -s 0 -o '{at}'/calls.serve '{PROGRAM}' \"$@\" ;;\n\
-        *sensor*) set -- strace -D -f -qq -s 0 -o '{at}'/calls.sensor '{PROGRAM}' \"$@\" ;;\n\
+        *sensor*) NOTIFY_SOCKET=$NOTIFY_SOCKET.$2\n\
+        set -- strace -D -f -qq -s 0 -o '{at}'/calls.sensor '{PROGRAM}' \"$@\" ;;\n\
         *node-3*) set -- strace -D -f -qq -s 0 -o '{at}'/calls.aggregator '{PROGRAM}' \"$@\" ;;\n\
         *) set -- '{PROGRAM}' \"$@\" ;;\nesac\nexec \"$@\"\n"
     );
@@ -136,7 +137,10 @@ fn a_unit_allows_what_its_program_does() {
     }
     lay_wire();
     let mut world = World::found_with(listed, |_, _| {});
-    let systemd = UnixDatagram::bind(world.folder().join("notify")).unwrap();
+    let bind = |name| UnixDatagram::bind(world.folder().join(name)).unwrap();
+    // These sockets are never read. They fill up, and the nodes and the replay must work on.
+    let _stalled = ["notify", "notify.replay"].map(bind);
+    let systemd = bind("notify.run");
     systemd.set_nonblocking(true).unwrap();
     let site = world.site(&scenario("a", 20, 2, 1));
     drop(drained(world.replay(&site, "max")));

@@ -16,7 +16,7 @@ const COMMON: Layers = &[
     ("map", &[]),
     ("text", &[]),
     ("shutdown", &[]),
-    ("supervisor", &[]),
+    ("supervisor", &["offload"]),
     ("golden", &[]),
     ("fingerprint", &[]),
     ("advisory", &[]),
