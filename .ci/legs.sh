@@ -4,6 +4,8 @@ source .ci/lib.sh
 
 WARDMESH_BIN=$(realpath -m "${CARGO_TARGET_DIR:-target}/debug")
 export WARDMESH_BIN
+# Incremental compilation slows a first build down, so it is used only where its cache already exists.
+compgen -G "$WARDMESH_BIN/incremental/*" >/dev/null || export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
 fault_tools=(strace iproute2 libfaketime nftables)
 
 # Naming a test target makes Cargo resolve features as `cargo test --workspace` does, so no crate is compiled twice.
