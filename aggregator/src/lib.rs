@@ -15,6 +15,8 @@ mod divergence;
 mod exercises;
 pub mod export;
 pub mod facets;
+#[doc(hidden)]
+pub mod fuzzing;
 pub mod guides;
 pub mod history;
 pub mod housekeeping;

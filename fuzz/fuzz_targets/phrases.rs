@@ -3,5 +3,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    wardmesh_aggregator::analysis::fuzzing::phrases(bytes);
+    wardmesh_aggregator::fuzzing::phrases(bytes);
 });

@@ -3,5 +3,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    _ = wardmesh_aggregator::history::fuzz_stored(bytes);
+    _ = wardmesh_aggregator::fuzzing::stored(bytes);
 });

@@ -11,7 +11,7 @@ mod records;
 pub mod wire;
 
 pub use records::record;
-use wardmesh_aggregator::analysis::fuzzing;
+use wardmesh_aggregator::fuzzing;
 
 /// A target by its name, which is also that of its file of inputs.
 #[derive(Clone, Copy, Debug)]
@@ -35,6 +35,6 @@ pub const TARGETS: &[Target] = &[
     Target { name: "packs", run: |bytes| _ = fuzzing::packs(bytes) },
     Target { name: "phrases", run: |bytes| _ = fuzzing::phrases(bytes) },
     Target { name: "tables", run: |bytes| _ = fuzzing::tables(bytes) },
-    Target { name: "stored", run: |bytes| _ = wardmesh_aggregator::history::fuzz_stored(bytes) },
+    Target { name: "stored", run: |bytes| _ = fuzzing::stored(bytes) },
     Target { name: "proxy", run: |bytes| _ = wardmesh_sensor::uplink::fuzz_proxy(bytes) },
 ];

@@ -156,6 +156,7 @@ const AGGREGATOR: Layers = &[
     ("offline", &["analysis", "http", "policy_monitor", "state", "store", "traffic_rules"]),
     ("watcher", &["analysis", "raft", "replica", "state", "store"]),
     ("waiting", &["access", "http"]),
+    ("fuzzing", &["analysis", "history", "store"]),
     ("aggregator", ALL),
     ("cli", ALL),
 ];

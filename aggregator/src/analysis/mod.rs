@@ -11,8 +11,7 @@ pub mod files;
 pub(crate) mod finding_query;
 pub(crate) mod findings;
 pub(crate) mod flows;
-#[doc(hidden)]
-pub mod fuzzing;
+pub(crate) mod fuzzing;
 pub(crate) mod hunts;
 pub mod indicators;
 pub(crate) mod networks;

@@ -18,7 +18,7 @@ mod keys;
 pub(crate) mod lag;
 pub(crate) mod loss;
 mod read;
-mod row;
+pub(crate) mod row;
 mod schema;
 #[cfg(test)]
 mod tests;
@@ -91,11 +91,4 @@ fn day(at: Timestamp) -> u16 {
 
 fn midnight(day: u16) -> Timestamp {
     Timestamp::EPOCH.plus(DAY * day.into())
-}
-
-/// For `fuzz/`: whether the bytes are a ClickHouse row or a part of a rollup file.
-#[doc(hidden)]
-#[must_use]
-pub fn fuzz_stored(bytes: &[u8]) -> bool {
-    row::decode(&mut { bytes }).is_some() | crate::store::rollups::fuzzing::decode(bytes)
 }

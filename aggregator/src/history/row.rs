@@ -149,7 +149,7 @@ fn text(value: Option<impl ToString>) -> Text<'static> {
 }
 
 /// Reads the [`CONTENT`] of one row.
-pub(super) fn decode(input: &mut &[u8]) -> Option<StoredEvent> {
+pub(crate) fn decode(input: &mut &[u8]) -> Option<StoredEvent> {
     let row = Content::read(input)?;
     let (mac, ip) = (optional::<MacAddress>, optional::<IpAddr>);
     let peer = Peer { mac: mac(&row.peer_mac)?, ip: ip(&row.peer_ip)?, port: row.peer_port };
