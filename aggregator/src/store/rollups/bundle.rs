@@ -14,7 +14,7 @@ use super::disk::Stored;
 use super::segment::{self, damaged};
 use super::{Manifest, Rollups};
 
-const MAGIC: [u8; 4] = *b"WMRB";
+pub(super) const MAGIC: [u8; 4] = *b"WMRB";
 
 /// The rollups at one moment. Their files stay while it exists.
 pub(crate) struct Bundle {
@@ -67,7 +67,15 @@ impl Bundle {
 }
 
 fn read(file: &Path, folder: Option<&Path>) -> io::Result<(ClusterId, Manifest)> {
-    let mut input = BufReader::new(File::open(file)?);
+    read_from(BufReader::new(File::open(file)?), file, folder)
+}
+
+/// Checks a bundle and copies its segments into `folder`, if given. `file` names it in errors.
+pub(super) fn read_from(
+    mut input: impl BufRead,
+    file: &Path,
+    folder: Option<&Path>,
+) -> io::Result<(ClusterId, Manifest)> {
     let (mut magic, mut cluster, mut length, mut manifest) = ([0; 4], [0; 16], [0; 4], Vec::new());
     let head = [&mut magic[..], &mut cluster[..], &mut length[..]]
         .into_iter()
