@@ -156,7 +156,7 @@ const AGGREGATOR: Layers = &[
     ("offline", &["analysis", "http", "policy_monitor", "state", "store", "traffic_rules"]),
     ("watcher", &["analysis", "raft", "replica", "state", "store"]),
     ("waiting", &["access", "http"]),
-    ("fuzzing", &["analysis", "history", "store"]),
+    ("fuzzing", &["analysis", "history", "http", "raft", "store"]),
     ("aggregator", ALL),
     ("cli", ALL),
 ];

@@ -17,11 +17,15 @@ pub(super) struct Browser<'a> {
 
 impl Api {
     pub(super) fn browser<'a>(&'a self, headers: &'a HeaderMap) -> Browser<'a> {
-        Browser { settings: &self.sign_in, headers }
+        Browser::new(&self.sign_in, headers)
     }
 }
 
 impl<'a> Browser<'a> {
+    pub(super) fn new(settings: &'a SignInSettings, headers: &'a HeaderMap) -> Self {
+        Self { settings, headers }
+    }
+
     pub(super) fn header(&self, name: &str) -> Option<&'a str> {
         self.headers.get(name).map(|value| value.to_str().unwrap_or_default())
     }

@@ -18,6 +18,7 @@ use super::session::{CSRF_HEADER, csrf_token, random_secret};
 use super::warm::Warmer;
 use super::{Api, layers};
 
+pub(super) mod fuzzing;
 mod oidc;
 mod sign_in;
 

@@ -48,6 +48,7 @@ mod waiting;
 mod warm;
 
 pub use backend::Backend;
+pub(crate) use console::fuzzing::sign_in as fuzz_sign_in;
 pub use local::LocalApi;
 pub use openapi::openapi_json;
 pub use serve::{CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, serve};

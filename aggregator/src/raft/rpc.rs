@@ -27,7 +27,7 @@ mod tests;
 mod words;
 
 pub use change::{Change, ChangeError, Changed, Role};
-pub(super) use report::Report;
+pub(crate) use report::Report;
 pub use words::{
     Failure, HistoryFile, HistoryName, NodeStatus, Probed, Sender, SnapshotName, SnapshotOffer,
     Submitted,

@@ -35,7 +35,7 @@ fn encode(flow: &Flow, next: &str) -> String {
     BASE64URL_NOPAD.encode(format!("{} {} {next}", flow.secret, flow.redirect_uri).as_bytes())
 }
 
-fn decode(cookie: &str) -> Option<(Flow, String)> {
+pub(super) fn decode(cookie: &str) -> Option<(Flow, String)> {
     let text = String::from_utf8(BASE64URL_NOPAD.decode(cookie.as_bytes()).ok()?).ok()?;
     let mut parts = text.split(' ').map(str::to_owned);
     Some((Flow { secret: parts.next()?, redirect_uri: parts.next()? }, parts.next()?))

@@ -9,7 +9,7 @@ use crate::state::digest::Digest;
 
 /// The contents of [`NodeStatus::version`](super::NodeStatus::version).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::raft) struct Report {
+pub(crate) struct Report {
     /// The software version, without metadata.
     pub(in crate::raft) release: String,
     /// The newest apply version that the build supports.
@@ -20,7 +20,7 @@ pub(in crate::raft) struct Report {
 
 impl Report {
     /// Ignores unknown metadata. A build that names no apply version supports version 1.
-    pub(in crate::raft) fn parse(version: &str) -> Self {
+    pub(crate) fn parse(version: &str) -> Self {
         let (release, metadata) = version.split_once('+').unwrap_or((version, ""));
         let field = |key: &str, nth| metadata.split('.').skip_while(|word| *word != key).nth(nth);
         let index = field("digest", 1).and_then(|index| index.parse().ok());
