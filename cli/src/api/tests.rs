@@ -181,3 +181,14 @@ fn an_unencrypted_token_for_this_host_bypasses_the_proxy() {
     Client { proxying, ..client(&[&server.url]) }.get("/x", &[]).unwrap();
     assert!(proxy.requests().is_empty());
 }
+
+#[test]
+fn a_proxys_refusal_is_explained() {
+    for (status, explanation) in [(403, "forbids CONNECT"), (407, "needs a valid login")] {
+        let proxy = Fake::serve(move |_, _| (status, String::new()));
+        let proxying = Proxying::Always(Proxy::new(&proxy.url).unwrap());
+        let client = Client { proxying, ..client(&["http://node.test:8080"]) };
+        let failure = client.get("/x", &[]).unwrap_err().to_string();
+        assert!(failure.contains(explanation), "{failure}");
+    }
+}
