@@ -6,7 +6,7 @@ use clap::Subcommand;
 use serde_json::{Value, json};
 
 use super::{Period, Reason, path, show};
-use crate::access::Access;
+use crate::access::{Access, note};
 use crate::api::{Client, Query};
 use crate::failure::Failure;
 use crate::list;
@@ -187,7 +187,7 @@ impl Verb {
         let policy = client.post(&path, &body)?;
         show::status(&policy, access.output, out)?;
         if matches!(self, Self::Approve { site: None, .. }) {
-            show::unapproved_sites(&policy);
+            show::unapproved_sites(&policy).for_each(|warning| note(&warning));
         }
         Ok(())
     }

@@ -162,15 +162,15 @@ pub(super) fn status(policy: &Value, format: Format, out: &mut dyn Write) -> Res
     Ok(())
 }
 
-/// Names the simulated sites that an approval for all sites left out.
-pub(super) fn unapproved_sites(policy: &Value) {
-    for site in items(&policy["sites"]).iter().filter(|site| site["status"] == "simulated") {
+/// A warning for each simulated site that an approval for all sites left out.
+pub(super) fn unapproved_sites(policy: &Value) -> impl Iterator<Item = String> {
+    items(&policy["sites"]).iter().filter(|site| site["status"] == "simulated").map(|site| {
         let reason = match site["simulated_flows"].as_u64() {
             Some(0) => "its simulation saw no traffic",
             _ => "its rules cover no device",
         };
-        note(&format!("warning: {} was not approved, because {reason}", at(site, "/site")));
-    }
+        format!("warning: {} was not approved, because {reason}", at(site, "/site"))
+    })
 }
 
 /// One line for each site of a simulation.
@@ -237,5 +237,28 @@ fn drop_nulls(value: &mut Value) {
         }),
         Value::Array(items) => items.iter_mut().for_each(drop_nulls),
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn each_site_that_an_approval_left_out_is_named_with_its_reason() {
+        let policy = json!({"sites": [
+            {"site": "north", "status": "approved", "simulated_flows": 9},
+            {"site": "south", "status": "simulated", "simulated_flows": 0},
+            {"site": "west", "status": "simulated", "simulated_flows": 4},
+        ]});
+        assert_eq!(
+            unapproved_sites(&policy).collect::<Vec<_>>(),
+            [
+                "warning: south was not approved, because its simulation saw no traffic",
+                "warning: west was not approved, because its rules cover no device",
+            ]
+        );
     }
 }
