@@ -6,8 +6,9 @@ use std::net::UdpSocket;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
+use wardmesh_cli::local::Child;
 
-use crate::harness::{PROGRAM, World, left_out, scenario, wait_until};
+use crate::harness::{PROGRAM, Site, World, left_out, scenario, wait_until};
 
 /// Packets to and from the server, by client, server and TCP port.
 fn totals(events: &[Value]) -> BTreeMap<String, [u64; 2]> {
@@ -27,6 +28,21 @@ fn totals(events: &[Value]) -> BTreeMap<String, [u64; 2]> {
     totals
 }
 
+/// Starts a sensor that accepts exports from 127.0.0.1 at the returned address.
+fn collector(world: &World, site: &Site) -> (Child, String) {
+    let address = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let mut config: toml::Table = fs::read_to_string(&site.files.config).unwrap().parse().unwrap();
+    config.remove("capture");
+    let source =
+        format!("[[source]]\ntype = 'netflow'\nlisten = '{address}'\nexporters = ['127.0.0.1/32']");
+    fs::write(&site.files.config, format!("{config}\n{source}")).unwrap();
+    let sensor = world.mesh.start_sensor(&site.files, &["run".into()]).unwrap();
+    wait_until("the sensor listens", || {
+        fs::read_to_string(sensor.log()).unwrap().contains("started")
+    });
+    (sensor, address)
+}
+
 #[test]
 fn every_version_gives_the_connections_of_the_capture() {
     if Command::new("softflowd").arg("-h").output().is_err() {
@@ -36,18 +52,7 @@ fn every_version_gives_the_connections_of_the_capture() {
     let versions = [("a", "-v 5"), ("b", "-v 9"), ("c", "-v 10"), ("d", "-v 10 -b -A nano")];
     let sites = versions.map(|(name, flags)| {
         let site = world.site(&scenario(name, 18, 1, 1));
-        let address = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
-        let mut config: toml::Table =
-            fs::read_to_string(&site.files.config).unwrap().parse().unwrap();
-        config.remove("capture");
-        let source = format!(
-            "[[source]]\ntype = 'netflow'\nlisten = '{address}'\nexporters = ['127.0.0.1/32']"
-        );
-        fs::write(&site.files.config, format!("{config}\n{source}")).unwrap();
-        let sensor = world.mesh.start_sensor(&site.files, &["run".into()]).unwrap();
-        wait_until("the sensor listens", || {
-            fs::read_to_string(sensor.log()).unwrap().contains("started")
-        });
+        let (sensor, address) = collector(&world, &site);
         let mut softflowd = Command::new("softflowd");
         softflowd.current_dir(world.folder()).args(["-d", "-c", "none", "-n", &address, "-r"]);
         softflowd.arg(site.capture.file_name().unwrap()).args(flags.split(' '));
@@ -70,4 +75,15 @@ fn every_version_gives_the_connections_of_the_capture() {
             assert!(!is_due || devices.contains(server), "{flags}: {server} is not listed");
         }
     }
+}
+
+#[test]
+fn an_unlisted_exporter_is_named_in_the_log() {
+    let world = World::found();
+    let (sensor, address) = collector(&world, &world.site(&scenario("a", 18, 1, 1)));
+    UdpSocket::bind("127.0.0.2:0").unwrap().send_to(&[0, 5], address).unwrap();
+    wait_until("the warning", || {
+        let log = fs::read_to_string(sensor.log()).unwrap();
+        log.lines().any(|line| line.contains("not in 'exporters'") && line.contains("127.0.0.2"))
+    });
 }
