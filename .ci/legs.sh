@@ -4,8 +4,9 @@ source .ci/lib.sh
 
 WARDMESH_BIN=$(realpath -m "${CARGO_TARGET_DIR:-target}/debug")
 export WARDMESH_BIN
-# Incremental compilation slows a first build down, so it is used only where its cache already exists.
-compgen -G "$WARDMESH_BIN/incremental/*" >/dev/null || export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
+# Where there is no developer's build to reuse, compile faster: without the incremental cache and line tables.
+compgen -G "$WARDMESH_BIN/incremental/*" >/dev/null \
+    || export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0} CARGO_PROFILE_DEV_DEBUG=${CARGO_PROFILE_DEV_DEBUG:-false}
 fault_tools=(strace iproute2 libfaketime nftables)
 
 # Naming a test target makes Cargo resolve features as `cargo test --workspace` does, so no crate is compiled twice.
