@@ -39,12 +39,17 @@ const CASES: &[(&str, &str, Damage)] = &[
 ];
 
 impl Damage {
-    fn to(self, whole: &[u8]) -> Vec<u8> {
+    fn to(self, whole: &[u8], ending: &str) -> Vec<u8> {
         let mut bytes = whole.to_vec();
-        let place = |thousandths| whole.len() * thousandths / 1_000;
+        let offset = |thousandths| whole.len() * thousandths / 1_000;
+        // Archive records are verified when they are read, and an event query reads only those with batches.
+        let place = |thousandths| match ending {
+            "wmar" => nearest_batch(whole, offset(thousandths)),
+            _ => offset(thousandths),
+        };
         match self {
             Flip(at) => bytes[place(at)] ^= 0x20,
-            Cut(at) => bytes.truncate(place(at)),
+            Cut(at) => bytes.truncate(offset(at)),
             Zeros(at) => {
                 let end = whole.len().min(place(at) + 4_096);
                 bytes[place(at)..end].fill(0);
@@ -52,6 +57,12 @@ impl Damage {
         }
         bytes
     }
+}
+
+/// The offset of the batch frame that starts nearest to `offset`.
+fn nearest_batch(archive: &[u8], offset: usize) -> usize {
+    let starts = (0..archive.len()).filter(|start| archive[*start..].starts_with(b"WMSH"));
+    starts.min_by_key(|start| start.abs_diff(offset)).expect("the file holds a batch")
 }
 
 /// The largest file of a folder with an ending, but the newest snapshot: older ones are not read.
@@ -111,7 +122,7 @@ fn damage_is_named_and_the_others_serve() {
         world.kill(node);
         let path = target(&world.data(node, folder), ending);
         let bytes = std::fs::read(&path).unwrap();
-        std::fs::write(&path, damage.to(&bytes)).unwrap();
+        std::fs::write(&path, damage.to(&bytes, ending)).unwrap();
         // A majority takes commands.
         world.mesh.add_site("renamed", &format!("during case {number}")).unwrap();
         let found = started(&mut world, node, &sites[0], &whole);
