@@ -18,7 +18,6 @@ mod http;
 pub use delivery::DeliveryConfig;
 pub use endpoint::{EndpointConfig, RaftConfig};
 pub use file::{Extras, RollupsConfig};
-pub(crate) use history::ClickHouseConfig;
 
 use crate::access::AdminToken;
 use crate::access::oidc::{Oidc, OidcConfig};

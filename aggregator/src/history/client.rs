@@ -9,7 +9,7 @@ use data_encoding::BASE64;
 use rustls::InvalidMessage;
 use url::Url;
 
-use crate::config::ClickHouseConfig;
+use super::ClickHouseConfig;
 use crate::outbound::{Trust, is_loopback};
 
 /// Leaves an API request time to report the missing period.

@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
 
-use crate::config::ClickHouseConfig;
 use crate::state::shipped::Span;
 
 mod binary;
 mod client;
+mod config;
 pub(crate) mod coverage;
 mod filter;
 mod keys;
@@ -24,6 +24,7 @@ mod schema;
 mod tests;
 
 pub(crate) use client::HistoryError;
+pub(crate) use config::ClickHouseConfig;
 pub(crate) use keys::KeyFilter;
 pub(crate) use read::{Recall, Recalled};
 pub(crate) use row::encode;
