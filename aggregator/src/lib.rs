@@ -8,6 +8,7 @@ pub mod backfill;
 pub mod backup;
 mod classifier;
 pub mod cli;
+mod command_log;
 pub mod config;
 pub mod correlate;
 mod dispatcher;

@@ -5,7 +5,6 @@
 use std::io::{self, Read, Write};
 use std::sync::Arc;
 
-use bytes::Bytes;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -28,7 +27,7 @@ use crate::state::snapshot::Picture;
 use crate::state::{DEVICES_MAX, State};
 use crate::store::archive::FileName;
 use crate::store::rollups::Rollups;
-use crate::store::{CommandLog, DeviceResolver, Store};
+use crate::store::{DeviceResolver, Store};
 
 /// The `first` entry under which peers ask for a rollup file. No archive file has it, so earlier releases answer "not found".
 pub(crate) const ROLLUP_FILES: u64 = u64::MAX;
@@ -293,24 +292,5 @@ impl DeviceResolver for Replica {
         event: &ArchivedEvent,
     ) -> Option<DeviceId> {
         self.state().device_of(batch.sensor, interface, event)
-    }
-}
-
-impl CommandLog for LogStore {
-    fn read(&self, index: u64) -> io::Result<Option<Bytes>> {
-        if !self.kept().contains(&index) {
-            // An entry of Raft's own and one that is not here are different answers.
-            return Err(io::ErrorKind::NotFound.into());
-        }
-        let stored = Self::read(self, index)?;
-        Ok(stored.filter(|stored| stored.is_command()).map(|stored| stored.bytes().clone()))
-    }
-
-    fn first(&self) -> u64 {
-        self.kept().start
-    }
-
-    fn bytes_from(&self, index: u64) -> u64 {
-        Self::bytes_from(self, index)
     }
 }

@@ -19,6 +19,7 @@ use wardmesh_common::space::{Level, Space, is_full};
 use super::types::{Entry, LogId, TypeConfig, Vote};
 use super::{REPLACE, folder};
 
+mod commands;
 mod mark;
 mod reader;
 mod record;

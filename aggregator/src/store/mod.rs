@@ -3,12 +3,10 @@
 //! The latest rows wait in memory, all others lie in archive files that know whom they are about; so
 //! an event can be found as soon as it is applied, and nothing has to be built for it.
 
-use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use bytes::Bytes;
 use parking_lot::Mutex;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::space::Space;
@@ -30,6 +28,7 @@ mod row;
 mod subject;
 mod walk;
 
+pub use crate::command_log::CommandLog;
 pub use error::StoreError;
 pub use query::{
     DeviceResolver, EVENTS_PER_PAGE_MAX, EventPage, EventQuery, EventRef, NotAnEventRef,
@@ -43,22 +42,6 @@ use self::rollups::Rollups;
 
 /// The rows of one entry's applied batches.
 pub(crate) type Rows = Arc<[AppliedBatch]>;
-
-/// Where committed commands can be read back by log index: the Raft log.
-pub trait CommandLog: Send + Sync {
-    /// The bytes of `Command::encode` at a log index; `None` for an entry of Raft's own.
-    ///
-    /// # Errors
-    /// `NotFound` where the log has no such entry, purged or not yet written: the archive must
-    /// never take that for an entry without a command. Others where the log cannot be read.
-    fn read(&self, index: u64) -> io::Result<Option<Bytes>>;
-
-    /// The first log index that is not purged.
-    fn first(&self) -> u64;
-
-    /// Bytes of the entries from an index on, about.
-    fn bytes_from(&self, index: u64) -> u64;
-}
 
 /// A node's store.
 pub struct Store {
