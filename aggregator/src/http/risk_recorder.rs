@@ -15,7 +15,7 @@ use super::principal::Principal;
 use super::problem::Problem;
 use super::survey::{aside, device_within, visible_devices};
 use super::{Api, Backend};
-use crate::analysis::risk::Assessor;
+use crate::analysis::risk::{Assessor, tally};
 use crate::state::command::Action;
 use crate::state::decisions::{Decision, Intent};
 use crate::state::devices::Device;
@@ -93,7 +93,7 @@ fn measure(
         .collect();
     let mut count = |site: Option<SiteId>, device: &Device| {
         if let Some((scorer, tally)) = scopes.get_mut(&site) {
-            scorer.assess(device, None, |risk| tally.add(risk.score()));
+            scorer.assess(device, None, |risk| tally::add(tally, risk.score()));
         }
     };
     for device in visible_devices(api, everywhere) {

@@ -18,7 +18,7 @@ mod concerns;
 mod end_of_life;
 mod remedy;
 mod score;
-mod tally;
+pub(crate) mod tally;
 
 pub(crate) use concerns::OpenFinding;
 use concerns::{Cause, Concern};

@@ -3,29 +3,27 @@
 use super::LEVELS;
 use crate::state::risk_history::RiskTally;
 
-impl RiskTally {
-    pub(crate) fn add(&mut self, score: u8) {
-        self.levels.resize(LEVELS.len(), 0);
-        for (count, (_, scores)) in self.levels.iter_mut().zip(&LEVELS) {
-            *count += u64::from(scores.contains(&score));
-        }
-        self.score_sum += u64::from(score);
-        self.max_score = self.max_score.max(score);
+pub(crate) fn add(tally: &mut RiskTally, score: u8) {
+    tally.levels.resize(LEVELS.len(), 0);
+    for (count, (_, scores)) in tally.levels.iter_mut().zip(&LEVELS) {
+        *count += u64::from(scores.contains(&score));
     }
+    tally.score_sum += u64::from(score);
+    tally.max_score = tally.max_score.max(score);
+}
 
-    pub(crate) fn merge(&mut self, other: &Self) {
-        self.levels.resize(LEVELS.len(), 0);
-        self.levels.iter_mut().zip(&other.levels).for_each(|(count, more)| *count += more);
-        self.score_sum += other.score_sum;
-        self.max_score = self.max_score.max(other.max_score);
-    }
+pub(crate) fn merge(tally: &mut RiskTally, other: &RiskTally) {
+    tally.levels.resize(LEVELS.len(), 0);
+    tally.levels.iter_mut().zip(&other.levels).for_each(|(count, more)| *count += more);
+    tally.score_sum += other.score_sum;
+    tally.max_score = tally.max_score.max(other.max_score);
+}
 
-    pub(crate) fn devices(&self) -> u64 {
-        self.levels.iter().sum()
-    }
+pub(crate) fn devices(tally: &RiskTally) -> u64 {
+    tally.levels.iter().sum()
+}
 
-    /// The mean score, to one decimal place.
-    pub(crate) fn mean(&self) -> f64 {
-        (self.score_sum as f64 * 10.0 / self.devices().max(1) as f64).round() / 10.0
-    }
+/// The mean score, to one decimal place.
+pub(crate) fn mean(tally: &RiskTally) -> f64 {
+    (tally.score_sum as f64 * 10.0 / devices(tally).max(1) as f64).round() / 10.0
 }

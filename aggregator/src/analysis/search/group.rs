@@ -8,6 +8,7 @@ use wardmesh_common::id::SiteId;
 
 use super::{Attribute, Entry, Selection};
 use crate::analysis::risk::Remedy;
+use crate::analysis::risk::tally;
 use crate::state::risk_history::RiskTally;
 
 /// Devices that an action names.
@@ -82,7 +83,7 @@ impl<'a> Selection<'a> {
         let column = &self.index.columns[Attribute::Site as usize];
         let mut by_cell = vec![RiskTally::default(); column.len()];
         for entry in &self.entries {
-            by_cell[entry.cells[Attribute::Site as usize] as usize].add(entry.score);
+            tally::add(&mut by_cell[entry.cells[Attribute::Site as usize] as usize], entry.score);
         }
         let mut total = RiskTally::default();
         for (cell, tally) in (0..).zip(&by_cell) {
@@ -90,7 +91,7 @@ impl<'a> Selection<'a> {
                 let names = Attribute::Site.shown(column.get(cell));
                 names.filter(|name| sites.iter().any(|site| site.as_str() == *name)).count()
             });
-            (0..times).for_each(|_| total.merge(tally));
+            (0..times).for_each(|_| tally::merge(&mut total, tally));
         }
         total
     }

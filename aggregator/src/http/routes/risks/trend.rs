@@ -10,6 +10,7 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 
 use crate::analysis::risk::LEVELS;
+use crate::analysis::risk::tally;
 use crate::http::Api;
 use crate::http::backend::Consistency;
 use crate::http::form::time;
@@ -46,8 +47,8 @@ impl RiskDay {
         Self {
             date: format!("{:.10}", time(*at)),
             measured_at: (day(*at) < today).then(|| time(*at)),
-            devices: tally.devices(),
-            mean_score: tally.mean(),
+            devices: tally::devices(tally),
+            mean_score: tally::mean(tally),
             max_score: tally.max_score,
             levels: names.zip(tally.levels.iter().copied()).collect(),
         }
@@ -85,8 +86,9 @@ pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Respons
     let view = api.view(&asked);
     let (today, mut days) = (day(view.at()), recorded(&view, sites.as_deref()));
     days.insert(today, (view.at(), present));
-    let shown =
-        days.range(today.saturating_sub(period - 1)..).filter(|(_, one)| one.1.devices() > 0);
+    let shown = days
+        .range(today.saturating_sub(period - 1)..)
+        .filter(|(_, one)| tally::devices(&one.1) > 0);
     let taken =
         paging.take(shown, |(day, _)| day.to_be_bytes(), |(_, one)| RiskDay::of(one, today))?;
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
@@ -100,7 +102,8 @@ fn recorded(view: &View<'_>, sites: Option<&[SiteId]>) -> BTreeMap<u64, (Timesta
     });
     let mut days = BTreeMap::new();
     for (at, tally) in chosen.flat_map(|row| &row.days) {
-        days.entry(day(*at)).or_insert_with(|| (*at, RiskTally::default())).1.merge(tally);
+        let (_, total) = days.entry(day(*at)).or_insert_with(|| (*at, RiskTally::default()));
+        tally::merge(total, tally);
     }
     days
 }
