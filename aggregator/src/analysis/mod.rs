@@ -25,3 +25,4 @@ pub(crate) mod sbom;
 pub(crate) mod search;
 pub(crate) mod segmentation;
 pub(crate) mod summary;
+pub(crate) mod traffic_rules;

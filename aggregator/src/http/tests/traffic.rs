@@ -70,12 +70,13 @@ impl Ward {
     /// Runs the traffic rules. Returns the sorted titles of a rule's findings.
     async fn findings(&self, rule: &str) -> Vec<String> {
         let evaluate = || {
-            crate::traffic_rules::evaluate(
+            crate::analysis::traffic_rules::evaluate(
                 self.fake.rollups.as_ref().unwrap(),
                 || self.fake.state.lock(),
                 0,
             )
             .unwrap()
+            .actions
         };
         for action in evaluate() {
             self.fake.propose(action).await.unwrap();
