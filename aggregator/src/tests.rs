@@ -15,6 +15,9 @@ use crate::backup;
 use crate::raft::snapshot::SnapshotFile;
 use crate::state::State;
 use crate::state::command::Command;
+use crate::state::decisions::Intent;
+use crate::state::receipt::Receipt;
+use crate::state::testkit::{Fleet, tenant};
 use crate::store::archive::Archive;
 
 fn fixture(name: &str) -> PathBuf {
@@ -36,7 +39,7 @@ fn image(snapshot: &Path) -> Vec<u8> {
 }
 
 /// The state in the released backup.
-pub(crate) fn released_state() -> State {
+fn released_state() -> State {
     State::read_to_end(&mut image(&fixture("backup.snapshot")).as_slice()).unwrap()
 }
 
@@ -46,6 +49,21 @@ fn the_released_snapshot_is_rewritten_byte_for_byte() {
     assert_eq!((state.apply_version(), state.applied(), state.sensor_count()), (1, 769, 9));
     state.write(&mut written).unwrap();
     assert!(written == image(&fixture("backup.snapshot")));
+}
+
+#[test]
+fn the_released_state_keeps_its_records_through_the_upgrade() {
+    let state = released_state();
+    let mut fleet = Fleet { now: state.at(), state };
+    let records = |fleet: &Fleet| {
+        let devices: Vec<_> = fleet.devices().iter().map(|device| device.id).collect();
+        let findings: Vec<_> = fleet.findings().into_iter().cloned().collect();
+        (devices, findings, fleet.state.policies(&tenant()).cloned().collect::<Vec<_>>())
+    };
+    let before = records(&fleet);
+    assert_eq!(fleet.decide(Intent::Upgrade(2)), Receipt::Accepted);
+    fleet.restart();
+    assert_eq!((fleet.state.apply_version(), records(&fleet)), (2, before));
 }
 
 #[test]

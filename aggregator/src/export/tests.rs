@@ -7,39 +7,18 @@ use super::message::Message;
 use crate::state::alerts::{Alert, AlertKey, Alerts};
 use crate::state::decisions::Intent;
 use crate::state::findings::Severity;
-use crate::state::sinks::{AddSink, Cursor, Filter, Format, Settings, SinkType, Topic};
-use crate::state::testkit::{Fleet, site, tenant};
+use crate::state::sinks::{AddSink, Cursor, Format, Settings, SinkType, Topic};
+use crate::state::testkit::{Fleet, sink, sink_filter, site, tenant};
 
 mod feed;
 mod formats;
 mod transport;
 mod worker;
 
-fn filter(topic: Topic) -> Filter {
-    Filter { topics: vec![topic], min_severity: Severity::Informational, sites: None }
-}
-
-pub(crate) fn sink(kind: SinkType, format: Format, topic: Topic) -> Box<AddSink> {
-    let settings = Settings {
-        name: "siem".to_owned(),
-        kind,
-        format,
-        filter: filter(topic),
-        url: None,
-        url_file: None,
-        secret_file: None,
-        ca: None,
-        username: None,
-        from: None,
-        to: Vec::new(),
-    };
-    Box::new(AddSink { settings, destination: String::new(), backfill: false, replace: false })
-}
-
 fn reader(topic: Topic) -> Reader {
     Reader {
         tenant: tenant(),
-        filter: filter(topic),
+        filter: sink_filter(topic),
         cursor: Cursor::default(),
         link_url: String::new(),
     }

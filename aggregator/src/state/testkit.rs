@@ -17,8 +17,9 @@ use super::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
 use super::decisions::{Decision, Intent};
 use super::devices::Device;
 use super::effects::Effects;
-use super::findings::Finding;
+use super::findings::{Finding, Severity};
 use super::receipt::{BatchReceipt, Receipt};
+use super::sinks::{AddSink, Filter, Format, Settings, SinkType, Topic};
 use crate::analysis::profiling::Profiler;
 
 /// Seconds after the scene's beginning, 2026-01-05T08:00:00Z.
@@ -82,6 +83,27 @@ pub(crate) fn from_ip(event: Event, ip: [u8; 4]) -> Event {
 pub(crate) fn to(event: Event, station: &str) -> Event {
     let peer = Peer { mac: Some(mac(station)), ip: None, port: Some(104) };
     Event { peer: Some(peer), ..event }
+}
+
+pub(crate) fn sink_filter(topic: Topic) -> Filter {
+    Filter { topics: vec![topic], min_severity: Severity::Informational, sites: None }
+}
+
+pub(crate) fn sink(kind: SinkType, format: Format, topic: Topic) -> Box<AddSink> {
+    let settings = Settings {
+        name: "siem".to_owned(),
+        kind,
+        format,
+        filter: sink_filter(topic),
+        url: None,
+        url_file: None,
+        secret_file: None,
+        ca: None,
+        username: None,
+        from: None,
+        to: Vec::new(),
+    };
+    Box::new(AddSink { settings, destination: String::new(), backfill: false, replace: false })
 }
 
 /// The last place of a lane.

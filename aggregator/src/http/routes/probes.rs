@@ -111,7 +111,7 @@ struct Version {
     responses((status = 200, body = Version)))]
 async fn version() -> Json<Version> {
     Json(Version {
-        name: env!("CARGO_PKG_NAME"),
+        name: "wardmesh-aggregator",
         version: env!("CARGO_PKG_VERSION"),
         apply_version: newest_version(),
         api: "v1",

@@ -10,6 +10,9 @@ use crate::state::findings::{FINDINGS_MAX, Finding, Status};
 use crate::state::policies::{POLICIES_MAX, Policy};
 use crate::state::receipt::Receipt;
 use crate::state::testkit::*;
+use crate::state::treatments::{Remedy, TREATMENTS_MAX, Treat};
+
+const PUMP: &str = "00:1b:21:a0:00:04";
 
 fn policy(number: usize, services: usize) -> Intent {
     Intent::Allow(Policy {
@@ -67,16 +70,28 @@ fn closed_findings_make_room_after_the_upgrade() {
 }
 
 #[test]
-fn the_released_state_keeps_its_records_through_the_upgrade() {
-    let state = crate::tests::released_state();
-    let mut fleet = Fleet { now: state.at(), state };
-    let records = |fleet: &Fleet| {
-        let devices: Vec<_> = fleet.devices().iter().map(|device| device.id).collect();
-        let findings: Vec<_> = fleet.findings().into_iter().cloned().collect();
-        (devices, findings, fleet.state.policies(&tenant()).cloned().collect::<Vec<_>>())
-    };
-    let before = records(&fleet);
-    assert_eq!(fleet.decide(Intent::Upgrade(2)), Receipt::Accepted);
-    fleet.restart();
-    assert_eq!((fleet.state.apply_version(), records(&fleet)), (2, before));
+fn ended_dispositions_make_room_from_version_2() {
+    for version in [1, 2] {
+        let mut fleet = Fleet::of_version(version, &["north"]);
+        fleet.hear(&mut fleet.feed(1), &[sighting(PUMP, 1)]);
+        let (device, past) = (fleet.device(PUMP).id, Some(fleet.state.at()));
+        let mut treat = |number: usize, remedy, until| {
+            fleet.decide(Intent::Treat(Treat {
+                device,
+                advisory: number.to_string(),
+                remedy,
+                until,
+            })) == Receipt::Accepted
+        };
+        let accepted = Some(Remedy::Accepted);
+        assert_eq!(
+            (0..=TREATMENTS_MAX).filter(|number| treat(*number, accepted, None)).count(),
+            TREATMENTS_MAX
+        );
+        assert!(treat(0, None, None) && treat(1, accepted, past));
+        assert_eq!(
+            [900, 901, 902].map(|number| treat(number, accepted, None)),
+            [version == 2, version == 2, false]
+        );
+    }
 }

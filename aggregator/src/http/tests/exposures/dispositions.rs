@@ -1,10 +1,7 @@
 //! Dispositions, listed equipment and site scope.
 
 use super::*;
-use crate::state::decisions::Intent;
-use crate::state::receipt::Receipt;
 use crate::state::testkit::sighting;
-use crate::state::treatments::{Remedy, TREATMENTS_MAX, Treat};
 
 const LIST: &str =
     "Asset Tag,Manufacturer,Model,Firmware\nCE-1,Example Medical Inc,AEROLO ventilator,2.0\n";
@@ -78,31 +75,4 @@ async fn a_site_sees_only_exposures_that_follow_from_its_own_data() {
         .send("POST", "dispositions", accept(json!({"site": "north", "state": null})))
         .await
         .is_problem(404, "not-found");
-}
-
-#[test]
-fn ended_dispositions_make_room_from_version_2() {
-    for version in [1, 2] {
-        let mut fleet = Fleet::of_version(version, &["north"]);
-        fleet.hear(&mut fleet.feed(1), &[sighting(OLD, 1)]);
-        let (device, past) = (fleet.device(OLD).id, Some(fleet.state.at()));
-        let mut treat = |number: usize, remedy, until| {
-            fleet.decide(Intent::Treat(Treat {
-                device,
-                advisory: number.to_string(),
-                remedy,
-                until,
-            })) == Receipt::Accepted
-        };
-        let accepted = Some(Remedy::Accepted);
-        assert_eq!(
-            (0..=TREATMENTS_MAX).filter(|number| treat(*number, accepted, None)).count(),
-            TREATMENTS_MAX
-        );
-        assert!(treat(0, None, None) && treat(1, accepted, past));
-        assert_eq!(
-            [900, 901, 902].map(|number| treat(number, accepted, None)),
-            [version == 2, version == 2, false]
-        );
-    }
 }

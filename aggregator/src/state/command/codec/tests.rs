@@ -4,7 +4,6 @@ use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::mud::Allowed;
 
 use super::*;
-use crate::analysis::advisories;
 use crate::state::advisories::{AdvisedProduct, Notice};
 use crate::state::alerts::{Alert, AlertKey, Alerts};
 use crate::state::assets::{Listed, Listing};
@@ -24,6 +23,7 @@ use crate::state::packs::Pack;
 use crate::state::parts::Assembly;
 use crate::state::policies::Policy;
 use crate::state::profile::{Category, Traits};
+use crate::state::publications::{Details, ProductDetails, Publication, Remediation, Score};
 use crate::state::recalls::Recall;
 use crate::state::sboms::Sbom;
 use crate::state::scores::Scores;
@@ -301,9 +301,7 @@ fn version_2() -> Vec<Action> {
         Intent::SignOut(7),
         Intent::RetireSite("a".parse().unwrap()),
         Intent::ReopenSite("a".parse().unwrap()),
-        Intent::PublishAdvisory(Box::new(
-            advisories::read(include_bytes!("../../../../golden/advisories/remedy.json")).unwrap(),
-        )),
+        Intent::PublishAdvisory(Box::new(publication())),
         Intent::AttachSbom(Box::new(Sbom {
             components: vec![Default::default()],
             statements: vec![Default::default()],
@@ -327,7 +325,7 @@ fn version_2() -> Vec<Action> {
             manufacturers: vec!["Acme".into()],
         }),
         Intent::RemoveVendor(vendor),
-        Intent::AddSink(crate::export::tests::sink(
+        Intent::AddSink(crate::state::testkit::sink(
             sinks::SinkType::Syslog,
             sinks::Format::Cef,
             sinks::Topic::Audit,
@@ -385,6 +383,40 @@ fn version_2() -> Vec<Action> {
         .chain(training())
         .map(decide)
         .collect()
+}
+
+fn publication() -> Publication {
+    let cves = vec!["CVE-2099-0001".to_owned()];
+    let product = AdvisedProduct {
+        vendor: "Example Medical".into(),
+        name: "Aerolo".into(),
+        versions: "<3.0.0".into(),
+        understood: true,
+    };
+    let vector = "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H".into();
+    let details = Details {
+        tracking_id: "EX-10".into(),
+        publisher: "Example Medical".into(),
+        namespace: "https://example.com".into(),
+        revision: "1".into(),
+        released_at: Some(crate::state::testkit::at(0)),
+        vulnerabilities: cves.clone(),
+        scores: vec![Score { vulnerability: 0, base: 98, vector }],
+        remediations: vec![Remediation {
+            category: "vendor_fix".into(),
+            details: "Install service kit 12.".into(),
+            url: None,
+        }],
+        products: vec![ProductDetails {
+            vulnerabilities: vec![0],
+            scores: vec![0],
+            remediations: vec![0],
+            ..ProductDetails::default()
+        }],
+        ..Details::default()
+    };
+    let (id, title) = ("EX-10".into(), "Example advisory".into());
+    Publication { notice: Notice { id, title, cves, products: vec![product] }, details }
 }
 
 fn training() -> [Intent; 4] {
