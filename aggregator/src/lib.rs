@@ -1,52 +1,71 @@
-//! The aggregator: batches in, one agreed state out.
+//! The released paths of the aggregator.
 
-pub mod access;
-pub mod aggregator;
-pub mod analysis;
-pub mod backend;
-pub mod backfill;
-pub mod backup;
-mod classifier;
-pub mod cli;
-mod command_log;
-pub mod config;
-pub mod correlate;
-mod dispatcher;
-mod divergence;
-mod exercises;
-pub mod export;
-pub mod facets;
+pub use wardmesh_analysis::{exposures, facets, guides};
+pub use wardmesh_api::{metrics, refusals};
+pub use wardmesh_common::quota as shares;
+pub use wardmesh_connectors::outbound;
+pub use wardmesh_domain::{correlate, packs};
 #[doc(hidden)]
-pub mod fuzzing;
-pub mod guides;
-pub mod history;
-pub mod housekeeping;
-pub mod http;
-pub mod identities;
-pub mod ingest;
-mod joiner;
-pub mod listener;
-pub mod metrics;
-pub mod offline;
-pub mod outbound;
-pub mod packs;
-mod policy_monitor;
-pub mod raft;
-pub mod refusals;
-pub mod replica;
-pub mod shares;
-mod shipper;
-pub mod state;
-pub mod store;
-#[cfg(test)]
-mod tests;
-mod traffic_rules;
-mod waiting;
-mod watcher;
+pub use wardmesh_node::fuzzing;
+pub use wardmesh_node::{
+    aggregator, backend, backfill, backup, cli, config, housekeeping, identities, ingest, listener,
+    offline, replica,
+};
 
-pub use analysis::exposures;
+/// TLS, tokens and single sign-on of the HTTP API.
+pub mod access {
+    pub use wardmesh_api::access::{AdminToken, Reread, SignInSettings, draw, oidc, tls};
+}
 
-/// Of every process that can be a node. A batch's buffers are large and live shortly, for which the C
-/// library's returns memory to the system and takes it again.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+/// Imports, exposures and classification.
+pub mod analysis {
+    pub use wardmesh_analysis::{advisories, exposures, feeds, files, indicators};
+    pub use wardmesh_domain::{classify, profiling};
+}
+
+/// Notification sinks.
+pub mod export {
+    pub use wardmesh_connectors::export::Environment;
+}
+
+/// Event history in ClickHouse.
+pub mod history {
+    pub use wardmesh_connectors::history::History;
+}
+
+/// The HTTP API.
+pub mod http {
+    pub use wardmesh_api::http::{
+        Backend, CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, LocalApi, backend, metrics_router,
+        openapi_json, router, serve, waiting_router,
+    };
+}
+
+/// Consensus, the Raft log and snapshots.
+pub mod raft {
+    pub use wardmesh_raft::{
+        clock, codec, consensus, log_store, network, proposer, refound, rpc, runtime, salvage,
+        server, snapshot, state_machine, types,
+    };
+}
+
+/// The replicated state machine.
+pub mod state {
+    pub use wardmesh_domain::state::{
+        DEVICES_MAX, State, advisories, alerts, announced, assets, audit, bindings, changes,
+        command, contacts, credentials, decisions, dedup, devices, digest, dispositions, effects,
+        enrolment, evidence, exploited, feeds, findings, firsts, history, hunts, identity,
+        incidents, kinds, labels, lists, makers, members, networks, news, outages, packs, parts,
+        policies, presence, profile, protocol, publications, recalls, receipt, remote_access,
+        retired, sboms, scores, searches, segmentation, sensors, sessions, settings, sinks, sites,
+        snapshot, source, specimens, suppressions, treatments, verdicts,
+    };
+}
+
+/// The event archive and traffic rollups.
+pub mod store {
+    pub use wardmesh_store::{
+        CommandLog, DeviceResolver, EVENTS_PER_PAGE_MAX, EventPage, EventQuery, EventRef,
+        NotAnEventRef, Store, StoreError, StoredEvent, archive, rollups,
+    };
+}

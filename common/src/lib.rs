@@ -20,6 +20,7 @@ pub mod map;
 pub mod mud;
 pub mod net;
 pub mod offload;
+pub mod quota;
 pub mod random;
 pub mod remote_tools;
 pub mod shutdown;

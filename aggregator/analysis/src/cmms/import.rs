@@ -1,0 +1,142 @@
+//! Compares matched rows with the stored list, and turns the difference into commands.
+
+use std::collections::HashMap;
+
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_domain::state::assets::{ASSETS_PER_COMMAND_MAX, Listed, Listing};
+use wardmesh_domain::state::decisions::Intent;
+use wardmesh_domain::state::lists::{DEFAULT_LIST, ListChange, Lists, Locator};
+
+use super::list::Line;
+
+/// Entries of one command: about 150 kB, and at most 4 MiB.
+const ENTRIES_PER_COMMAND: usize = 1_024;
+
+const NAME_LENGTH_MAX: usize = 64;
+
+/// The stored name of the list that a site and a name select.
+pub fn list_name(site: Option<&SiteId>, name: Option<&str>) -> Result<String, String> {
+    let is_allowed = |sign: char| sign.is_alphanumeric() || " -_.".contains(sign);
+    let is_valid = |name: &str| {
+        name.starts_with(char::is_alphanumeric)
+            && name.len() <= NAME_LENGTH_MAX
+            && name.chars().all(is_allowed)
+    };
+    match (site, name.map(|name| name.trim().to_lowercase())) {
+        (_, Some(name)) if !is_valid(&name) => Err(format!(
+            "a list name has 1 to {NAME_LENGTH_MAX} letters, digits, spaces, '-', '_' or '.'"
+        )),
+        (None, name) => Ok(name.unwrap_or_else(|| DEFAULT_LIST.to_owned())),
+        (Some(site), None) => Ok(format!("site:{site}")),
+        (Some(site), Some(name)) => Ok(format!("site:{site}:{name}")),
+    }
+}
+
+/// The effect of an import on its list.
+#[derive(Debug, Default)]
+pub struct Plan {
+    pub added: usize,
+    pub updated: usize,
+    pub unchanged: usize,
+    /// Keys, in order.
+    pub removed: Vec<String>,
+    set: Vec<(Locator, Listed)>,
+}
+
+impl Plan {
+    /// A refused row keeps its stored entry, and a file without an accepted row removes nothing.
+    pub fn new(lists: &Lists, tenant: &TenantId, list: &str, mut lines: Vec<Line>) -> Self {
+        let mut plan = Self::default();
+        if !lines.iter().any(Line::is_accepted) {
+            return plan;
+        }
+        lines.sort_unstable_by(|one, other| one.locator.key.cmp(&other.locator.key));
+        let mut stored = lists.entries(tenant, list).peekable();
+        let changed = lines.into_iter().filter_map(|line| {
+            while let Some(gone) = stored.next_if(|entry| entry.locator.key < line.locator.key) {
+                plan.removed.push(gone.locator.key.clone());
+            }
+            match stored.next_if(|entry| entry.locator.key == line.locator.key) {
+                _ if !line.is_accepted() => return None,
+                Some(old)
+                    if old.locator == line.locator && is_same(&old.asset.listed, &line.listed) =>
+                {
+                    plan.unchanged += 1;
+                    return None;
+                }
+                Some(_) => plan.updated += 1,
+                None => plan.added += 1,
+            }
+            Some((line.locator, line.listed))
+        });
+        plan.set = changed.collect();
+        plan.removed.extend(stored.map(|gone| gone.locator.key.clone()));
+        plan
+    }
+
+    pub fn removal(lists: &Lists, tenant: &TenantId, list: &str) -> Self {
+        Self {
+            removed: lists.entries(tenant, list).map(|entry| entry.locator.key.clone()).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Commands that complete `template`. Removals go last if there is `room`, so an interrupted import loses nothing.
+    pub fn intents(self, template: &ListChange, room: usize) -> Vec<Intent> {
+        let set =
+            chunks(self.set, ENTRIES_PER_COMMAND).map(|set| ListChange { set, ..template.clone() });
+        let remove = chunks(self.removed, ENTRIES_PER_COMMAND)
+            .map(|remove| ListChange { remove, ..template.clone() });
+        match self.added <= room {
+            true => set.chain(remove).map(Intent::ChangeList).collect(),
+            false => remove.chain(set).map(Intent::ChangeList).collect(),
+        }
+    }
+
+    /// The plan at apply version 1, which keeps one entry for each name and rewrites the whole list.
+    pub fn version_1(lists: &Lists, tenant: &TenantId, lines: Vec<Line>) -> Self {
+        let mut plan = Self::default();
+        let mut rows = HashMap::new();
+        for line in lines.iter().filter(|line| line.is_accepted()) {
+            rows.insert(line.listed.name(), &line.listed);
+        }
+        for old in lists.items(tenant).filter(|_| !rows.is_empty()) {
+            match rows.get(old.key.as_ref()) {
+                Some(new) if is_same(old.listed, new) => plan.unchanged += 1,
+                Some(_) => plan.updated += 1,
+                None => plan.removed.push(old.key.into_owned()),
+            }
+        }
+        plan.added = rows.len() - plan.unchanged - plan.updated;
+        if plan.added + plan.updated + plan.removed.len() > 0 {
+            plan.set = lines
+                .into_iter()
+                .filter(Line::is_accepted)
+                .map(|line| (line.locator, line.listed))
+                .collect();
+        }
+        plan
+    }
+
+    pub fn version_1_intents(self, list: u64) -> Vec<Intent> {
+        let assets = self.set.into_iter().map(|(_, listed)| listed).collect();
+        chunks(assets, ASSETS_PER_COMMAND_MAX)
+            .map(|assets| Intent::List(Listing { list, assets }))
+            .collect()
+    }
+}
+
+/// Earlier releases stored values in the order of the file's columns.
+fn is_same(old: &Listed, new: &Listed) -> bool {
+    (&old.asset_tag, &old.serial, old.mac, old.device)
+        == (&new.asset_tag, &new.serial, new.mac, new.device)
+        && old.said.len() == new.said.len()
+        && new.said.iter().all(|value| old.said.contains(value))
+}
+
+pub(super) fn chunks<T>(items: Vec<T>, length: usize) -> impl Iterator<Item = Vec<T>> {
+    let mut items = items.into_iter();
+    std::iter::from_fn(move || {
+        Some(items.by_ref().take(length).collect::<Vec<_>>()).filter(|chunk| !chunk.is_empty())
+    })
+}

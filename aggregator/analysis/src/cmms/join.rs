@@ -1,0 +1,82 @@
+//! Matches stored entries to devices that appeared after the import.
+
+use std::ops::Deref;
+
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::lists::{Join, Joins, List, Lists, Locator};
+use wardmesh_domain::state::{State, Stored};
+
+use super::import::chunks;
+use super::list::Line;
+use super::matching::Known;
+
+/// Devices that are read under one hold of the state's lock, and joins in one command.
+const STEP: usize = 1_024;
+
+/// The lists that have unmatched entries.
+pub fn waiting(state: &State) -> impl Iterator<Item = &List> {
+    List::all(state).filter(|list| list.matched < list.entries)
+}
+
+/// The commands that link unmatched entries to their devices. `state` is called for each short read.
+pub fn actions<S: Deref<Target = State>>(state: impl Fn() -> S) -> Vec<Action> {
+    let waiting: Vec<_> = waiting(&state()).cloned().collect();
+    let (lists, mut actions) = (state().lists(), Vec::new());
+    for of_tenant in waiting.chunk_by(|one, other| one.tenant == other.tenant) {
+        let [List { tenant, .. }, ..] = of_tenant else { continue };
+        let known = index(&state, &lists, tenant);
+        for list in of_tenant {
+            actions.extend(chunks(joins(&known, &lists, list), STEP).map(|entries| {
+                let intent = Intent::JoinEntries(Joins {
+                    list: list.name.clone(),
+                    base: list.revision,
+                    entries,
+                });
+                Action::Decide(Decision {
+                    tenant: tenant.clone(),
+                    by: String::new(),
+                    reason: String::new(),
+                    intent,
+                })
+            }));
+        }
+    }
+    actions
+}
+
+fn index<S: Deref<Target = State>>(
+    state: &impl Fn() -> S,
+    lists: &Lists,
+    tenant: &TenantId,
+) -> Known {
+    let mut next = Some(None);
+    let steps = std::iter::from_fn(|| {
+        let (devices, last) = state().shared_devices(tenant, next?, STEP);
+        next = last.map(Some);
+        Some(devices)
+    });
+    let devices = steps.flatten().filter(|device| !device.is_external());
+    Known::new(devices, lists.items(tenant), |id| state().whole_of(id))
+}
+
+fn joins(known: &Known, lists: &Lists, list: &List) -> Vec<Join> {
+    let entries =
+        lists.entries(&list.tenant, &list.name).filter(|entry| entry.asset.listed.device.is_none());
+    let entries = entries.filter(|entry| known.may_match(&entry.locator, &entry.asset.listed));
+    let lines = entries.enumerate().map(|(line, entry)| Line {
+        line,
+        // By now the address may have been leased to another host.
+        locator: Locator { ip: None, ..entry.locator.clone() },
+        listed: entry.asset.listed.clone(),
+        shares_name: entry.locator.key != entry.asset.listed.name(),
+        ..Line::default()
+    });
+    let mut lines: Vec<_> = lines.collect();
+    known.assign(&list.name, &mut lines);
+    let joins = lines.into_iter().filter_map(|Line { locator, listed, .. }| {
+        Some(Join { key: locator.key, device: listed.device?, serial: listed.serial })
+    });
+    joins.filter(|join| !known.is_in(join.device, &list.name)).collect()
+}

@@ -1,0 +1,68 @@
+//! Compares the identifiers and manufacturer of a row with those of a device.
+
+use wardmesh_common::advisory::Maker;
+use wardmesh_domain::state::assets::Listed;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::{Evidence, Field};
+
+use crate::files::plain;
+
+pub(super) fn evidence(device: &Device, field: Field) -> impl Iterator<Item = &Evidence> {
+    device.evidence_and_answers().filter(move |known| known.field == field)
+}
+
+/// The values that a device reported itself.
+pub(super) fn observed(device: &Device, field: Field) -> impl Iterator<Item = &str> {
+    evidence(device, field).filter(|known| !known.source.is_given()).map(|known| &*known.value)
+}
+
+/// A serial number without the parts that spreadsheets and typists change.
+pub(super) fn loose(serial: &str) -> String {
+    let whole = serial.strip_suffix(".0").or_else(|| serial.strip_suffix(".00")).unwrap_or(serial);
+    match plain(whole).trim_start_matches('0') {
+        "" => serial.to_owned(),
+        significant => significant.to_owned(),
+    }
+}
+
+/// Whether a row and a device both have an identifier, a manufacturer or an assigned model, and those differ.
+pub(super) fn contradicts(device: &Device, listed: &Listed) -> bool {
+    let differs = |field, value: &str| {
+        !value.is_empty() && device.value(field).is_some_and(|own| loose(own) != loose(value))
+    };
+    let has_other_mac = listed.mac.is_some() && device.mac().is_some();
+    differs(Field::Serial, &listed.serial)
+        || differs(Field::AssetTag, &listed.asset_tag)
+        || (device.label_of(Field::Model).is_some()
+            && differs(Field::Model, listed.value(Field::Model).unwrap_or_default()))
+        || has_other_mac
+        || is_other_maker(device, listed)
+}
+
+/// Whether a device reports a serial number other than the row's.
+pub(super) fn reports_other_serial(device: &Device, listed: &Listed) -> bool {
+    let mut own = observed(device, Field::Serial).peekable();
+    !listed.serial.is_empty()
+        && own.peek().is_some()
+        && own.all(|one| loose(one) != loose(&listed.serial))
+}
+
+/// The registrant of a MAC address does not count: it often made only the network card.
+pub(super) fn is_other_maker(device: &Device, listed: &Listed) -> bool {
+    let mut makers =
+        evidence(device, Field::Vendor).filter(|known| !known.source.is_of_address()).peekable();
+    let listed = listed.value(Field::Vendor).filter(|_| makers.peek().is_some());
+    listed.is_some_and(|listed| makers.all(|maker| !are_alike(&maker.value, listed)))
+}
+
+/// Whether two names share a distinctive word, or are known to mean one manufacturer.
+fn are_alike(one: &str, other: &str) -> bool {
+    const COMMON: [&str; 8] =
+        ["medical", "healthcare", "health", "systems", "inc", "ltd", "gmbh", "corp"];
+    let [one_words, others] = [one, other].map(str::to_lowercase);
+    let mut words = one_words.split(|sign: char| !sign.is_alphanumeric());
+    let others: Vec<_> = others.split(|sign: char| !sign.is_alphanumeric()).collect();
+    one == other
+        || words.any(|word| word.len() > 2 && !COMMON.contains(&word) && others.contains(&word))
+        || Maker::read(one).is(&Maker::read(other))
+}

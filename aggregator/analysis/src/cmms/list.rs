@@ -1,0 +1,251 @@
+//! Reads the rows of an equipment list. A bad cell is ignored with a remark, and its row is kept.
+
+use std::collections::{BTreeMap, HashMap};
+
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::state::assets::{ASSETS_MAX, Listed};
+use wardmesh_domain::state::evidence::{Field, VALUE_LENGTH_MAX};
+use wardmesh_domain::state::lists::{KEY_LENGTH_MAX, Locator};
+
+use super::columns::{self, Column};
+use super::values;
+use crate::advisories::version::is_date;
+use crate::files::{Choices, Faults, Layout, boolean, plain};
+
+/// Remarks on the cells of one file, which bounds the size of the response.
+const REMARKS_MAX: usize = 200_000;
+
+/// One row and its outcome.
+#[derive(Debug, Default)]
+pub struct Line {
+    pub line: usize,
+    /// Its key is empty if the row is not to be stored.
+    pub(crate) locator: Locator,
+    pub listed: Listed,
+    /// Another row has the same tag, which therefore identifies neither.
+    pub shares_name: bool,
+    pub matched_by: Option<&'static str>,
+    /// Reasons for refusing the row.
+    pub errors: Vec<String>,
+    pub remarks: Vec<String>,
+}
+
+impl Line {
+    pub fn is_accepted(&self) -> bool {
+        self.errors.is_empty() && !self.locator.key.is_empty()
+    }
+
+    pub fn status(&self) -> &'static str {
+        match (self.errors.is_empty(), self.listed.device) {
+            (false, _) => "refused",
+            (true, Some(_)) => "matched",
+            (true, None) => "unmatched",
+        }
+    }
+}
+
+/// The data that cells are interpreted with.
+pub struct Reader<'a> {
+    pub knowledge: &'a Knowledge,
+    /// Site IDs with their display names.
+    pub sites: &'a [(SiteId, String)],
+    /// The site of rows that name none.
+    pub site: Option<&'a SiteId>,
+}
+
+impl Reader<'_> {
+    pub fn read(&self, bytes: &[u8], choices: &Choices) -> Result<(Vec<Line>, Layout), Faults> {
+        let (sheet, columns) = columns::open(bytes, choices)?;
+        let sheet = sheet.at_most(ASSETS_MAX)?;
+        let (sites, has_class) = (self.sites_by_name(), sheet.has(&["class"]));
+        let (mut lines, mut remarks) = (Vec::new(), 0);
+        for row in sheet.rows() {
+            let mut line = Line { line: row.line, ..Line::default() };
+            line.locator.site = self.site.cloned();
+            for (column, at) in &columns {
+                let Some(cell) = row.cell(Some(*at)).filter(|cell| !cell.is_empty()) else {
+                    continue;
+                };
+                let taken = match *column {
+                    _ if cell.len() > VALUE_LENGTH_MAX => Err("exceeds the limit of 256 bytes"),
+                    _ if values::is_placeholder(cell) => Err("a placeholder"),
+                    Column::Mac => {
+                        take_macs(&mut line, cell);
+                        continue;
+                    }
+                    Column::Ip => take_ip(&mut line, cell),
+                    Column::Site => {
+                        take_site(&mut line, sites.get(&plain(cell)).copied().flatten())
+                    }
+                    Column::Label(field) => self.take_label(&mut line, field, cell, has_class),
+                };
+                line.remarks.extend(
+                    taken.err().map(|why| format!("{} '{cell:.40}' ignored: {why}", column.name())),
+                );
+            }
+            // A malformed address refuses only a row that has no other way to find its device.
+            if line.listed.mac.is_some() || !line.listed.serial.is_empty() {
+                line.remarks.append(&mut line.errors);
+            }
+            line.listed.said.shrink_to_fit();
+            line.errors.extend(sheet.check_width(&row).err());
+            if line.listed.name().is_empty() {
+                line.errors
+                    .push("a serial number, asset tag or MAC address is required".to_owned());
+            }
+            remarks += line.remarks.len();
+            if remarks > REMARKS_MAX {
+                line.remarks = Vec::new();
+            }
+            lines.push(line);
+        }
+        assign_keys(&mut lines);
+        let mut layout = sheet.layout();
+        layout.remarks.extend((remarks > REMARKS_MAX).then(|| {
+            format!("{remarks} cells have remarks; only the first {REMARKS_MAX} are named")
+        }));
+        Ok((lines, layout))
+    }
+
+    /// A name that several sites share maps to `None`.
+    fn sites_by_name(&self) -> BTreeMap<String, Option<&SiteId>> {
+        let mut sites = BTreeMap::new();
+        for (id, title) in self.sites {
+            for name in [plain(id.as_str()), plain(title)] {
+                sites.entry(name).or_insert(Some(id)).take_if(|known| *known != id);
+            }
+        }
+        sites
+    }
+
+    fn take_label(
+        &self,
+        line: &mut Line,
+        field: Field,
+        cell: &str,
+        has_class: bool,
+    ) -> Result<(), &'static str> {
+        if let Some((_, earlier)) = line.listed.said.iter_mut().find(|(known, _)| *known == field) {
+            // A model name such as `Infusion pump` gives way to the model number.
+            if field == Field::Model && values::class(earlier, self.knowledge).is_some() {
+                cell.clone_into(earlier);
+            } else if field == Field::Software && earlier != cell {
+                return Err("another column gives the version; choose with --column");
+            }
+            return Ok(());
+        }
+        let value = match field {
+            Field::AssetTag => {
+                return values::identifier(cell).map(|tag| line.listed.asset_tag = tag);
+            }
+            Field::Serial => {
+                return values::identifier(cell).map(|serial| line.listed.serial = serial);
+            }
+            Field::Criticality => values::criticality(cell)?,
+            Field::LifeSupport => {
+                if boolean(cell).ok_or("expected yes or no")? { "yes" } else { "no" }.to_owned()
+            }
+            Field::Class => {
+                let custom =
+                    || (has_class && values::is_custom_class(cell)).then(|| cell.to_owned());
+                values::class(cell, self.knowledge)
+                    .or_else(custom)
+                    .ok_or("not a device class such as infusion-pump")?
+            }
+            _ => cell.to_owned(),
+        };
+        if field == Field::Criticality && !value.eq_ignore_ascii_case(cell) {
+            line.remarks.push(format!("criticality '{cell:.40}' read as {value}"));
+        }
+        if field == Field::Software && is_date(cell) {
+            line.remarks.push(format!(
+                "firmware '{cell:.40}' looks like a date; format the column as text"
+            ));
+        }
+        line.listed.said.push((field, value));
+        Ok(())
+    }
+}
+
+fn take_macs(line: &mut Line, cell: &str) {
+    for found in values::macs(cell) {
+        match found {
+            Err(text) if values::is_note(text) => {
+                line.remarks.push(format!("mac '{text:.40}' ignored: not a MAC address"))
+            }
+            Err(text) => line.errors.push(format!("'{text:.40}' is not a MAC address")),
+            Ok(mac) if mac.0 == [0; 6] || mac.0 == [0xff; 6] => {
+                line.remarks.push(format!("mac '{mac}' ignored: a placeholder"))
+            }
+            Ok(mac) if line.listed.mac.is_none_or(|first| first == mac) => {
+                line.listed.mac = Some(mac)
+            }
+            Ok(mac) => line.locator.other_macs.push(mac),
+        }
+    }
+}
+
+fn take_ip(line: &mut Line, cell: &str) -> Result<(), &'static str> {
+    let address = cell.split_once('/').map_or(cell, |(address, _)| address);
+    line.locator.ip = Some(address.parse().map_err(|_| "not an IP address")?);
+    Ok(())
+}
+
+fn take_site(line: &mut Line, site: Option<&SiteId>) -> Result<(), &'static str> {
+    let site = site.ok_or("not a site of 'wardmesh sites list'")?;
+    if let Some(default) = line.locator.site.replace(site.clone()).filter(|default| default != site)
+    {
+        line.remarks.push(format!("the row is at site {site}, but kept in the list of {default}"));
+    }
+    Ok(())
+}
+
+/// Keys each row by its name. Rows that share a name are told apart by their other identifiers, then by their order.
+fn assign_keys(lines: &mut [Line]) {
+    let mut names: Vec<_> =
+        lines.iter().map(|line| clipped(line.listed.name())).zip(0_usize..).collect();
+    names.sort_unstable();
+    for group in names.chunk_by_mut(|one, other| one.0 == other.0) {
+        match group {
+            [(name, at)] => lines[*at].locator.key = std::mem::take(name),
+            [(name, _), ..] if name.is_empty() => {}
+            _ => key_namesakes(lines, group),
+        }
+    }
+}
+
+fn key_namesakes(lines: &mut [Line], group: &[(String, usize)]) {
+    let (mut counts, mut firsts) = (HashMap::new(), HashMap::new());
+    let mut distinct = Vec::new();
+    for (name, at) in group {
+        let Line { line, locator, listed, remarks, .. } = &mut lines[*at];
+        match *firsts
+            .entry((listed.values(), listed.mac, locator.site.clone(), locator.ip))
+            .or_insert(*line)
+        {
+            first if first == *line => distinct.push((name, *at)),
+            first => remarks.push(format!("skipped: repeats line {first}")),
+        }
+    }
+    let [(_, first), _, ..] = distinct[..] else {
+        return distinct.iter().for_each(|(name, at)| lines[*at].locator.key.clone_from(name));
+    };
+    let first = lines[first].line;
+    for (name, at) in distinct {
+        let line = &mut lines[at];
+        let mac = line.listed.mac.map(|mac| mac.to_string()).unwrap_or_default();
+        let key = clipped(format!("{name} {} {mac}", line.listed.serial).trim_end().to_owned());
+        let count = counts.entry(key.clone()).and_modify(|count| *count += 1).or_insert(1_usize);
+        // No cell ends with a space, so no name equals such a key.
+        line.locator.key = format!("{key} #{count} ");
+        line.shares_name = true;
+        line.remarks
+            .extend((line.line != first).then(|| format!("'{name}' is also on line {first}")));
+    }
+}
+
+fn clipped(mut key: String) -> String {
+    key.truncate(key.floor_char_boundary(KEY_LENGTH_MAX));
+    key
+}

@@ -1,0 +1,10 @@
+//! CMMS inventories: parsing an export, matching its rows to devices and comparing the two.
+
+mod columns;
+pub mod differences;
+pub mod import;
+pub mod join;
+mod likeness;
+pub mod list;
+pub mod matching;
+mod values;

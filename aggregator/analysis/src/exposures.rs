@@ -1,0 +1,124 @@
+//! Matches advisories, SBOMs and recalls against devices and listed equipment.
+//!
+//! ```text
+//! device -> installed products -> mentions (by name) -> verdicts (by version) -> assessment -> dispositions -> survey
+//! ```
+//!
+//! Derived beside the state, so matching costs ingest nothing and can improve without a format change.
+
+use wardmesh_domain::state::advisories::AdvisedProduct;
+use wardmesh_domain::state::treatments::{Remedy, Treatment};
+
+mod advised;
+#[allow(missing_docs)]
+mod assessment;
+mod catalogue;
+mod components;
+mod installed;
+#[allow(missing_docs)]
+mod matcher;
+mod memo;
+mod priority;
+mod survey;
+#[cfg(test)]
+mod tests;
+#[allow(missing_docs)]
+mod unseen;
+mod vendors;
+mod verdict;
+mod vex;
+
+pub use advised::Advised;
+#[doc(hidden)]
+pub use assessment::Match;
+pub use catalogue::{Catalogue, Catalogues};
+pub use installed::Installed;
+pub use matcher::Matcher;
+#[doc(hidden)]
+pub use matcher::{Assessed, Equipment, Rated};
+pub use priority::{Priority, Term};
+pub use survey::{Counts, InstalledCount, Survey, Surveyed, Surveyor};
+#[doc(hidden)]
+pub use unseen::Unseen;
+
+/// How a device stands to an advisory, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Standing {
+    /// It has a product and a version that are meant.
+    Affected,
+    /// It has the product, in a version that nobody has seen.
+    Likely,
+    /// It may: what is known does not decide it.
+    Unknown,
+    /// People say that something else keeps it from harm.
+    Mitigated,
+    /// People live with it.
+    Accepted,
+    /// It had a version that is meant and has another now, or people say that it was mended.
+    Fixed,
+    /// It has the product, in a version that is not meant.
+    NotAffected,
+}
+
+impl Standing {
+    /// All, the worst first.
+    pub const ALL: [Self; 7] = [
+        Self::Affected,
+        Self::Likely,
+        Self::Unknown,
+        Self::Mitigated,
+        Self::Accepted,
+        Self::Fixed,
+        Self::NotAffected,
+    ];
+
+    /// The word in the API.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Affected => "affected",
+            Self::Likely => "likely",
+            Self::Unknown => "unknown",
+            Self::Mitigated => "mitigated",
+            Self::Accepted => "accepted",
+            Self::Fixed => "fixed",
+            Self::NotAffected => "not_affected",
+        }
+    }
+
+    /// Whether the device may be vulnerable and has no disposition.
+    pub(crate) const fn is_open(self) -> bool {
+        matches!(self, Self::Affected | Self::Likely | Self::Unknown)
+    }
+
+    /// What it comes to where people did something about it.
+    const fn after(self, remedy: Remedy) -> Self {
+        match (self, remedy) {
+            (Self::Fixed | Self::NotAffected, _) => self,
+            (_, Remedy::Mitigated) => Self::Mitigated,
+            (_, Remedy::Accepted) => Self::Accepted,
+            (_, Remedy::Fixed) => Self::Fixed,
+        }
+    }
+}
+
+/// One device and one advisory that names a product of it.
+#[derive(Clone, Debug)]
+pub struct Exposure<'a> {
+    /// The advisory.
+    pub advisory: &'a Advised,
+    /// The product that it names.
+    pub advised: &'a AdvisedProduct,
+    /// The product that the device has.
+    pub installed: Installed,
+    /// The version that decided it, where one did.
+    pub version: Option<String>,
+    /// What follows.
+    pub standing: Standing,
+    /// Why, in words.
+    pub reason: String,
+    /// What people did about it, where that holds still.
+    pub treatment: Option<Treatment>,
+    /// How urgent it is.
+    pub priority: Priority,
+}

@@ -1,0 +1,260 @@
+//! Evaluates an installed product against one entry of an advisory.
+//!
+//! Only the product's own version, outside a fully understood range, gives `not_affected`.
+
+use std::collections::BTreeSet;
+
+use wardmesh_domain::state::advisories::AdvisedProduct;
+use wardmesh_domain::state::publications::{ProductDetails, ProductStatus};
+
+use super::vendors::{Position, Role};
+use super::{Advised, Installed, Standing};
+use crate::advisories::entry::Entry;
+use crate::advisories::likeness::Likeness;
+use crate::advisories::range::{Membership, NOT_UNDERSTOOD, Range};
+use crate::advisories::version::{Relation, Version};
+
+const ALL_VERSIONS: &str = "every version is affected";
+
+/// Parts that a reason names.
+const PARTS_MAX: usize = 5;
+
+#[derive(Clone, Debug)]
+pub(super) struct Verdict {
+    pub(super) position: Position,
+    pub(super) installed: Installed,
+    pub(super) standing: Standing,
+    pub(super) version: Option<String>,
+    pub(super) reason: String,
+    pub(super) vulnerabilities: Vec<u32>,
+    pub(super) fixed_version: Option<String>,
+    /// The device hosts the affected product, whose version is not known.
+    pub(super) is_host: bool,
+}
+
+impl Verdict {
+    /// Lowers a verdict that is more certain than `limit`.
+    pub(super) fn doubt(&mut self, limit: Standing, why: &str) {
+        if self.standing < limit {
+            (self.standing, self.reason) = (limit, format!("{why}; {}", self.reason));
+        }
+    }
+}
+
+/// One entry of an advisory and one installed product.
+pub(super) struct Pairing<'a> {
+    pub(super) advised: &'a Advised,
+    pub(super) position: Position,
+    pub(super) installed: &'a Installed,
+}
+
+impl<'a> Pairing<'a> {
+    pub(super) fn verdict(&self, standing: Standing, reason: impl Into<String>) -> Verdict {
+        Verdict {
+            position: self.position,
+            installed: self.installed.clone(),
+            standing,
+            version: None,
+            reason: reason.into(),
+            vulnerabilities: self.product().1.vulnerabilities.clone(),
+            fixed_version: None,
+            is_host: false,
+        }
+    }
+
+    fn product(&self) -> (&'a AdvisedProduct, &'a ProductDetails) {
+        self.advised.product(self.position.1)
+    }
+
+    pub(super) fn evaluate(&self, entry: &Entry, role: Role) -> Option<Verdict> {
+        let (product, details) = self.product();
+        let part = || {
+            self.verdict(
+                Standing::Unknown,
+                format!("check this part: {} {}", product.name, product.versions).trim_end(),
+            )
+        };
+        let mut verdict = match role {
+            Role::Title => return Some(self.parts()),
+            Role::Host(_) => {
+                let is_excluded =
+                    self.installed.versions.iter().map(|one| entry.range.contains(one)).min()
+                        == Some(Membership::Outside);
+                return (!is_excluded).then(|| Verdict { is_host: true, ..part() });
+            }
+            // A number that looks like a model may be a version after all.
+            Role::Product(likeness) if entry.models.is_some() => {
+                Some(self.by_version(&entry.range)).filter(|one| {
+                    likeness == Likeness::Same && one.standing == Standing::Affected
+                })?
+            }
+            Role::Product(Likeness::Part) | Role::Model(Likeness::Part) => part(),
+            Role::Product(Likeness::Series) | Role::Model(Likeness::Series) => self.verdict(
+                Standing::Unknown,
+                format!("check the model: the advisory names {}", product.name),
+            ),
+            Role::Model(Likeness::Same) => self.verdict(Standing::Affected, ALL_VERSIONS),
+            Role::Product(Likeness::Same) => self.by_version(&entry.range),
+        };
+        let restriction = (!details.restriction.is_empty())
+            .then(|| format!("check this condition: {}", details.restriction));
+        let status = match details.status {
+            ProductStatus::UnderInvestigation => Some("the publisher is still investigating"),
+            ProductStatus::Unstated => Some("the advisory gives the product no status"),
+            _ => None,
+        };
+        if let Some(why) = status.filter(|_| verdict.standing < Standing::Unknown) {
+            (verdict.standing, verdict.reason) = (Standing::Unknown, why.to_owned());
+        }
+        entry
+            .condition
+            .iter()
+            .chain(&restriction)
+            .for_each(|why| verdict.doubt(Standing::Unknown, why));
+        Some(verdict)
+    }
+
+    fn parts(&self) -> Verdict {
+        let names: BTreeSet<&str> =
+            self.advised.products().map(|(one, _)| one.name.as_str()).collect();
+        let more = if names.len() > PARTS_MAX { ", …" } else { "" };
+        let names: Vec<_> = names.into_iter().take(PARTS_MAX).collect();
+        let vulnerabilities = (0..self.advised.details.vulnerabilities.len() as u32).collect();
+        Verdict {
+            vulnerabilities,
+            ..self
+                .verdict(Standing::Unknown, format!("check this part: {}{more}", names.join(", ")))
+        }
+    }
+
+    /// The worst verdict among the installed versions.
+    fn by_version(&self, range: &Range) -> Verdict {
+        let boundary = self.boundary(range);
+        let range = boundary.as_ref().unwrap_or(range);
+        let worst = self
+            .installed
+            .versions
+            .iter()
+            .map(|one| self.of_version(range, one))
+            .min_by_key(|one| one.standing);
+        let mut verdict = worst.unwrap_or_else(|| match (range.is_all(), range.is_complete) {
+            (true, _) => self.verdict(Standing::Affected, ALL_VERSIONS),
+            (false, true) => self.verdict(Standing::Likely, "its version is not known"),
+            (false, false) => self.verdict(Standing::Unknown, NOT_UNDERSTOOD),
+        });
+        if verdict.standing.is_open() {
+            let version = self
+                .installed
+                .versions
+                .first()
+                .filter(|_| range.is_all())
+                .or(verdict.version.as_ref())
+                .map(String::as_str);
+            verdict.fixed_version = self
+                .next_fix(version)
+                .or_else(|| range.first_unaffected(version).map(str::to_owned));
+        } else if let Some(was) =
+            self.installed.former.iter().find(|was| range.contains(was) == Membership::Inside)
+        {
+            (verdict.standing, verdict.reason) =
+                (Standing::Fixed, format!("{}; it had {was}, which is", verdict.reason));
+        }
+        verdict
+    }
+
+    fn of_version(&self, range: &Range, version: &str) -> Verdict {
+        let membership = range.contains(version);
+        let mut verdict = match membership {
+            Membership::Inside if range.is_all() => self.verdict(Standing::Affected, ALL_VERSIONS),
+            Membership::Inside => self
+                .verdict(Standing::Affected, format!("{version} is one of the affected versions")),
+            Membership::Undecided(why) => self.verdict(Standing::Unknown, why),
+            Membership::Outside => self.verdict(
+                Standing::NotAffected,
+                format!("{version} is none of the affected versions"),
+            ),
+        };
+        verdict.version = (!range.is_all()).then(|| version.to_owned());
+        let exempting = self.unaffected().filter(|(one, _)| {
+            let exempt = Range::read(&one.versions).exact();
+            exempt.is_complete && !exempt.is_all() && exempt.contains(version) == Membership::Inside
+        });
+        let exempt: BTreeSet<u32> =
+            exempting.flat_map(|(_, more)| more.vulnerabilities.iter().copied()).collect();
+        if verdict.vulnerabilities.iter().any(|at| !exempt.contains(at)) {
+            verdict.vulnerabilities.retain(|at| !exempt.contains(at));
+        } else if !exempt.is_empty() {
+            (verdict.standing, verdict.version) = (Standing::NotAffected, Some(version.to_owned()));
+            verdict.reason = format!("the advisory lists {version} as fixed or not affected");
+        }
+        verdict
+    }
+
+    /// Whether another entry is about the same product and one of the same vulnerabilities.
+    fn is_sibling(&self, (other, more): (&AdvisedProduct, &ProductDetails)) -> bool {
+        let (product, details) = self.product();
+        (&other.name, &other.vendor, &more.host, &more.restriction)
+            == (&product.name, &product.vendor, &details.host, &details.restriction)
+            && more
+                .vulnerabilities
+                .iter()
+                .any(|at| details.vulnerabilities.binary_search(at).is_ok())
+    }
+
+    fn unaffected(&self) -> impl Iterator<Item = (&'a AdvisedProduct, &'a ProductDetails)> {
+        self.advised
+            .details
+            .unaffected
+            .iter()
+            .map(|(one, more)| (one, more))
+            .filter(|other| self.is_sibling(*other))
+    }
+
+    /// The range of a first or last affected version. Without exactly one other end, it excludes nothing.
+    fn boundary(&self, own: &Range) -> Option<Range> {
+        let details = self.product().1;
+        if !matches!(details.status, ProductStatus::FirstAffected | ProductStatus::LastAffected) {
+            return None;
+        }
+        let with = |status: ProductStatus| -> Vec<&str> {
+            let siblings = self
+                .advised
+                .products()
+                .filter(|other| self.is_sibling(*other))
+                .chain(self.unaffected());
+            let ends = siblings.filter(|(_, more)| more.status == status);
+            ends.map(|(one, more)| {
+                if more.vulnerabilities == details.vulnerabilities {
+                    one.versions.as_str()
+                } else {
+                    ""
+                }
+            })
+            .collect()
+        };
+        let [first, last, fixed] =
+            [ProductStatus::FirstAffected, ProductStatus::LastAffected, ProductStatus::Fixed]
+                .map(with);
+        let span = match (&first[..], &last[..], &fixed[..]) {
+            ([first], _, [fixed]) => Range::read(&format!(">={first}|<{fixed}")),
+            ([first], [last], _) => Range::read(&format!(">={first}|<={last}")),
+            _ => Range::default(),
+        };
+        let mut open = own.clone();
+        open.is_complete = false;
+        Some(if span.is_complete { span } else { open })
+    }
+
+    /// The lowest fixed version after the installed one.
+    fn next_fix(&self, installed: Option<&str>) -> Option<String> {
+        let installed = installed.and_then(Version::read);
+        let fixes = self.unaffected().filter(|(_, more)| more.status == ProductStatus::Fixed);
+        let fixes = fixes.filter_map(|(one, _)| Version::read(one.versions.rsplit(">=").next()?));
+        let later = fixes.filter(|fix| installed.as_ref().is_none_or(|own| precedes(own, fix)));
+        later.reduce(|a, b| if precedes(&b, &a) { b } else { a }).map(|fix| fix.written)
+    }
+}
+
+pub(super) fn precedes(a: &Version, b: &Version) -> bool {
+    matches!(a.relation(b), Relation::Ordered(std::cmp::Ordering::Less) | Relation::Coarser)
+}

@@ -1,0 +1,52 @@
+//! The reader behind every import: text in any usual encoding, JSON, CSV and Excel workbooks.
+//!
+//! Each limit is checked before the memory that it protects is allocated.
+
+mod cells;
+mod encoding;
+#[allow(missing_docs)]
+mod header;
+mod json;
+mod rows;
+#[allow(missing_docs)]
+mod sheet;
+#[cfg(test)]
+mod tests;
+mod workbook;
+
+pub(crate) use cells::{boolean, days, is_blank, mac, plain};
+pub use encoding::text;
+#[doc(hidden)]
+pub use header::Choices;
+pub(crate) use header::Headings;
+pub use json::{json, json_text};
+pub(crate) use rows::Row;
+#[doc(hidden)]
+pub use sheet::Layout;
+pub(crate) use sheet::{Faults, Sheet};
+
+/// Bytes of a file, before and after decompression.
+pub const FILE_BYTES_MAX: usize = wardmesh_common::advisory::DOCUMENT_BYTES_MAX;
+
+/// The reason why a file cannot be read.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum FileError {
+    /// The file or its decompressed content exceeds [`FILE_BYTES_MAX`].
+    #[error("the content exceeds the limit of {} MiB ({FILE_BYTES_MAX} bytes)", FILE_BYTES_MAX >> 20)]
+    TooLarge,
+    /// The file is malformed or exceeds a limit on its structure.
+    #[error("{0}")]
+    Invalid(String),
+}
+
+impl FileError {
+    pub(crate) fn invalid(reason: impl Into<String>) -> Self {
+        Self::Invalid(reason.into())
+    }
+}
+
+/// The line, counted from 1, that holds the byte at `offset`.
+fn line_at(bytes: &[u8], offset: usize) -> usize {
+    memchr::memchr_iter(b'\n', bytes.get(..offset).unwrap_or(bytes)).count() + 1
+}

@@ -1,0 +1,322 @@
+//! A table with named columns, from CSV or a workbook.
+
+use std::fmt;
+
+use super::encoding::decode;
+use super::header::Header;
+use super::rows::{normalised, rows};
+use super::workbook::{is_workbook, worksheets};
+use super::{Choices, FileError, Headings, Row, plain};
+
+/// The height of an Excel worksheet.
+const ROWS_MAX: usize = 1_048_576;
+
+/// Faults that an error message spells out, and skipped lines that are named.
+const FAULTS_SHOWN: usize = 1_000;
+
+/// Rows that decide between several columns for one field.
+const SAMPLE_ROWS: usize = 1_000;
+
+/// Messages about lines of a file, counted from 1. Line 0 is the whole file.
+#[derive(Debug, Default, thiserror::Error)]
+pub struct Faults(pub(crate) Vec<(usize, String)>);
+
+impl Faults {
+    pub(crate) fn at(line: usize, text: impl Into<String>) -> Self {
+        Self(vec![(line, text.into())])
+    }
+
+    pub(crate) fn of_file(text: impl Into<String>) -> Self {
+        Self::at(0, text)
+    }
+}
+
+impl From<FileError> for Faults {
+    fn from(cause: FileError) -> Self {
+        Self::of_file(cause.to_string())
+    }
+}
+
+impl fmt::Display for Faults {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (line, fault) in self.0.iter().take(FAULTS_SHOWN) {
+            if *line > 0 {
+                write!(f, "line {line}: ")?;
+            }
+            writeln!(f, "{}", fault.replace('\n', " "))?;
+        }
+        if self.0.len() > FAULTS_SHOWN {
+            writeln!(f, "{} more lines are invalid", self.0.len() - FAULTS_SHOWN)?;
+        }
+        f.write_str("nothing was imported")
+    }
+}
+
+/// A record of how a table was read.
+#[derive(Debug, Default)]
+pub struct Layout {
+    /// The field and heading of each column that was used.
+    pub columns: Vec<(String, String)>,
+    pub ignored_columns: Vec<String>,
+    /// Skipped lines and assumptions.
+    pub remarks: Vec<String>,
+}
+
+/// Holds only the text. Rows are parsed on each pass.
+pub(crate) struct Sheet {
+    text: String,
+    header: Header,
+    /// Fields whose columns the user chose, in [`plain`] form.
+    chosen: Vec<String>,
+    /// Columns with their fields.
+    taken: Vec<(usize, String)>,
+    remarks: Vec<String>,
+    length: usize,
+}
+
+impl Sheet {
+    /// Reads a table whose header has a column for each field.
+    pub(crate) fn read(bytes: &[u8], fields: &[Headings<'_>]) -> Result<Self, Faults> {
+        Self::open(bytes, fields, fields, &Choices::default())
+    }
+
+    /// Reads a table of `fields` whose header has one name of each `required` list.
+    pub(crate) fn open(
+        bytes: &[u8],
+        fields: &[Headings<'_>],
+        required: &[Headings<'_>],
+        choices: &Choices,
+    ) -> Result<Self, Faults> {
+        choices.check(fields)?;
+        let locate = |text: &str, delimiters: &[u8]| {
+            let text = normalised(text);
+            let header = Header::find(&text, delimiters, fields, required, choices)?;
+            let chosen = choices.columns.iter().map(|(field, _)| plain(field)).collect();
+            Ok(Self { text, header, chosen, taken: Vec::new(), remarks: Vec::new(), length: 0 })
+        };
+        if is_workbook(bytes) {
+            let sheets = worksheets(bytes, choices.worksheet.as_deref())?;
+            return Self::sole_table(sheets, |text| locate(text, b","))?.scanned(false);
+        }
+        let (text, assumed) = decode(bytes)?;
+        let mut sheet = locate(&text, b"|\t;,")?;
+        sheet.remarks.extend(
+            assumed.map(|line| {
+                format!("line {line}: not UTF-8, so the file was read as Windows-1252")
+            }),
+        );
+        sheet.scanned(true)
+    }
+
+    /// The one worksheet that has the required columns.
+    fn sole_table(
+        sheets: Vec<(String, String)>,
+        locate: impl Fn(&str) -> Result<Self, Faults>,
+    ) -> Result<Self, Faults> {
+        let (mut found, mut first_fault, mut remarks) = (None, None, Vec::new());
+        for (name, text) in sheets.into_iter().filter(|(_, text)| !text.is_empty()) {
+            match (locate(&text), &found) {
+                (Ok(sheet), None) => found = Some((name, sheet)),
+                (Ok(_), Some((first, _))) => {
+                    return Err(Faults::of_file(format!(
+                        "the worksheets '{first:.60}' and '{name:.60}' both hold such a table: choose one with --sheet"
+                    )));
+                }
+                (Err(fault), _) => {
+                    first_fault.get_or_insert(fault);
+                    remarks.push(format!(
+                        "worksheet '{name:.60}' skipped: it lacks the required columns"
+                    ));
+                }
+            }
+        }
+        let fault = || first_fault.unwrap_or_else(|| Faults::of_file("the workbook is empty"));
+        found.map(|(_, sheet)| Self { remarks, ..sheet }).ok_or_else(fault)
+    }
+
+    /// Checks the syntax of every row and records the lines that hold no data. Cells of a workbook cannot shift.
+    fn scanned(mut self, may_shift: bool) -> Result<Self, Faults> {
+        let (mut unnamed, mut short) = (0, Vec::new());
+        let width = self
+            .header
+            .headings
+            .iter()
+            .rposition(|one| !one.text.is_empty())
+            .map_or(0, |at| at + 1);
+        for (count, row) in rows(&self.text, self.header.delimiter).enumerate() {
+            let row = row?;
+            if count > ROWS_MAX {
+                return Err(Faults::at(
+                    row.line,
+                    format!("the file exceeds the limit of {ROWS_MAX} rows"),
+                ));
+            }
+            let skipped = self.skip_reason(&row);
+            self.length += usize::from(skipped.is_none());
+            short.extend((skipped.is_none() && row.cells().len() < width).then_some(row.line));
+            match skipped
+                .or_else(|| self.swallowed_rows(&row))
+                .filter(|_| row.line != self.header.line)
+            {
+                Some(_) if self.remarks.len() >= FAULTS_SHOWN => unnamed += 1,
+                Some(remark) => self.remarks.push(format!("line {}: {remark}", row.line)),
+                None => {}
+            }
+        }
+        self.remarks
+            .extend((unnamed > 0).then(|| format!("{unnamed} more lines have such remarks")));
+        // Some programs omit empty cells at the end of every row, so only an exception is suspect.
+        if may_shift && 2 * short.len() < self.length {
+            self.remarks.extend(short.iter().take(FAULTS_SHOWN).map(|line| {
+                format!(
+                    "line {line}: fewer cells than the header has: check that no value has shifted"
+                )
+            }));
+            let rest = short.len().saturating_sub(FAULTS_SHOWN);
+            self.remarks.extend((rest > 0).then(|| format!("{rest} more lines have fewer cells")));
+        }
+        Ok(self)
+    }
+
+    fn skip_reason(&self, row: &Row) -> Option<&'static str> {
+        let headings = &self.header.headings;
+        let mark = if headings.len() > 1 { "#" } else { "# " };
+        if row.line < self.header.line {
+            Some("skipped, above the header")
+        } else if row.cells().eq(headings.iter().map(|one| one.text.as_str())) {
+            Some("skipped, repeats the header")
+        } else if row.cells().len() == 1 && row.cells().all(|cell| cell.starts_with(mark)) {
+            Some("skipped, a comment")
+        } else if row.cells().all(|cell| cell.bytes().all(|byte| b"-=+".contains(&byte))) {
+            Some("skipped, a ruler")
+        } else if row.is_footer() {
+            Some("skipped, a footer")
+        } else {
+            None
+        }
+    }
+
+    /// Two stray quotes make valid CSV of the rows between them.
+    fn swallowed_rows(&self, row: &Row) -> Option<&'static str> {
+        let is_row = |line: &str| {
+            line.split(char::from(self.header.delimiter)).count() == self.header.headings.len()
+        };
+        (row.spans_lines() && row.cells().any(|cell| cell.lines().skip(1).any(is_row)))
+            .then_some("a quoted cell contains lines that look like rows: check its quotes")
+    }
+
+    /// Fails if there are more than `most` data rows.
+    pub(crate) fn at_most(self, most: usize) -> Result<Self, Faults> {
+        match self.length {
+            length if length > most => Err(Faults::of_file(format!(
+                "the file has {length} rows and exceeds the limit of {most}"
+            ))),
+            _ => Ok(self),
+        }
+    }
+
+    /// The lines above the header.
+    pub(crate) fn title(&self) -> impl Iterator<Item = &str> {
+        self.text.lines().take(self.header.line - 1)
+    }
+
+    /// Whether the header has one of `names`.
+    pub(crate) fn has(&self, names: &[&str]) -> bool {
+        self.header
+            .headings
+            .iter()
+            .flat_map(|one| &one.names)
+            .any(|name| names.contains(&name.as_str()))
+    }
+
+    /// Takes the column that the user chose for a field, or else the one with the earliest of its headings.
+    pub(crate) fn column(&mut self, names: Headings<'_>) -> Option<usize> {
+        self.column_with(names, |cell| !cell.is_empty())
+    }
+
+    /// Like [`Self::column`], but prefers a column in which some cell `fits`.
+    pub(crate) fn column_with(
+        &mut self,
+        names: Headings<'_>,
+        fits: fn(&str) -> bool,
+    ) -> Option<usize> {
+        let (field, headings) = (*names.first()?, &self.header.headings);
+        let is_chosen = self.chosen.contains(&plain(field));
+        let is_free =
+            |at| self.taken.iter().all(|(taken, by)| *taken != at || (is_chosen && by != field));
+        let mut named =
+            names.iter().take(if is_chosen { 1 } else { names.len() }).filter_map(|name| {
+                let name = plain(name);
+                let mut all = headings.iter().enumerate();
+                all.position(|(at, one)| {
+                    one.is_chosen == is_chosen && one.names.contains(&name) && is_free(at)
+                })
+            });
+        let has_fit = |at: &usize| {
+            self.rows().take(SAMPLE_ROWS).any(|row| row.cell(Some(*at)).is_some_and(fits))
+        };
+        let at = named.clone().find(has_fit).or_else(|| named.next())?;
+        self.taken.push((at, field.to_owned()));
+        Some(at)
+    }
+
+    /// Leaves out, with a remark, each column of a field whose note in brackets may change its meaning.
+    pub(crate) fn skip_qualified(&mut self, names: Headings<'_>, is_harmless: fn(&str) -> bool) {
+        let Some(field) = names.first().filter(|field| !self.chosen.contains(&plain(field))) else {
+            return;
+        };
+        for heading in self.header.headings.iter_mut().filter(|one| !one.is_chosen) {
+            let Some((_, note)) = heading.text.split_once(['(', '[']) else { continue };
+            if heading.names.iter().any(|name| names.contains(&name.as_str())) && !is_harmless(note)
+            {
+                heading.names.clear();
+                self.remarks.push(format!(
+                    "line {}: column '{:.80}' ignored because of its note; to import it, use --column {field}=HEADING",
+                    self.header.line, heading.text
+                ));
+            }
+        }
+    }
+
+    pub(crate) fn layout(self) -> Layout {
+        let mut layout = Layout { remarks: self.remarks, ..Layout::default() };
+        for (at, heading) in self.header.headings.into_iter().enumerate() {
+            let mut fields = self.taken.iter().filter(|(taken, _)| *taken == at).peekable();
+            if fields.peek().is_some() {
+                layout
+                    .columns
+                    .extend(fields.map(|(_, field)| (field.clone(), heading.text.clone())));
+            } else if !heading.text.is_empty() {
+                layout.ignored_columns.push(heading.text);
+            }
+        }
+        layout
+    }
+
+    /// The data rows.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = Row> {
+        rows(&self.text, self.header.delimiter)
+            .flatten()
+            .filter(|row| self.skip_reason(row).is_none())
+    }
+
+    /// Fails for a row whose cells may have shifted.
+    pub(crate) fn check_width(&self, row: &Row) -> Result<(), String> {
+        match row.cells().skip(self.header.headings.len()).all(str::is_empty) {
+            true => Ok(()),
+            false => Err("more cells than the header has: quote values that contain the separator"
+                .to_owned()),
+        }
+    }
+
+    /// Passes every row to `read` and collects the faults.
+    pub(crate) fn each(
+        &self,
+        mut read: impl FnMut(&Row) -> Result<(), String>,
+    ) -> Result<(), Faults> {
+        let fault =
+            |row: Row| Some((row.line, self.check_width(&row).and_then(|()| read(&row)).err()?));
+        let faults = Faults(self.rows().filter_map(fault).collect());
+        if faults.0.is_empty() { Ok(()) } else { Err(faults) }
+    }
+}

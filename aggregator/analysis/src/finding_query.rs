@@ -1,0 +1,35 @@
+//! Selection and order of findings.
+
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::findings::Finding;
+
+/// An empty list accepts any value.
+#[derive(Debug, Default)]
+pub struct FindingQuery<'a> {
+    pub sites: Vec<SiteId>,
+    pub devices: Vec<DeviceId>,
+    pub rules: Vec<&'a str>,
+    pub severities: Vec<&'a str>,
+    pub statuses: Vec<&'a str>,
+    /// Raised or last seen then or later.
+    pub since: Option<Timestamp>,
+    /// Most severe first, and newest first within a severity. Otherwise newest first.
+    pub by_severity: bool,
+}
+
+impl FindingQuery<'_> {
+    /// Checks every condition but devices and status, which need the state.
+    pub fn admits(&self, finding: &Finding) -> bool {
+        (self.sites.is_empty() || self.sites.iter().any(|site| finding.sites.contains(site)))
+            && (self.rules.is_empty() || self.rules.contains(&finding.rule.as_str()))
+            && (self.severities.is_empty() || self.severities.contains(&finding.severity.as_str()))
+            && self.since.is_none_or(|since| finding.last_seen.max(finding.raised_at) >= since)
+    }
+
+    /// A finding's place. Lists are in descending order of these bytes.
+    pub fn key(&self, finding: &Finding) -> Vec<u8> {
+        let severity = self.by_severity.then_some(finding.severity as u8);
+        severity.into_iter().chain(finding.id.0.0.to_be_bytes()).collect()
+    }
+}

@@ -1,0 +1,185 @@
+//! The facts of a finding, with the current names and classes of its devices.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::correlate::{CAMPAIGN, INDICATOR_SEEN};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::alerts::{Endpoint, Facts};
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::members::Role;
+use wardmesh_domain::state::profile::Category;
+
+use crate::guides;
+
+/// Affected devices and reached medical devices that are named. The rest are paged.
+const NAMED_MAX: usize = 8;
+const MEDICAL_MAX: usize = 64;
+
+/// Up to this many devices are counted on read, which allows for later merges.
+const WALKED_MAX: u32 = 256;
+
+/// A host that a finding names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Host {
+    pub device: Option<String>,
+    pub name: Option<String>,
+    pub ip: Option<String>,
+    pub mac: Option<String>,
+    pub class: Option<String>,
+    pub medical: bool,
+}
+
+impl Host {
+    pub fn of(device: &Device) -> Self {
+        let name = [Field::Name, Field::Hostname, Field::AeTitle]
+            .into_iter()
+            .find_map(|field| device.value(field));
+        let address = device.ips.iter().max_by_key(|one| (one.ip.is_ipv4(), one.last_seen));
+        Self {
+            device: Some(device.id.to_string()),
+            name: name.map(str::to_owned),
+            ip: address.map(|address| address.ip.to_string()),
+            mac: device.macs().next().map(|mac| mac.to_string()),
+            class: device.value(Field::Class).map(str::to_owned),
+            medical: device.category() == Some(Category::Medical),
+        }
+    }
+
+    /// `ws-17 (10.1.0.9, 00:14:22:00:00:09)`.
+    pub fn label(&self) -> String {
+        let known: Vec<_> =
+            [&self.name, &self.ip, &self.mac].into_iter().flatten().map(String::as_str).collect();
+        match known.as_slice() {
+            [] => self.device.clone().unwrap_or_default(),
+            [only] => (*only).to_owned(),
+            [first, rest @ ..] => format!("{first} ({})", rest.join(", ")),
+        }
+    }
+}
+
+/// The facts of a finding. The API's `Finding` schema describes each.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct FindingFacts {
+    pub title: String,
+    pub source: Option<Host>,
+    pub peer: Option<Host>,
+    pub transport: Option<String>,
+    pub port: Option<u16>,
+    pub ports: Vec<u16>,
+    pub protocol: Option<String>,
+    pub techniques: Vec<String>,
+    pub device_count: usize,
+    pub named_devices: Vec<Host>,
+    pub reached_count: usize,
+    pub medical_reached_count: usize,
+    pub medical_reached: Vec<Host>,
+    pub truncated: bool,
+}
+
+impl FindingFacts {
+    /// The facts of a finding, or of a site's part of one. Devices appear as the finding's own sites saw them.
+    pub fn of(state: &State, finding: &Finding) -> Self {
+        Self::seen_through(state, finding, |id| {
+            let device = state.shown(state.device(&finding.cause.tenant, state.whole_of(id))?)?;
+            if finding.sites.is_empty() {
+                Some(device)
+            } else {
+                Device::within(device, &finding.sites)
+            }
+        })
+    }
+
+    /// The same with the devices that `device` shows.
+    pub fn seen_through<'a>(
+        state: &State,
+        finding: &Finding,
+        device: impl Fn(DeviceId) -> Option<Cow<'a, Device>>,
+    ) -> Self {
+        let host = |id| device(id).map(|device| Host::of(&device));
+        let end = |end: Endpoint| {
+            let known = end.device.and_then(host);
+            let mac = end.mac.filter(|_| known.is_some() || end.ip.is_none());
+            let known = known.unwrap_or_default();
+            Host {
+                ip: end.ip.map(|ip| ip.to_string()).or(known.ip),
+                mac: mac.map(|mac| mac.to_string()).or(known.mac),
+                ..known
+            }
+        };
+        let facts = traffic(state, finding);
+        let source = facts.source.map(end);
+        let address = facts.source.and_then(|source| source.address());
+        let rest =
+            address.and_then(|address| finding.title.strip_prefix(&format!("{address} at ")));
+        let title =
+            source.as_ref().zip(rest).map(|(source, rest)| format!("{} at {rest}", source.label()));
+
+        let (device_count, affected) = affected(state, finding);
+        let reached: Vec<_> =
+            state.members_of(finding, Role::Reached).into_keys().filter_map(&device).collect();
+        let medical =
+            || reached.iter().filter(|device| device.category() == Some(Category::Medical));
+        Self {
+            title: title.unwrap_or_else(|| finding.title.clone()),
+            source,
+            peer: facts.peer.map(end),
+            transport: facts.transport.map(|transport| transport.to_string()),
+            port: facts.ports.first().copied().filter(|_| facts.ports.len() == 1),
+            ports: facts.ports,
+            protocol: facts.protocol,
+            techniques: techniques(finding),
+            device_count,
+            named_devices: affected
+                .iter()
+                .rev()
+                .filter_map(|id| host(*id))
+                .take(NAMED_MAX)
+                .collect(),
+            reached_count: reached.len(),
+            medical_reached_count: medical().count(),
+            medical_reached: medical().take(MEDICAL_MAX).map(|device| Host::of(device)).collect(),
+            truncated: state.context_of(finding).is_some_and(|context| context.is_truncated),
+        }
+    }
+}
+
+/// The number of affected devices, and some of them with the latest last. A large finding of one site is not walked.
+fn affected(state: &State, finding: &Finding) -> (usize, Vec<DeviceId>) {
+    let context = state.context_of(finding).filter(|_| finding.rule != INDICATOR_SEEN);
+    if let Some(context) = context.filter(|context| context.device_count > WALKED_MAX) {
+        return (context.device_count as usize, finding.devices.clone());
+    }
+    let mut members: Vec<_> = state.members_of(finding, Role::Affected).into_iter().collect();
+    members.sort_by_key(|(_, member)| member.last_seen);
+    (members.len(), members.into_iter().map(|(id, _)| id).collect())
+}
+
+/// A finding's own facts, or the ports of a campaign's parts.
+pub fn traffic(state: &State, finding: &Finding) -> Facts {
+    if let Some(context) = state.context_of(finding) {
+        return context.facts.clone();
+    }
+    let parts = state.campaign_parts(finding);
+    let facts =
+        || parts.iter().filter_map(|part| state.context_of(part)).map(|context| &context.facts);
+    let ports: BTreeSet<_> = facts().flat_map(|facts| facts.ports.iter().copied()).collect();
+    Facts {
+        transport: facts().find_map(|facts| facts.transport),
+        ports: ports.into_iter().collect(),
+        ..Facts::default()
+    }
+}
+
+fn techniques(finding: &Finding) -> Vec<String> {
+    let techniques = match finding.rule.as_str() {
+        CAMPAIGN => guides::techniques(&finding.cause.subject)
+            .or_else(|| guides::techniques(INDICATOR_SEEN)),
+        rule => guides::techniques(rule),
+    };
+    techniques.unwrap_or_default().to_vec()
+}

@@ -1,0 +1,57 @@
+//! Entry points for `fuzz/`, one for each family of imported files. Each returns whether a parser accepted the input.
+
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::classify::{ImportedPack, Knowledge};
+use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::segmentation::{Peer, Ports, Protocol};
+
+use super::files::{self, Choices};
+use super::indicators::IndicatorList;
+use super::networks::addresses::Addresses;
+use super::remote_access::window::Window;
+use super::search::Order;
+use super::{advisories, cmms, feeds, networks, recalls, registry, sbom, segmentation};
+
+/// CSV and workbooks, as equipment, subnet, lease and MAC registry lists.
+pub fn tables(bytes: &[u8]) -> bool {
+    let (choices, knowledge) = (Choices::default(), Knowledge::built_in());
+    let site = |_: &str| "a".parse::<SiteId>().map_err(|cause| cause.to_string());
+    let equipment = cmms::list::Reader { knowledge: &knowledge, sites: &[], site: None };
+    equipment.read(bytes, &choices).is_ok()
+        | networks::list::read(bytes, &choices, site).is_ok()
+        | Addresses::read(bytes, &choices, site, Timestamp::EPOCH, 8).is_ok()
+        | registry::read(bytes, &choices).is_ok()
+}
+
+/// CSAF, KEV, EPSS, recalls, SBOMs, VEX, MUD and indicator lists.
+pub fn documents(bytes: &[u8]) -> bool {
+    advisories::read(bytes).is_ok()
+        | feeds::read(bytes).is_ok_and(|feed| feed.is_some())
+        | recalls::read(bytes).is_ok()
+        | sbom::read(bytes, Model::default()).is_ok()
+        | files::json(bytes).is_ok_and(|file| segmentation::mud::import(&file).is_ok())
+        | IndicatorList::default().add_file(bytes).is_ok()
+}
+
+/// Fingerprint packs, in TOML and in recog's XML.
+pub fn packs(bytes: &[u8]) -> bool {
+    ImportedPack::compile("fuzzed", &String::from_utf8_lossy(bytes)).is_ok()
+}
+
+/// Version ranges, product identifiers, maintenance windows, sort orders and policy terms.
+/// A second line is a version.
+pub fn phrases(bytes: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(bytes);
+    let (text, version) = text.split_once('\n').unwrap_or((&text, ""));
+    let range = advisories::range::Range::read(text);
+    std::hint::black_box(range.contains(version));
+    std::hint::black_box(advisories::name::Name::prose(text));
+    range.first_unaffected(Some(version)).is_some()
+        | advisories::identifier::Identifier::read(text).is_some()
+        | text.parse::<Window>().is_ok()
+        | text.parse::<Order>().is_ok()
+        | text.parse::<Peer>().is_ok()
+        | text.parse::<Ports>().is_ok()
+        | text.parse::<Protocol>().is_ok()
+}

@@ -1,0 +1,175 @@
+//! What to do about a finding, in words for who is on call: a file for each rule in `guides/`.
+//!
+//! Never tells anybody to cut off what may be treating a patient; a test reads every one of them.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+#[doc(hidden)]
+pub mod cards;
+
+/// What to do about the findings of one rule.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Guide {
+    /// What happened, at most 25 words.
+    pub what: String,
+    /// Why it matters.
+    pub why: String,
+    /// What it may mean for who is treated now.
+    pub patient_safety: String,
+    /// What to do first, in this order.
+    pub first: Vec<String>,
+    /// What would make it worse.
+    pub do_not: Vec<String>,
+    /// How to contain it without harm.
+    pub containment: String,
+    /// How to take that back.
+    pub way_back: String,
+    /// Whom to call.
+    pub call: Vec<String>,
+    /// What looks like it and is none.
+    pub false_positives: Vec<String>,
+    /// How to see that it is over.
+    pub verify: String,
+    /// Where more is written.
+    pub references: Vec<String>,
+    /// Techniques of MITRE ATT&CK.
+    pub attack: Vec<String>,
+}
+
+macro_rules! guides {
+    ($($rule:literal,)*) => {
+        /// The guides by the names of their rules.
+        const GUIDES: &[(&str, &str)] =
+            &[$(($rule, include_str!(concat!("../../guides/", $rule, ".toml")))),*];
+    };
+}
+
+guides! {
+    "address-conflict",
+    "arp-poisoning",
+    "arp-scan",
+    "audit-undelivered",
+    "bulk-dicom-transfer",
+    "campaign",
+    "capacity-low",
+    "certificate-ends",
+    "class-changed",
+    "cleartext-credentials",
+    "clinical-data-in-clear",
+    "clock-suspect",
+    "dicom-refusals",
+    "dicom-title-sweep",
+    "hard-coded-peer",
+    "history-incomplete",
+    "history-lagging",
+    "host-scan",
+    "identity-concurrent",
+    "identity-moved",
+    "identity-vendor-duplicate",
+    "indicator-seen",
+    "inventory-full",
+    "legacy-protocol",
+    "name-spoofing",
+    "new-device",
+    "new-model",
+    "new-outside-peer",
+    "new-service",
+    "new-site-peer",
+    "new-tls-client",
+    "node-disk-full",
+    "other-dns-servers",
+    "policy-drift",
+    "policy-retirement",
+    "policy-violated",
+    "port-scan",
+    "pump-server-changed",
+    "retired-device",
+    "second-dhcp-server",
+    "second-router",
+    "sensor-blind",
+    "sensor-cloned",
+    "sensor-disk-full",
+    "sensor-forked",
+    "sensor-silent",
+    "sink-failing",
+    "site-blind",
+    "suricata-alert",
+    "token-reused",
+    "unapproved-remote-access",
+    "unlike-its-kind",
+    "unusual-outbound-volume",
+}
+
+/// The rules that have a guide, in alphabetical order.
+#[doc(hidden)]
+pub fn rules() -> impl Iterator<Item = &'static str> {
+    GUIDES.iter().map(|(name, _)| *name)
+}
+
+/// The guide of a rule, by the name that its findings bear.
+#[must_use]
+pub fn of(rule: &str) -> Option<Guide> {
+    let (_, text) = GUIDES.iter().find(|(name, _)| *name == rule)?;
+    toml::from_str(text).ok()
+}
+
+/// The ATT&CK techniques of a rule, without parsing its guide again.
+pub(crate) fn techniques(rule: &str) -> Option<&'static [String]> {
+    static ALL: LazyLock<BTreeMap<&str, Vec<String>>> = LazyLock::new(|| {
+        GUIDES.iter().filter_map(|(name, _)| Some((*name, of(name)?.attack))).collect()
+    });
+    ALL.get(rule).map(Vec::as_slice)
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use wardmesh_domain::correlate::RULES;
+
+    use super::*;
+
+    #[test]
+    fn every_rule_has_a_guide_that_harms_nobody() {
+        let mut rules: Vec<_> = RULES.iter().flat_map(|rule| rule.names()).copied().collect();
+        rules.sort_unstable();
+        assert_eq!(GUIDES.iter().map(|(name, _)| *name).collect::<Vec<_>>(), rules);
+        for (name, text) in GUIDES {
+            let guide: Guide =
+                toml::from_str(text).unwrap_or_else(|cause| panic!("{name}: {cause}"));
+            assert!(guide.what.split_whitespace().count() <= 25, "{name}: say it in 25 words");
+            let texts = [
+                &guide.why,
+                &guide.patient_safety,
+                &guide.containment,
+                &guide.way_back,
+                &guide.verify,
+            ];
+            assert!(texts.iter().all(|text| text.ends_with('.')), "{name}: a sentence is missing");
+            let lists = [&guide.first, &guide.do_not, &guide.call];
+            assert!(lists.iter().all(|list| !list.is_empty()), "{name}: something is missing");
+            let advice = [&guide.first[..], std::slice::from_ref(&guide.containment)].concat();
+            for sentence in advice.iter().map(|text| text.to_lowercase()) {
+                let cuts = [
+                    "isolate",
+                    "off the network",
+                    "switch port",
+                    "unplug",
+                    "shut down",
+                    "reboot",
+                    "block",
+                ];
+                let is_cut =
+                    cuts.iter().any(|cut| sentence.contains(cut)) && !sentence.starts_with("find");
+                // A server is no medical device, and a ward may stand still without it.
+                let guards = ["consent", "no device", "does not need", "only the other end"];
+                let is_guarded = guards.iter().any(|guard| sentence.contains(guard));
+                assert!(!is_cut || is_guarded, "{name}: it may be treating a patient: {sentence}");
+            }
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! Matches pages of events against the indicators of a hunt and collects the reports to commit.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::indicator::Indicator;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::correlate::Spell;
+use wardmesh_domain::state::hunts::{HITS_MAX, Progress};
+use wardmesh_domain::state::indicator_hits::{IndicatorHit, spanning};
+use wardmesh_domain::state::searches::{Gap, Search, SearchReport};
+use wardmesh_store::{EventPage, EventRef, StoredEvent};
+
+use super::indicators::{Ioc, Matcher, observables};
+
+/// Hits and devices at which a report is due, so that applying one stays quick.
+const REPORT_SIZE: usize = 2_000;
+
+/// One pass of a hunt, over the archive or over new traffic.
+#[derive(Debug)]
+pub struct Scan {
+    pub search: Search,
+    matcher: Matcher,
+    /// The results since the last report, apart from the hits.
+    report: SearchReport,
+    hits: BTreeMap<(Ioc, SiteId), IndicatorHit>,
+    size: usize,
+    /// The last place that was looked at.
+    position: EventRef,
+    /// The time up to which events were available; `None` before the first page of the archive.
+    covered: Option<Timestamp>,
+    /// The earliest event that was looked at.
+    pub earliest: Option<Timestamp>,
+}
+
+impl Scan {
+    /// A pass over the events from before the hunt started.
+    pub fn of_archive(search: Search, list: &str) -> Self {
+        Self {
+            report: SearchReport { hunt: search.id, ..SearchReport::default() },
+            search,
+            matcher: Matcher::new(list),
+            hits: BTreeMap::new(),
+            size: 0,
+            position: EventRef::default(),
+            covered: None,
+            earliest: None,
+        }
+    }
+
+    /// A pass over new traffic, from the committed cursor; `None` if the hunt does not watch.
+    pub fn of_watch(search: Search, list: &str) -> Option<Self> {
+        let (position, reported) = search.live?;
+        let mut scan = Self { position, covered: Some(reported), ..Self::of_archive(search, list) };
+        (scan.report.is_live, scan.report.after) = (true, position);
+        Some(scan)
+    }
+
+    pub const fn position(&self) -> EventRef {
+        self.position
+    }
+
+    /// Matches one page for several scans. `through` is where the page ends; `peer` finds the device at an event's other end.
+    pub fn read(
+        scans: &mut [Self],
+        page: &EventPage,
+        (through, now): (EventRef, Timestamp),
+        peer: impl Fn(&StoredEvent) -> Option<DeviceId>,
+    ) {
+        for scan in &mut *scans {
+            if scan.covered.is_some() && page.history_from > scan.position.index + 1 {
+                scan.add_gap(
+                    scan.covered,
+                    page.events.first().map_or(now, |first| first.received_at),
+                );
+            }
+        }
+        for stored in &page.events {
+            let observed = observables(&stored.event);
+            scans
+                .iter_mut()
+                .filter(|scan| scan.wants(stored))
+                .for_each(|scan| scan.look(stored, &observed, &peer));
+        }
+        for scan in scans {
+            scan.position = scan.position.max(through);
+            scan.covered = scan.covered.max(page.events.last().map(|last| last.received_at));
+        }
+    }
+
+    fn wants(&self, stored: &StoredEvent) -> bool {
+        let options = &self.search.options;
+        let is_in_period = match self.report.is_live {
+            true => Some(stored.received_at) <= options.watch_until,
+            false => stored.reference.index < self.search.id,
+        };
+        is_in_period
+            && stored.reference > self.position
+            && (options.sites.is_empty() || options.sites.contains(&stored.site))
+    }
+
+    fn look(
+        &mut self,
+        stored: &StoredEvent,
+        observed: &BTreeSet<Indicator>,
+        peer: impl Fn(&StoredEvent) -> Option<DeviceId>,
+    ) {
+        let at = stored.event.observed_at;
+        self.report.events += 1;
+        self.earliest = Some(self.earliest.map_or(at, |earliest| earliest.min(at)));
+        for ioc in self.matcher.matches(observed) {
+            let period = Spell { from: at, to: at, evidence: stored.reference };
+            let hit =
+                self.hits.entry((ioc, stored.site.clone())).or_insert_with_key(|(ioc, site)| {
+                    self.size += 1;
+                    IndicatorHit {
+                        indicator: ioc.to_string(),
+                        site: site.clone(),
+                        count: 0,
+                        period,
+                        devices: Vec::new(),
+                        has_more_devices: false,
+                    }
+                });
+            hit.count += 1;
+            hit.period = spanning(hit.period, period);
+            // An external sender is not a device: its traffic concerns the receiver.
+            if let Some(device) = stored.device.or_else(|| peer(stored))
+                && let Err(place) = hit.devices.binary_search(&device)
+            {
+                hit.devices.insert(place, device);
+                self.size += 1;
+            }
+        }
+    }
+
+    /// Counts events that were found not to match before they reached this scan.
+    pub fn rule_out(&mut self, events: u64, earliest: Option<Timestamp>) {
+        self.report.events += events;
+        self.earliest = self.earliest.into_iter().chain(earliest).min();
+    }
+
+    /// Records a period that could not be searched, unless it is empty.
+    pub fn add_gap(&mut self, from: Option<Timestamp>, until: Timestamp) {
+        self.report.gaps.extend((from < Some(until)).then_some(Gap { from, until }));
+    }
+
+    /// Records that ClickHouse failed to return events that it should hold.
+    pub const fn note_failed_read(&mut self) {
+        self.report.has_failed_read = true;
+    }
+
+    pub fn has_results(&self) -> bool {
+        self.size > 0 || !self.report.gaps.is_empty()
+    }
+
+    pub const fn is_full(&self) -> bool {
+        self.size >= REPORT_SIZE
+    }
+
+    /// The results since the last report.
+    pub fn take_report(&mut self, is_done: bool) -> SearchReport {
+        let SearchReport { hunt, is_live, .. } = self.report;
+        let next = SearchReport { hunt, is_live, after: self.position, ..SearchReport::default() };
+        self.size = 0;
+        SearchReport {
+            through: (!is_done).then_some(self.position),
+            hits: std::mem::take(&mut self.hits).into_values().collect(),
+            ..std::mem::replace(&mut self.report, next)
+        }
+    }
+
+    /// All results so far, as apply version 1 takes them.
+    pub fn progress(&mut self, done: bool) -> Progress {
+        self.size = 0;
+        let hits = self.hits.values().filter_map(IndicatorHit::to_v1).take(HITS_MAX).collect();
+        Progress { hunt: self.search.id, events: self.report.events, hits, done }
+    }
+}
+
+/// The last place in a log entry.
+pub const fn end_of(index: u64) -> EventRef {
+    EventRef { index, ordinal: u32::MAX, position: u32::MAX }
+}

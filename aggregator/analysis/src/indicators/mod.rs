@@ -1,0 +1,187 @@
+//! Indicators of compromise (IOCs) from STIX, MISP and text lists.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use serde_json::Value;
+use wardmesh_domain::state::searches::LIST_ENTRIES_MAX;
+
+use super::files;
+
+#[allow(missing_docs)]
+mod entry;
+mod matcher;
+mod misp;
+mod stix;
+#[cfg(test)]
+mod tests;
+mod text;
+
+#[doc(hidden)]
+pub use entry::Ioc;
+pub(crate) use matcher::Matcher;
+#[doc(hidden)]
+pub use matcher::observables;
+
+/// Remarks of each kind that are kept, and the characters of an entry that one quotes.
+const REMARKS_MAX: usize = 1_000;
+const QUOTED_MAX: usize = 120;
+
+/// The entries of a list that are not searched for as written.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Remarks {
+    /// Number of entries that were left out.
+    pub skipped_count: usize,
+    /// The first 1,000 of them, each with the reason.
+    pub skipped: Vec<String>,
+    /// Number of entries that match more than they say, such as a URL, which matches its host.
+    pub widened_count: usize,
+    /// The first 1,000 of them.
+    pub widened: Vec<String>,
+}
+
+/// A set of indicators, collected from any number of sources.
+#[derive(Debug, Default)]
+pub struct IndicatorList {
+    entries: BTreeSet<Ioc>,
+    /// Entries read, with repeats.
+    read: usize,
+    /// The entries that were skipped or widened.
+    pub remarks: Remarks,
+}
+
+impl IndicatorList {
+    /// Adds one indicator, plain or defanged.
+    ///
+    /// # Errors
+    /// The text is not an indicator, or the list is too long.
+    pub fn add(&mut self, text: &str) -> Result<(), String> {
+        if !self.try_add(text) {
+            return Err(format!(
+                "'{text:.QUOTED_MAX$}' is not an IP address, CIDR range, domain, URL, JA4 fingerprint or SHA-256 certificate hash"
+            ));
+        }
+        self.check_length()
+    }
+
+    /// Adds the indicators of a file, whose format is detected.
+    ///
+    /// # Errors
+    /// The file is unreadable or has no usable indicator, or the list is too long.
+    pub fn add_file(&mut self, bytes: &[u8]) -> Result<(), String> {
+        let content = files::text(bytes).map_err(|cause| cause.to_string())?;
+        let start = content.trim_start();
+        if start.starts_with('<') {
+            return Err("XML and HTML are not supported; export STIX 2 or MISP as JSON".to_owned());
+        }
+        if start.starts_with('{')
+            || start.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with(['{', '"']))
+        {
+            return self
+                .add_json(&files::json(content.as_bytes()).map_err(|cause| cause.to_string())?);
+        }
+        self.add_source(|list| text::read(&content, list))
+    }
+
+    /// Adds a STIX bundle or envelope, a MISP export, or an array of strings.
+    #[doc(hidden)]
+    pub fn add_json(&mut self, document: &Value) -> Result<(), String> {
+        self.add_source(|list| list.walk(document))
+    }
+
+    fn walk(&mut self, value: &Value) {
+        match value {
+            _ if self.is_too_long() => {}
+            Value::String(text) => self.add_or_skip(text),
+            Value::Array(items) => items.iter().for_each(|item| self.walk(item)),
+            _ if value["type"] == "indicator" || value["pattern"].is_string() => {
+                stix::read(value, self)
+            }
+            _ if stix::is_observable(value) => self.skip(
+                value["value"].as_str().unwrap_or_default(),
+                "a STIX observable, not an indicator",
+            ),
+            _ if value["type"].is_string() && value["value"].is_string() => misp::read(value, self),
+            _ if misp::flag(&value["deleted"]) == Some(true) => {
+                self.skip(value["name"].as_str().unwrap_or("object"), "deleted")
+            }
+            _ => {
+                let containers = ["objects", "response", "Event", "Object", "Attribute"];
+                containers
+                    .iter()
+                    .filter_map(|name| value.get(name))
+                    .for_each(|inner| self.walk(inner));
+            }
+        }
+    }
+
+    fn add_source(&mut self, read: impl FnOnce(&mut Self)) -> Result<(), String> {
+        let (before, skipped) = (self.read, self.remarks.skipped_count);
+        read(self);
+        match self.remarks.skipped.get(skipped) {
+            _ if self.read > before => self.check_length(),
+            Some(first) => Err(format!(
+                "no usable indicator; {} skipped, the first: {first}",
+                self.remarks.skipped_count - skipped
+            )),
+            None => {
+                Err("no indicator found; expected STIX 2, MISP JSON or one indicator a line"
+                    .to_owned())
+            }
+        }
+    }
+
+    fn try_add(&mut self, text: &str) -> bool {
+        entry::parse(text).map(|parsed| self.insert(text, parsed)).is_some()
+    }
+
+    fn insert(&mut self, text: &str, parsed: entry::Parsed) {
+        if let Some(host) = parsed.iocs.first().filter(|_| parsed.is_widened) {
+            self.widen(text, &format!("matches all traffic with {host}"));
+        }
+        self.read += 1;
+        self.entries.extend(parsed.iocs);
+    }
+
+    fn add_or_skip(&mut self, text: &str) {
+        if !self.try_add(text) {
+            self.skip(text, "not a network indicator");
+        }
+    }
+
+    fn skip(&mut self, entry: &str, why: &str) {
+        self.remarks.skipped_count += 1;
+        remark(&mut self.remarks.skipped, entry, why);
+    }
+
+    fn widen(&mut self, entry: &str, how: &str) {
+        self.remarks.widened_count += 1;
+        remark(&mut self.remarks.widened, entry, how);
+    }
+
+    fn is_too_long(&self) -> bool {
+        self.entries.len() > LIST_ENTRIES_MAX
+    }
+
+    fn check_length(&self) -> Result<(), String> {
+        if self.is_too_long() {
+            return Err(format!(
+                "a hunt takes at most {LIST_ENTRIES_MAX} indicators; split the list"
+            ));
+        }
+        Ok(())
+    }
+
+    /// The distinct indicators in their canonical form, sorted.
+    #[must_use]
+    pub fn values(&self) -> Vec<String> {
+        self.entries.iter().map(ToString::to_string).collect()
+    }
+}
+
+fn remark(remarks: &mut Vec<String>, entry: &str, why: &str) {
+    if remarks.len() < REMARKS_MAX {
+        remarks.push(format!("{entry:.QUOTED_MAX$} ({why})"));
+    }
+}

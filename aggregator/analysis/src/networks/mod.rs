@@ -1,0 +1,13 @@
+//! Readers for network lists and for ARP and lease tables.
+
+pub mod addresses;
+mod expiry;
+pub mod list;
+#[cfg(test)]
+mod tests;
+
+/// Rows of one file.
+const ROWS_MAX: usize = 200_000;
+
+/// Headings of a site column.
+const SITE: &[&str] = &["site", "siteid", "sitename", "easite", "facility"];

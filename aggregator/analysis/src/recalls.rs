@@ -1,0 +1,105 @@
+//! Reads the responses of openFDA's `device/recall` and `device/enforcement` endpoints.
+
+use serde::Deserialize;
+use sha2::{Digest, Sha256};
+use wardmesh_domain::state::recalls::Recall;
+
+use super::files;
+
+/// Characters that are kept of a product description, which is matched.
+const PRODUCT_MAX: usize = 4_000;
+
+/// Characters that are kept of other texts. Lists of serial numbers run to megabytes.
+const TEXT_MAX: usize = 1_000;
+
+const NAME_MAX: usize = 200;
+
+#[derive(Deserialize)]
+struct Response {
+    results: Vec<Record>,
+}
+
+#[derive(Deserialize)]
+struct Record {
+    recall_number: Option<String>,
+    product_res_number: Option<String>,
+    recalling_firm: Option<String>,
+    product_description: Option<String>,
+    product_type: Option<String>,
+    code_info: Option<String>,
+    reason_for_recall: Option<String>,
+    action: Option<String>,
+    #[serde(alias = "recall_status")]
+    status: Option<String>,
+    classification: Option<String>,
+    #[serde(alias = "event_date_initiated")]
+    recall_initiation_date: Option<String>,
+    #[serde(alias = "event_date_terminated")]
+    termination_date: Option<String>,
+}
+
+/// Each record as a recall, or the reason that it cannot be matched.
+pub fn read(bytes: &[u8]) -> Result<Vec<Result<Recall, String>>, String> {
+    let response: Response =
+        files::json(bytes).map_err(|cause| format!("not an openFDA response: {cause}"))?;
+    Ok((1..).zip(response.results).map(|(number, record)| record.recall(number)).collect())
+}
+
+impl Record {
+    fn recall(self, number: usize) -> Result<Recall, String> {
+        let text = |value: Option<String>, most| abridged(&value.unwrap_or_default(), most);
+        let id = self
+            .recall_number
+            .or(self.product_res_number)
+            .filter(|id| id.contains(|c: char| c.is_ascii_digit()));
+        let terminated =
+            self.termination_date.filter(|date| !date.is_empty()).map(|_| "Terminated".to_owned());
+        let class = text(self.classification, NAME_MAX);
+        let mut recall = Recall {
+            id: text(id, NAME_MAX),
+            firm: text(self.recalling_firm, NAME_MAX),
+            product: text(self.product_description, PRODUCT_MAX),
+            units: text(self.code_info, TEXT_MAX),
+            reason: text(self.reason_for_recall, TEXT_MAX),
+            action: text(self.action, TEXT_MAX),
+            status: text(self.status.or(terminated), NAME_MAX),
+            initiated_on: text(self.recall_initiation_date, NAME_MAX),
+            class: (1..)
+                .zip(["Class I", "Class II", "Class III"])
+                .find(|(_, name)| name.eq_ignore_ascii_case(&class))
+                .map_or(0, |found| found.0),
+        };
+        let label = format!("record {number} {}", recall.id);
+        if recall.firm.is_empty() || recall.product.is_empty() {
+            return Err(format!(
+                "{}: no recalling_firm or no product_description",
+                label.trim_end()
+            ));
+        }
+        if self.product_type.is_some_and(|kind| !kind.trim().eq_ignore_ascii_case("Devices")) {
+            return Err(format!("{}: product_type is not Devices", label.trim_end()));
+        }
+        if recall.initiated_on.len() == 8
+            && recall.initiated_on.bytes().all(|byte| byte.is_ascii_digit())
+        {
+            [6, 4].into_iter().for_each(|at| recall.initiated_on.insert(at, '-'));
+        }
+        if recall.id.is_empty() {
+            let hash = Sha256::digest(format!(
+                "{}\0{}\0{}",
+                recall.firm, recall.product, recall.initiated_on
+            ));
+            recall.id = format!("unnumbered-{}", data_encoding::HEXLOWER.encode(&hash[..6]));
+        }
+        Ok(recall)
+    }
+}
+
+/// A text on one line, ending in an ellipsis if it has more than `most` characters.
+pub(crate) fn abridged(text: &str, most: usize) -> String {
+    let mut letters =
+        text.split_whitespace().flat_map(|word| [' '].into_iter().chain(word.chars())).skip(1);
+    let mut line: String = letters.by_ref().take(most).collect();
+    line.extend(letters.next().map(|_| '…'));
+    line
+}

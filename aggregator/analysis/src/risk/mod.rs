@@ -1,0 +1,235 @@
+//! Scores a device's risk, with the reasons and the remedies. Derived on demand and never stored.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::sync::Arc;
+
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::treatments::Treatments;
+use wardmesh_domain::state::weights::Factor;
+
+use crate::exposures::{Catalogue, Equipment, Matcher, Unseen};
+
+mod concerns;
+mod end_of_life;
+mod remedy;
+mod score;
+pub mod tally;
+
+pub use concerns::OpenFinding;
+use concerns::{Cause, Concern};
+use end_of_life::EndOfLife;
+pub(crate) use remedy::Step;
+pub use remedy::{Kind, Remedy};
+use score::THREATS;
+pub use score::{LEVELS, Weights, level};
+
+/// Concerns that one reason names. It counts the others.
+const NAMED_MAX: usize = 3;
+
+pub type OpenFindings = BTreeMap<DeviceId, Vec<Arc<OpenFinding>>>;
+
+/// Every input of the score but the device.
+pub struct Assessor {
+    pub catalogue: Arc<Catalogue>,
+    pub treatments: Treatments,
+    pub findings: Arc<OpenFindings>,
+    pub weights: Weights,
+    pub now: Timestamp,
+}
+
+/// Scores a series of devices.
+pub struct Scorer<'a> {
+    inputs: &'a Assessor,
+    matcher: Matcher<'a>,
+    /// Cached lookups: a fleet has few operating systems.
+    systems: BTreeMap<String, Option<EndOfLife>>,
+}
+
+impl Scorer<'_> {
+    /// Passes a device's risk to `read`. For the stand-in of listed equipment, `unseen` is that equipment.
+    pub fn assess<T>(
+        &mut self,
+        device: &Device,
+        unseen: Option<&Unseen>,
+        read: impl FnOnce(&Risk<'_>) -> T,
+    ) -> T {
+        let Assessor { weights, findings, .. } = self.inputs;
+        let equipment = unseen.map_or(Equipment::Seen(device), Equipment::Unseen);
+        let assessed = self.matcher.assess_equipment(&device.tenant, equipment);
+        let end_of_life =
+            device.os().and_then(|os| Some(Cause::EndOfLife(os, self.end_of_life(os)?)));
+        let findings = findings.get(&device.id).into_iter().flatten();
+        let mut concerns: Vec<_> = assessed
+            .exposures()
+            .filter_map(|rated| Concern::exposure(&rated, weights))
+            .chain(findings.map(|finding| Concern::finding(finding)))
+            .chain(end_of_life.map(|cause| Concern { cause, strength: 1.0 }))
+            .chain(Concern::services(device))
+            .chain(Concern::internet(device))
+            .collect();
+        concerns.sort_by(|a, b| b.strength.total_cmp(&a.strength));
+        let has_matches = assessed.exposures().next().is_some();
+        let criticality = f64::from(assessed.criticality().weight.min(1_000)) / 1e3;
+        read(&Risk { device, weights, concerns, criticality, has_matches })
+    }
+
+    fn end_of_life(&mut self, os: &str) -> Option<EndOfLife> {
+        match self.systems.get(os) {
+            Some(known) => *known,
+            None => *self
+                .systems
+                .entry(os.to_owned())
+                .or_insert(end_of_life::passed(os, self.inputs.now)),
+        }
+    }
+}
+
+impl Assessor {
+    pub fn scorer(&self) -> Scorer<'_> {
+        Scorer {
+            inputs: self,
+            matcher: Matcher::new(&self.catalogue, &self.treatments),
+            systems: BTreeMap::new(),
+        }
+    }
+
+    /// Whether two assessors agree on every device, apart from its dispositions and findings.
+    pub fn has_basis_of(&self, earlier: &Self) -> bool {
+        Arc::ptr_eq(&self.catalogue, &earlier.catalogue)
+            && self.weights == earlier.weights
+            && end_of_life::count_passed(self.now) == end_of_life::count_passed(earlier.now)
+    }
+
+    pub fn has_dispositions_of(&self, earlier: &Self) -> bool {
+        self.treatments.print() == earlier.treatments.print()
+            && earlier.treatments.next_expiry().is_none_or(|expiry| self.now < expiry)
+    }
+
+    /// The devices whose open findings differ. Some may repeat.
+    pub fn changed_findings(&self, earlier: &Self) -> Vec<DeviceId> {
+        let (new, old) = (&self.findings, &earlier.findings);
+        if Arc::ptr_eq(new, old) {
+            return Vec::new();
+        }
+        let changed = new.iter().filter(|(id, open)| old.get(id) != Some(open)).map(|(id, _)| id);
+        changed.chain(old.keys().filter(|id| !new.contains_key(id))).copied().collect()
+    }
+}
+
+/// The assessment of one device.
+pub struct Risk<'a> {
+    device: &'a Device,
+    weights: &'a Weights,
+    /// The strongest first.
+    concerns: Vec<Concern<'a>>,
+    criticality: f64,
+    /// An advisory names the device, so a disposition may change its score.
+    pub(crate) has_matches: bool,
+}
+
+/// One factor's part in a score.
+pub struct Reason {
+    pub factor: Factor,
+    pub points: i16,
+    pub detail: String,
+}
+
+impl<'a> Risk<'a> {
+    pub fn score(&self) -> u8 {
+        self.score_of(|_| true).round() as u8
+    }
+
+    fn score_of(&self, counts: impl Fn(&Concern<'a>) -> bool) -> f64 {
+        let residue = 1.0 - self.weights.fraction(Factor::Mitigations);
+        let counted = self.concerns.iter().filter(|one| counts(one));
+        let strengths = counted.map(|one| {
+            (one.factor(), one.strength * if one.is_mitigated() { residue } else { 1.0 })
+        });
+        self.weights.score(self.weights.terms(strengths), self.criticality)
+    }
+
+    /// The day on which support for the operating system ended.
+    pub fn end_of_life(&self) -> Option<&'static str> {
+        self.concerns.iter().find_map(|concern| match concern.cause {
+            Cause::EndOfLife(_, end) => Some(end.date),
+            _ => None,
+        })
+    }
+
+    /// The threats, largest first, then criticality and mitigations. Their points add up to the score.
+    pub fn reasons(&self) -> Vec<Reason> {
+        let terms =
+            self.weights.terms(self.concerns.iter().map(|one| (one.factor(), one.strength)));
+        let scale = self.weights.score(terms, 0.0) / terms.iter().sum::<f64>();
+        // Rounding the running total keeps the sum exact.
+        let mut awarded = 0;
+        let mut up_to = |total: f64| {
+            let total = total.round() as i16;
+            total - std::mem::replace(&mut awarded, total)
+        };
+        let unmitigated = self.weights.score(terms, self.criticality);
+        let (mut reasons, mut total) = (Vec::new(), 0.0);
+        for (factor, term) in THREATS.into_iter().zip(terms).filter(|(_, term)| *term > 0.0) {
+            total = unmitigated.min(total + term * scale);
+            let detail = self.describe(|concern| concern.factor() == factor);
+            reasons.push(Reason { factor, points: up_to(total), detail });
+        }
+        reasons.sort_by_key(|reason| Reverse(reason.points));
+        if let points @ 1.. = up_to(unmitigated) {
+            reasons.push(Reason {
+                factor: Factor::Criticality,
+                points,
+                detail: self.describe_criticality(),
+            });
+        }
+        if self.concerns.iter().any(Concern::is_mitigated) {
+            let (points, detail) =
+                (up_to(self.score().into()), self.describe(Concern::is_mitigated));
+            reasons.push(Reason { factor: Factor::Mitigations, points, detail });
+        }
+        reasons
+    }
+
+    fn describe(&self, is_wanted: impl Fn(&Concern<'a>) -> bool) -> String {
+        let mut wanted = self.concerns.iter().filter(|concern| is_wanted(concern));
+        let mut text = String::with_capacity(64);
+        for concern in wanted.by_ref().take(NAMED_MAX) {
+            let comma = if text.is_empty() { "" } else { ", " };
+            let _ = write!(text, "{comma}{}", concern.cause);
+        }
+        if let more @ 1.. = wanted.count() {
+            let _ = write!(text, " and {more} more");
+        }
+        text
+    }
+
+    fn describe_criticality(&self) -> String {
+        let value = |field| self.device.value(field);
+        match (value(Field::LifeSupport), value(Field::Criticality), value(Field::Class)) {
+            (Some("yes"), ..) => "life support".to_owned(),
+            (_, Some(label), _) => ["criticality labelled ", label].concat(),
+            (_, None, class) => ["criticality of class ", class.unwrap_or("unknown")].concat(),
+        }
+    }
+
+    /// The remedies, the most effective first.
+    pub fn steps(&self) -> Vec<Step> {
+        let weighted = self.concerns.iter().filter(|one| self.weights.get(one.factor()) > 0);
+        let mut remedies: Vec<_> = weighted.filter_map(remedy::of).collect();
+        remedies.sort_unstable();
+        remedies.dedup();
+        let before = self.score_of(|_| true);
+        let step = |key| {
+            let after = self.score_of(|concern| remedy::of(concern) != Some(key));
+            Step::new(key, &self.concerns, before - after)
+        };
+        let mut steps: Vec<_> = remedies.into_iter().map(step).collect();
+        steps.sort_by_key(|step| Reverse(step.reduction));
+        steps
+    }
+}

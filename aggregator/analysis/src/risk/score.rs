@@ -1,0 +1,87 @@
+//! The formula of docs/risk.md.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use wardmesh_domain::state::weights::Factor;
+
+/// The factors that concerns belong to.
+pub(super) const THREATS: [Factor; 5] =
+    [Factor::Exposures, Factor::Findings, Factor::EndOfLife, Factor::Services, Factor::Internet];
+
+/// The names of ranges of scores.
+pub const LEVELS: [(&str, RangeInclusive<u8>); 5] = [
+    ("none", 0..=0),
+    ("low", 1..=19),
+    ("medium", 20..=39),
+    ("high", 40..=69),
+    ("critical", 70..=100),
+];
+
+/// The worst concern's part in the strength of a factor, so that many slight ones never equal a severe one.
+const WORST_SHARE: f64 = 0.8;
+
+pub fn level(score: u8) -> &'static str {
+    LEVELS.iter().find(|(_, scores)| scores.contains(&score)).map_or("critical", |(name, _)| name)
+}
+
+/// A tenant's weights over the defaults.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Weights(pub BTreeMap<Factor, u8>);
+
+impl Weights {
+    pub fn get(&self, factor: Factor) -> u8 {
+        self.0.get(&factor).copied().unwrap_or(match factor {
+            Factor::Exposures => 90,
+            Factor::Findings | Factor::Mitigations => 80,
+            Factor::Criticality => 50,
+            Factor::EndOfLife => 40,
+            Factor::Services | Factor::Internet => 30,
+            Factor::Kev | Factor::Epss => 100,
+            _ => 0,
+        })
+    }
+
+    pub(super) fn fraction(&self, factor: Factor) -> f64 {
+        f64::from(self.get(factor)) / 100.0
+    }
+
+    /// The weighted strength of each of [`THREATS`], from the strengths of its concerns.
+    pub(super) fn terms(&self, concerns: impl Iterator<Item = (Factor, f64)>) -> [f64; 5] {
+        let mut factors = THREATS.map(|factor| (factor, 0.0, 0.0));
+        for (factor, strength) in concerns {
+            if let Some((_, worst, all)) = factors.iter_mut().find(|one| one.0 == factor) {
+                (*worst, *all) = (strength.max(*worst), either(*all, strength));
+            }
+        }
+        factors.map(|(factor, worst, all)| {
+            self.fraction(factor) * (WORST_SHARE * worst + (1.0 - WORST_SHARE) * all)
+        })
+    }
+
+    /// The unrounded score at a criticality from 0 to 1.
+    pub(super) fn score(&self, terms: [f64; 5], criticality: f64) -> f64 {
+        let (threat, weight) =
+            (terms.into_iter().fold(0.0, either), f64::from(self.get(Factor::Criticality)));
+        let floor = weight * (criticality - 0.5).max(0.0) / 5.0;
+        let ceiling = 100.0 - weight * (1.0 - criticality);
+        floor + threat * (ceiling - floor)
+    }
+}
+
+/// Combines values from 0 to 1 like the probabilities of independent events.
+fn either(a: f64, b: f64) -> f64 {
+    a + b - a * b
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_factor_has_a_default_weight() {
+        for factor in Factor::ALL {
+            assert_ne!(Weights::default().get(*factor), 0, "{factor}");
+        }
+    }
+}

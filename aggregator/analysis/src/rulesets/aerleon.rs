@@ -1,0 +1,138 @@
+//! An Aerleon policy in YAML, with its network and service definitions in the same file.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+
+use super::stateless::{Packets, Term, WIDENING, terms};
+use super::{Export, date, join};
+use crate::segmentation::addresses::AddressSet;
+
+const PRECONDITIONS: &[&str] = &[
+    "Save this file in both the definitions directory and policies/pol, set the targets, then run aclgen.",
+    "Bind the outbound filter to packets from the devices and the inbound filter to packets towards them.",
+    "Aerleon deletes a Cisco list before it recreates it: unbind the list first.",
+    WIDENING,
+];
+
+/// Definitions by name. Aerleon shares them between policies, so each name has the policy's prefix.
+struct Definitions {
+    prefix: String,
+    networks: BTreeMap<AddressSet, String>,
+    services: BTreeMap<(Protocol, Ports), String>,
+}
+
+impl Definitions {
+    fn network(&mut self, addresses: AddressSet) -> &str {
+        let name = format!("{}_NET_{}", self.prefix, self.networks.len() + 1);
+        self.networks.entry(addresses).or_insert(name)
+    }
+
+    fn service(&mut self, protocol: Protocol, ports: Ports) -> &str {
+        let name = format!("{}_{protocol}_{ports}", self.prefix).to_uppercase();
+        self.services.entry((protocol, ports)).or_insert(name)
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let heading =
+            |name: &str, is_empty: bool| format!("{name}:{}", if is_empty { " {}" } else { "" });
+        let mut lines = vec![heading("networks", self.networks.is_empty())];
+        for (addresses, name) in &self.networks {
+            lines.push(format!("  {name}:\n    values:"));
+            lines.extend(
+                addresses
+                    .prefixes()
+                    .iter()
+                    .map(|prefix| format!("      - address: \"{}\"", prefix.0)),
+            );
+        }
+        lines.push(heading("services", self.services.is_empty()));
+        for ((protocol, ports), name) in &self.services {
+            lines.push(format!("  {name}:\n    - protocol: {protocol}\n      port: {ports}"));
+        }
+        lines
+    }
+}
+
+pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
+    let identifier = export.identifier();
+    let mut definitions = Definitions {
+        prefix: identifier.to_uppercase(),
+        networks: BTreeMap::new(),
+        services: BTreeMap::new(),
+    };
+    let mut filters = vec!["filters:".to_owned()];
+    for family in export.families() {
+        for direction in Direction::BOTH {
+            let target = format!(
+                "cisco: {identifier}_{direction}_{family} {}",
+                family.choose("extended", "inet6")
+            );
+            filters.push(format!("  - header:\n      targets:\n        {target}\n    terms:"));
+            for (term, number) in terms(&export.rules, direction, family).into_iter().zip(1..) {
+                let fields = fields(export, term, (direction, family), &mut definitions);
+                filters.push(format!(
+                    "      - name: {direction}-{family}-{number}\n        {}",
+                    join(fields, "\n        ")
+                ));
+            }
+            filters
+                .push(format!("      - name: {direction}-{family}-rest\n        action: accept"));
+        }
+    }
+    let body = [definitions.lines(), filters].concat();
+    Ok(export.document(
+        '#',
+        PRECONDITIONS,
+        "unbind the generated filters, or bind the previous ones again",
+        body,
+    ))
+}
+
+fn fields(
+    export: &Export<'_>,
+    term: Term,
+    (direction, family): (Direction, Family),
+    definitions: &mut Definitions,
+) -> Vec<String> {
+    let (device_side, peer_side) = direction.order("source", "destination");
+    let mut fields = Vec::new();
+    if term.denies {
+        fields.push(format!(
+            "{device_side}-address: {}",
+            definitions.network(export.rules.devices.only(family))
+        ));
+    }
+    if !term.peers.has_all(family) {
+        fields.push(format!("{peer_side}-address: {}", definitions.network(term.peers)));
+    }
+    fields.extend(term.protocol.map(|protocol| match (protocol, family) {
+        (Protocol::ICMP, Family::V6) => "protocol: icmpv6".to_owned(),
+        _ => format!("protocol: {protocol}"),
+    }));
+    if let Some((protocol, ports)) = term.protocol.zip(term.ports) {
+        let side = if term.packets == Packets::Replies { "source" } else { "destination" };
+        fields.push(format!("{side}-port: {}", definitions.service(protocol, ports)));
+    }
+    match (term.packets, term.protocol) {
+        (Packets::Replies, Some(Protocol::TCP)) => {
+            fields.push("option: tcp-established".to_owned())
+        }
+        (Packets::EchoRequests, _) => fields.push("icmp-type: echo-request".to_owned()),
+        _ => {}
+    }
+    if term.denies && export.enforce {
+        // Aerleon omits a term from the start of its expiration day.
+        fields.extend(
+            export
+                .expires()
+                .map(|end| format!("expiration: {}", date(end.plus(Duration::from_hours(24))))),
+        );
+        fields.push("action: deny".to_owned());
+    } else {
+        fields.extend(term.denies.then(|| "logging: true".to_owned()));
+        fields.push("action: accept".to_owned());
+    }
+    fields
+}

@@ -1,0 +1,195 @@
+//! Cisco IOS access lists: named ones for an interface, and downloadable ones as RADIUS attributes.
+
+use std::time::Duration;
+
+use ipnet::IpNet;
+use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Prefix, Protocol};
+
+use super::stateless::{Packets, Term, WIDENING, terms, trimmed};
+use super::{Export, join};
+
+/// Entries of one named list; more than a switch's hardware table holds.
+const ACL_ENTRIES_MAX: usize = 50_000;
+
+/// The default limit of a downloadable list.
+const DACL_ENTRIES_MAX: usize = 64;
+
+/// A RADIUS packet holds 4,096 bytes, and servers cut longer replies without an error.
+const DACL_BYTES_MAX: usize = 3_500;
+
+/// The header of a vendor-specific attribute (RFC 2865, section 5.26).
+const ATTRIBUTE_OVERHEAD: usize = 8;
+
+const MONTHS: [&str; 12] =
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+
+fn address(prefix: Prefix) -> String {
+    match (prefix.host(), prefix.0) {
+        (Some(ip), _) => format!("host {ip}"),
+        (None, net) if net.prefix_len() == 0 => "any".to_owned(),
+        (None, IpNet::V4(net)) => format!("{} {}", net.network(), net.hostmask()),
+        (None, net) => net.to_string(),
+    }
+}
+
+/// The entries of a term for one device address.
+fn entries(
+    export: &Export<'_>,
+    term: &Term,
+    (direction, family): (Direction, Family),
+    device: &str,
+) -> Vec<String> {
+    let (action, log) = match (term.denies, export.enforce) {
+        (false, _) => ("permit", ""),
+        (true, false) => ("permit", " log"),
+        (true, true) => ("deny", ""),
+    };
+    let protocol =
+        term.protocol.map_or_else(|| family.choose("ip", "ipv6").to_owned(), |one| one.to_string());
+    let ports = match term.ports {
+        None => String::new(),
+        Some(Ports { first, last }) if first == last => format!(" eq {first}"),
+        Some(Ports { first, last }) => format!(" range {first} {last}"),
+    };
+    let (source_ports, condition) = match term.packets {
+        Packets::All => ("", &*ports),
+        Packets::Replies if term.protocol == Some(Protocol::TCP) => (&*ports, " established"),
+        Packets::Replies => (&*ports, ""),
+        Packets::EchoRequests => ("", family.choose(" echo", " echo-request")),
+        Packets::SynAcks => (&*ports, " match-all +ack +syn"),
+    };
+    let entry = |peer: String| {
+        let (source, destination) = direction.order(device, &peer);
+        format!("{action} {protocol} {source}{source_ports} {destination}{condition}{log}")
+    };
+    term.peers.prefixes().into_iter().map(address).map(entry).collect()
+}
+
+fn permit_rest(family: Family) -> String {
+    format!("permit {} any any", family.choose("ip", "ipv6"))
+}
+
+/// The end of a block as IOS writes it, rounded up to a minute.
+fn end_time(export: &Export<'_>) -> Option<String> {
+    let text = export.expires()?.plus(Duration::from_secs(59)).to_rfc3339_millis();
+    let month = MONTHS.get(text.get(5..7)?.parse::<usize>().ok()?.checked_sub(1)?)?;
+    Some(format!("{} {} {month} {}", text.get(11..16)?, text.get(8..10)?, text.get(..4)?))
+}
+
+fn named_list(
+    export: &Export<'_>,
+    direction: Direction,
+    family: Family,
+) -> Result<Vec<String>, String> {
+    let timed = export
+        .expires()
+        .map(|_| format!(" time-range {}", export.identifier()))
+        .unwrap_or_default();
+    let devices = export.resolution.devices.keys().filter(|ip| Family::of(**ip) == family);
+    let mut list = Vec::new();
+    for term in terms(&export.rules, direction, family) {
+        if !term.denies {
+            list.extend(entries(export, &term, (direction, family), "any"));
+            continue;
+        }
+        for device in devices.clone() {
+            list.extend(
+                entries(export, &term, (direction, family), &format!("host {device}"))
+                    .into_iter()
+                    .map(|entry| entry + &timed),
+            );
+            if list.len() > ACL_ENTRIES_MAX {
+                return Err(format!(
+                    "the access list exceeds {ACL_ENTRIES_MAX} entries: export one ward with --network"
+                ));
+            }
+        }
+    }
+    list.push(permit_rest(family));
+    Ok(list)
+}
+
+pub(super) fn render_acl(export: &Export<'_>) -> Result<String, String> {
+    let (mut lines, mut bindings) = (Vec::new(), Vec::new());
+    lines.extend(end_time(export).map(|end| {
+        format!("! The end is in UTC.\ntime-range {}\n absolute end {end}", export.identifier())
+    }));
+    for family in export.families() {
+        for (direction, side) in Direction::BOTH.into_iter().zip(["in", "out"]) {
+            let list = named_list(export, direction, family)?.join("\n ");
+            // IOS appends to an existing list, so different content needs a different name.
+            let name =
+                format!("{}_{side}_{:08x}", export.identifier(), crc32c::crc32c(list.as_bytes()));
+            lines.push(format!(
+                "{} {name}\n {list}",
+                family.choose("ip access-list extended", "ipv6 access-list")
+            ));
+            bindings.push(format!(
+                "{} {name} {side}",
+                family.choose("ip access-group", "ipv6 traffic-filter")
+            ));
+        }
+    }
+    let bind = format!(
+        "Create the lists, then bind them on the VLAN interface of the devices: {}",
+        bindings.join(", ")
+    );
+    let replaces = "Binding replaces the current lists of the interface, and these permit all other hosts. Do not merge them into another list.";
+    let rollback = format!("bind the previous lists again, or: no {}", bindings.join(", no "));
+    Ok(export.document('!', &[&bind, replaces, WIDENING], &rollback, lines))
+}
+
+/// A device that may call anybody can be protected only by dropping its answers to forbidden handshakes.
+fn refused_handshakes(export: &Export<'_>) -> Vec<Term> {
+    if export.rules.rules(Direction::Outbound).iter().any(|rule| rule.denies()) {
+        return Vec::new();
+    }
+    let inbound = export.rules.rules(Direction::Inbound).into_iter();
+    let tcp = inbound.filter(|rule| matches!(rule.entry.protocol, None | Some(Protocol::TCP)));
+    trimmed(
+        tcp.map(|rule| Term::new(rule, Some(Protocol::TCP), Packets::SynAcks)).collect(),
+        Family::V4,
+    )
+}
+
+pub(super) fn render_dacl(export: &Export<'_>) -> Result<String, String> {
+    let mut preconditions = vec![
+        "Return these attributes in the Access-Accept of each device. The switch fills in the source address.",
+        "The list filters only packets that the device sends: inbound datagrams still arrive.",
+        WIDENING,
+    ];
+    let mut handshakes = refused_handshakes(export);
+    if !handshakes.is_empty() {
+        preconditions.push("The switch must support match-all on TCP flags. Only inbound TCP over IPv4 is restricted.");
+    }
+    let mut pairs = Vec::new();
+    for family in
+        [Family::V4].into_iter().chain(export.families().filter(|family| *family == Family::V6))
+    {
+        let mut all = std::mem::take(&mut handshakes);
+        all.extend(terms(&export.rules, Direction::Outbound, family));
+        let is_closed =
+            all.last().is_some_and(|last| last.protocol.is_none() && last.peers.has_all(family));
+        let list =
+            all.iter().flat_map(|term| entries(export, term, (Direction::Outbound, family), "any"));
+        let list = list.chain((!is_closed).then(|| permit_rest(family)));
+        pairs.extend(list.zip(1..).map(|(entry, number)| {
+            format!("{}:inacl#{number}={entry}", family.choose("ip", "ipv6"))
+        }));
+    }
+    let (count, most) = (pairs.len(), export.options.max_entries.unwrap_or(DACL_ENTRIES_MAX));
+    let bytes: usize = pairs.iter().map(|pair| pair.len() + ATTRIBUTE_OVERHEAD).sum();
+    if count > most || bytes > DACL_BYTES_MAX {
+        return Err(format!(
+            "the downloadable ACL needs {count} entries and {bytes} bytes, and the limits are {most} (--max-entries) \
+            and {DACL_BYTES_MAX}: bind roles to prefixes instead of hosts, or export cisco-acl"
+        ));
+    }
+    let body = join(pairs.iter().map(|pair| format!("\tCisco-AVPair += \"{pair}\"")), ",\n");
+    Ok(export.document(
+        '#',
+        &preconditions,
+        "remove the attributes, then reauthenticate the sessions",
+        vec![body],
+    ))
+}

@@ -1,0 +1,87 @@
+//! A policy as packet filters without connection state, which need terms of their own for replies.
+//!
+//! A filter ends by permitting all other hosts, so only its denying terms need to name the devices.
+
+use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+
+use crate::segmentation::addresses::AddressSet;
+use crate::segmentation::ruleset::{Rule, Ruleset};
+
+pub(super) const WIDENING: &str = "The filter is stateless, so it allows more than the policy: any packet that looks like a reply passes. \
+    Where the devices may call a peer on every port, only its new TCP connections and pings are stopped.";
+
+#[derive(Clone, Debug)]
+pub(super) struct Term {
+    pub(super) denies: bool,
+    pub(super) peers: AddressSet,
+    pub(super) protocol: Option<Protocol>,
+    /// Source ports for replies, else destination ports.
+    pub(super) ports: Option<Ports>,
+    pub(super) packets: Packets,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Packets {
+    All,
+    Replies,
+    EchoRequests,
+    /// The second packet of a TCP handshake.
+    SynAcks,
+}
+
+impl Term {
+    pub(super) fn new(rule: &Rule, protocol: Option<Protocol>, packets: Packets) -> Self {
+        Self {
+            denies: rule.denies(),
+            peers: rule.peers.clone(),
+            protocol,
+            ports: rule.entry.ports,
+            packets,
+        }
+    }
+}
+
+/// The terms for packets that travel in one direction. Packets that match none are permitted.
+pub(super) fn terms(ruleset: &Ruleset, direction: Direction, family: Family) -> Vec<Term> {
+    let (icmp, tcp) = (Some(Protocol::ICMP), Some(Protocol::TCP));
+    let (rules, replies) = (ruleset.rules(direction), ruleset.replies(direction));
+    let only = |protocol, packets| {
+        let matching = rules
+            .iter()
+            .filter(|rule| rule.entry.protocol.is_none() || rule.entry.protocol == protocol);
+        matching.map(|rule| Term::new(rule, protocol, packets)).collect::<Vec<_>>()
+    };
+    let mut terms = trimmed(only(icmp, Packets::EchoRequests), family);
+    terms.push(Term {
+        denies: false,
+        peers: AddressSet::all(),
+        protocol: icmp,
+        ports: None,
+        packets: Packets::All,
+    });
+    for rule in replies.iter().filter(|rule| rule.entry.protocol != icmp) {
+        terms.push(Term::new(rule, rule.entry.protocol.or(tcp), Packets::Replies));
+    }
+    // Apart from new TCP connections, anything from a peer that is allowed every protocol may be a reply.
+    let unrestricted: Vec<_> =
+        replies.iter().filter(|rule| rule.entry.protocol.is_none()).collect();
+    if !unrestricted.is_empty() {
+        terms.extend(only(tcp, Packets::All));
+        terms.extend(unrestricted.iter().map(|rule| Term::new(rule, None, Packets::All)));
+    }
+    if !unrestricted.iter().any(|rule| rule.peers.has_all(family)) {
+        let rest = rules.iter().filter(|rule| rule.entry.protocol != icmp);
+        terms.extend(rest.map(|rule| Term::new(rule, rule.entry.protocol, Packets::All)));
+    }
+    trimmed(terms, family)
+}
+
+/// Keeps the terms of one family, up to the last one that denies.
+pub(super) fn trimmed(mut terms: Vec<Term>, family: Family) -> Vec<Term> {
+    terms.retain_mut(|term| {
+        term.peers = term.peers.only(family);
+        !term.peers.is_empty()
+    });
+    terms.truncate(terms.iter().rposition(|term| term.denies).map_or(0, |last| last + 1));
+    terms
+}

@@ -1,0 +1,171 @@
+//! Suricata rules. A `pass` rule would silence the site's own rules, so the ordered entries are flattened into
+//! disjoint sets of forbidden ports and peers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+
+use super::{Export, join, plain};
+use crate::segmentation::addresses::AddressSet;
+use crate::segmentation::ruleset::Ruleset;
+
+const PRECONDITIONS: &[&str] = &[
+    "Set exception-policy: ignore. With the default, starting inline cuts every open TCP connection.",
+    "Queue packets with --queue-bypass, so that a stopped Suricata blocks nothing.",
+    "Load into a running engine, which already knows the direction of open UDP flows.",
+    "Your own rules that let traffic through override these. Open TCP connections survive.",
+    "Protocols other than TCP, UDP and ICMP are matched only where forbidden in both directions.",
+];
+
+/// Items in one list. Three full lists of IPv6 items stay below Suricata's 8 KiB for a rule.
+const LIST_MAX: usize = 50;
+
+/// Signature ids start here, above the ranges of public rule sets, and span as many numbers.
+const SID_BASE: u32 = 1_000_000_000;
+
+/// Suricata matches each IPv6 fragment under this protocol, whatever it carries.
+const IPV6_FRAGMENT: Protocol = Protocol::new(44);
+
+/// Forbidden traffic of one protocol.
+struct Forbidden {
+    protocol: String,
+    options: String,
+    ports: String,
+    peers: AddressSet,
+}
+
+pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
+    let action = if export.enforce { "drop" } else { "alert" };
+    let (name, revision, identifier) =
+        (plain(&export.policy.name), export.policy.number, export.identifier());
+    let (mut lines, mut sids) = (Vec::new(), BTreeSet::new());
+    for (family, direction) in
+        export.families().flat_map(|family| Direction::BOTH.map(|one| (family, one)))
+    {
+        let devices =
+            lists(export.resolution.devices.keys().filter(|ip| Family::of(**ip) == family));
+        for Forbidden { protocol, options, ports, peers } in
+            forbidden(&export.rules, direction, family)
+        {
+            let key = format!("{identifier} {family} {direction} {protocol} {options} {ports}");
+            let mut sid = SID_BASE + crc32c::crc32c(key.as_bytes()) % SID_BASE;
+            for peers in &peer_lists(&peers, family) {
+                for (source, destination) in
+                    devices.iter().map(|devices| direction.order(devices, peers))
+                {
+                    while !sids.insert(sid) {
+                        sid += 1;
+                    }
+                    lines.push(format!(
+                        "{action} {protocol} {source} any -> {destination} {ports} \
+                        (msg:\"WARDMESH {name} forbidden {direction} {protocol}\"; {options} \
+                        threshold:type limit,track by_src,count 1,seconds 300; sid:{sid}; rev:{revision};)"
+                    ));
+                }
+            }
+        }
+    }
+    Ok(export.document(
+        '#',
+        PRECONDITIONS,
+        "empty this file, then run suricatasc -c reload-rules",
+        lines,
+    ))
+}
+
+fn lists(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
+    let items: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
+    items.chunks(LIST_MAX).map(|chunk| format!("[{}]", chunk.join(","))).collect()
+}
+
+/// A negated list cannot be split over rules, so many allowed peers are written as the ranges between them.
+fn peer_lists(forbidden: &AddressSet, family: Family) -> Vec<String> {
+    let (allowed, forbidden) =
+        (forbidden.complement().only(family).prefixes(), forbidden.only(family));
+    let prefixes = forbidden.prefixes();
+    match allowed.len() {
+        0 => vec!["any".to_owned()],
+        count if prefixes.len() <= count => lists(prefixes),
+        1..=LIST_MAX => vec![format!("![{}]", join(allowed, ","))],
+        _ => lists(forbidden.ranges().map(|(first, last)| format!("{first}-{last}"))),
+    }
+}
+
+fn forbidden(rules: &Ruleset, direction: Direction, family: Family) -> Vec<Forbidden> {
+    let mut all = Vec::new();
+    for (protocol, options) in
+        [(Protocol::TCP, "flow:to_server; flags:S,CEFRPU;"), (Protocol::UDP, "flow:to_server;")]
+    {
+        for (peers, ranges) in ports_by_peers(rules, (direction, family), protocol) {
+            let ports = match ranges.as_slice() {
+                [Ports::ALL] => vec!["any".to_owned()],
+                ranges => lists(ranges.iter().map(|ports| ports.to_string().replace('-', ":"))),
+            };
+            all.extend(ports.into_iter().map(|ports| Forbidden {
+                protocol: protocol.to_string(),
+                options: options.to_owned(),
+                ports,
+                peers: peers.clone(),
+            }));
+        }
+    }
+    let portless = |protocol: &str, options, peers| Forbidden {
+        protocol: protocol.to_owned(),
+        options,
+        ports: "any".to_owned(),
+        peers,
+    };
+    all.push(portless(
+        "icmp",
+        format!("itype:{};", family.choose(8, 128)),
+        rules.blocked_peers(direction, Protocol::ICMP, 0),
+    ));
+
+    // Suricata cannot tell a request from a reply in the remaining protocols.
+    let both_ways = |protocol| {
+        rules.blocked_peers(direction, protocol, 0).intersection(&rules.blocked_peers(
+            direction.opposite(),
+            protocol,
+            0,
+        ))
+    };
+    let tracked = BTreeSet::from([Protocol::ICMP, Protocol::TCP, Protocol::UDP, IPV6_FRAGMENT]);
+    let mut named = tracked.clone();
+    named.extend(
+        Direction::BOTH
+            .into_iter()
+            .flat_map(|one| rules.rules(one))
+            .filter_map(|rule| rule.entry.protocol),
+    );
+    all.extend(
+        named
+            .difference(&tracked)
+            .map(|one| portless("ip", format!("ip_proto:{one};"), both_ways(*one))),
+    );
+    let others = join(named.iter().map(|one| format!("ip_proto:!{};", one.number(family))), " ");
+    let unnamed = (0..=u8::MAX).map(Protocol::new).find(|one| !named.contains(one));
+    all.extend(unnamed.map(|one| portless("ip", others, both_ways(one))));
+    all
+}
+
+/// Groups all ports by the peers that are forbidden on them.
+fn ports_by_peers(
+    rules: &Ruleset,
+    (direction, family): (Direction, Family),
+    protocol: Protocol,
+) -> BTreeMap<AddressSet, Vec<Ports>> {
+    let ranges = rules.rules(direction).into_iter().filter_map(|rule| rule.entry.ports);
+    let starts: BTreeSet<_> =
+        ranges.flat_map(|ports| [ports.first, ports.last.wrapping_add(1)]).chain([0]).collect();
+    let ends = starts.iter().skip(1).map(|next| next - 1).chain([u16::MAX]);
+    let mut groups = BTreeMap::<_, Vec<Ports>>::new();
+    for (&first, last) in starts.iter().zip(ends) {
+        let group =
+            groups.entry(rules.blocked_peers(direction, protocol, first).only(family)).or_default();
+        match group.last_mut() {
+            Some(previous) if previous.last + 1 == first => previous.last = last,
+            _ => group.push(Ports { first, last }),
+        }
+    }
+    groups
+}

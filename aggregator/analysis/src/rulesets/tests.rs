@@ -1,0 +1,205 @@
+//! Properties of the exports over random policies. `.ci/protect` tests them with the real programs.
+
+use std::net::IpAddr;
+
+use wardmesh_common::id::{DeviceId, MintedId};
+use wardmesh_common::mud::Allowed;
+use wardmesh_common::net::Transport;
+use wardmesh_common::random::SplitMix64;
+use wardmesh_domain::state::policies::Policy;
+use wardmesh_domain::state::segmentation::{
+    Definition, Direction, Draft, Entry, Ports, Protocol, Verdict,
+};
+use wardmesh_domain::state::testkit::{at, site, tenant};
+
+use super::stateless::{Packets, terms};
+use super::*;
+use crate::segmentation::addresses::AddressSet;
+use crate::segmentation::mud::import;
+
+const SEEDS: u64 = 40;
+const HOSTS: [&str; 5] = ["10.0.0.5", "10.0.1.5", "8.8.8.8", "fd00::5", "2600::1"];
+
+fn random_policy(seed: u64) -> Definition {
+    let mut random = SplitMix64::new(seed);
+    let mut pick = |words: &[&'static str]| words[random.below(words.len() as u64) as usize];
+    let entries = (0..seed % 9).map(|_| {
+        let peer = pick(&["any", "internal", "external", "role:pacs", "10.0.0.0/24", "fd00::/8"])
+            .parse()
+            .unwrap();
+        let entry = Entry::new(
+            pick(&["allow", "deny"]).parse().unwrap(),
+            pick(&["inbound", "outbound"]).parse().unwrap(),
+            peer,
+        );
+        let protocol = pick(&["tcp", "udp", "icmp", "47", ""]).parse().ok();
+        let ports = pick(&["104", "100-443", ""])
+            .parse()
+            .ok()
+            .filter(|_| protocol.is_some_and(Protocol::has_ports));
+        Entry { protocol, ports, ..entry }
+    });
+    Definition {
+        entries: entries.collect(),
+        default: pick(&["allow", "deny"]).parse().unwrap(),
+        ..Definition::default()
+    }
+}
+
+fn resolution() -> Resolution {
+    let bound = |prefixes: [&str; 2]| prefixes.map(|text| text.parse().unwrap()).to_vec();
+    Resolution {
+        devices: ["10.1.0.9", "fd01::9"]
+            .map(|ip| (ip.parse().unwrap(), DeviceId(MintedId(1))))
+            .into(),
+        peers: [
+            (Peer::Internal, bound(["10.0.0.0/8", "fc00::/7"])),
+            (Peer::role("pacs"), bound(["10.0.0.5", "fd00::5"])),
+        ]
+        .into(),
+        ..Resolution::default()
+    }
+}
+
+fn flows() -> impl Iterator<Item = (Direction, IpAddr, Protocol, u16)> {
+    let ported = [Protocol::TCP, Protocol::UDP]
+        .into_iter()
+        .flat_map(|one| [99, 104, 443, 444].map(|port| (one, port)));
+    ported.chain([(Protocol::ICMP, 0), (Protocol::new(47), 0)]).flat_map(|(protocol, port)| {
+        HOSTS.into_iter().flat_map(move |host| {
+            Direction::BOTH.map(|way| (way, host.parse().unwrap(), protocol, port))
+        })
+    })
+}
+
+fn render(
+    name: &str,
+    definition: Definition,
+    format: &str,
+    enforce: bool,
+) -> Result<String, String> {
+    let (resolution, site) = (resolution(), site("north"));
+    let (rules, content) =
+        (Ruleset::new(&definition, &resolution), Draft { definition, ..Draft::default() });
+    let policy = Revision {
+        tenant: tenant(),
+        name: name.to_owned(),
+        number: 3,
+        content,
+        by: String::new(),
+        at: at(0),
+    };
+    let (notes, options) = (vec![name.to_owned()], Options::default());
+    Export {
+        policy: &policy,
+        site: &site,
+        resolution: &resolution,
+        rules,
+        enforce,
+        now: at(0),
+        notes,
+        options,
+    }
+    .render(format.parse()?)
+}
+
+#[test]
+fn flattened_sets_and_a_mud_round_trip_keep_every_verdict() {
+    for seed in 0..SEEDS {
+        let rules = Ruleset::new(&random_policy(seed), &resolution());
+        let mud = render("p", random_policy(seed), "mud", true).unwrap();
+        let imported = Ruleset::new(
+            &import(&serde_json::from_str(&mud).unwrap()).unwrap().definition,
+            &resolution(),
+        );
+        for flow @ (direction, peer, protocol, port) in flows() {
+            let is_blocked = rules.blocker(direction, peer, protocol, port).is_some();
+            let peers: AddressSet =
+                rules.blocked_peers(direction, protocol, port).prefixes().into_iter().collect();
+            assert_eq!(peers.contains(peer), is_blocked, "seed {seed}: {flow:?}");
+            // MUD has no way to match only the replies of other protocols.
+            if protocol != Protocol::new(47) {
+                assert_eq!(
+                    imported.blocker(direction, peer, protocol, port).is_some(),
+                    is_blocked,
+                    "seed {seed}: {flow:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn stateless_filters_pass_allowed_flows_both_ways_and_stop_forbidden_tcp() {
+    for seed in 0..SEEDS {
+        let rules = Ruleset::new(&random_policy(seed), &resolution());
+        for flow @ (direction, peer, protocol, port) in flows() {
+            let passes = |way: Direction, (source, destination): (u16, u16)| {
+                let first = terms(&rules, way, Family::of(peer)).into_iter().find(|term| {
+                    let (is_kind, port) = match term.packets {
+                        Packets::Replies => (way != direction || protocol != Protocol::TCP, source),
+                        Packets::EchoRequests => (way == direction, 0),
+                        _ => (true, destination),
+                    };
+                    is_kind
+                        && term.peers.contains(peer)
+                        && term.protocol.is_none_or(|own| own == protocol)
+                        && term.ports.is_none_or(|own| own.contains(port))
+                });
+                first.is_none_or(|term| !term.denies)
+            };
+            let (request, reply) =
+                (passes(direction, (50_000, port)), passes(direction.opposite(), (port, 50_000)));
+            if rules.blocker(direction, peer, protocol, port).is_none() {
+                assert!(request && reply, "seed {seed}: {flow:?}");
+            } else if matches!(protocol, Protocol::TCP | Protocol::ICMP) {
+                assert!(!request, "seed {seed}: {flow:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn monitor_mode_blocks_nothing_and_names_stay_text() {
+    for format in FORMATS {
+        let text = render("a\"; \nflush?", Definition::default(), format.name, false).unwrap();
+        assert!(
+            text.contains("a__ _flush_ at north, revision 3, mode monitor, review by")
+                && text.contains("Rollback"),
+            "{text}"
+        );
+        assert!(
+            !["drop", "deny", "\nflush", "a\";"].iter().any(|word| text.contains(word)),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_long_downloadable_acl_is_refused() {
+    let entry = |port| {
+        Entry::new(Verdict::Allow, Direction::Outbound, Peer::Any)
+            .on(Protocol::TCP, Some(Ports::one(port)))
+    };
+    let definition = Definition { entries: (1..70).map(entry).collect(), ..Definition::default() };
+    assert!(render("p", definition, "radius-dacl", true).unwrap_err().contains("limits are 64"));
+}
+
+#[test]
+fn a_version_1_policy_keeps_its_meaning() {
+    for (protocol, port, outside) in
+        [(Some(6), Some(104), Some(false)), (None, Some(443), Some(true)), (Some(17), None, None)]
+    {
+        let allowed = Allowed { protocol, port, outside };
+        let policy = Policy { name: String::new(), applies: Vec::new(), allowed: vec![allowed] };
+        let rules = Ruleset::new(&(&policy).into(), &resolution());
+        for (direction, peer, protocol, port) in flows().filter(|flow| flow.2.has_ports()) {
+            let expected = allowed.covers(
+                Transport::Other(protocol.number(Family::V4)),
+                Some(port),
+                wardmesh_common::net::is_public(&peer),
+            );
+            assert_eq!(rules.blocker(direction, peer, protocol, port).is_none(), expected);
+        }
+    }
+}

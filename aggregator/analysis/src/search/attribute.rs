@@ -1,0 +1,114 @@
+//! The attributes that devices are filtered, sorted and counted by. A cell has one value a line.
+
+use std::fmt::{Display, Write};
+
+use ipnet::IpNet;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::networks::Network;
+
+use crate::risk::level;
+use crate::summary::{display_name, primary_ip};
+
+/// Selects the devices that have no value.
+pub const UNKNOWN: &str = "unknown";
+
+macro_rules! attributes {
+    ($($variant:ident $name:literal),* $(,)?) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Attribute { $($variant),* }
+
+        impl Attribute {
+            /// Each attribute with its name in the API.
+            pub const ALL: [(Self, &'static str); [$($name),*].len()] = [$((Self::$variant, $name)),*];
+        }
+    };
+}
+
+attributes! {
+    Name "name", Site "site", Class "class", Category "category", Vendor "vendor", Model "model",
+    Firmware "firmware", Os "os", Serial "serial", AssetTag "asset_tag", Hostname "hostname",
+    Mac "mac", Ip "ip", Subnet "subnet", Vlan "vlan", Zone "zone", Location "location", Owner "owner",
+    Criticality "criticality", Lifecycle "lifecycle", Risk "risk",
+}
+
+impl Attribute {
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|one| one.1 == name).map(|one| one.0)
+    }
+
+    /// The values of a cell that users see. Further lines of a vendor or model are other spellings.
+    pub(super) fn shown(self, cell: &str) -> impl Iterator<Item = &str> {
+        cell.split('\n').take(if matches!(self, Self::Vendor | Self::Model) {
+            1
+        } else {
+            usize::MAX
+        })
+    }
+
+    /// Replaces `cell` with the values of a device, given its network and risk score.
+    pub(super) fn write(
+        self,
+        (device, network, score): (&Device, Option<&Network>, u8),
+        cell: &mut String,
+    ) {
+        cell.clear();
+        match self {
+            Self::Name => push(cell, [display_name(device)]),
+            Self::Site => push(cell, device.sites.iter().map(|presence| &presence.site)),
+            Self::Class => push(cell, device.value(Field::Class)),
+            Self::Category => push(cell, device.category()),
+            Self::Vendor => push(cell, spellings(device, Field::Vendor)),
+            Self::Model => push(cell, spellings(device, Field::Model)),
+            Self::Firmware => push(cell, device.firmware()),
+            Self::Os => push(cell, device.os()),
+            Self::Serial => push(cell, device.value(Field::Serial)),
+            Self::AssetTag => push(cell, device.value(Field::AssetTag)),
+            Self::Hostname => push(cell, device.hostnames()),
+            Self::Mac => push(cell, device.macs()),
+            Self::Ip => {
+                let first = primary_ip(device);
+                let others = device.ips.iter().map(|one| one.ip).filter(|ip| Some(*ip) != first);
+                push(cell, first.into_iter().chain(others));
+            }
+            Self::Subnet => {
+                push(cell, network.map(|one| one.prefix).or_else(|| usual_subnet(device)))
+            }
+            Self::Vlan if device.vlans.is_empty() => push(cell, network.and_then(|one| one.vlan)),
+            Self::Vlan => push(cell, &device.vlans),
+            Self::Zone => push(cell, network.map(|network| &network.zone)),
+            Self::Location => push(cell, device.value(Field::Location)),
+            Self::Owner => push(cell, device.value(Field::Owner)),
+            Self::Criticality => push(cell, device.value(Field::Criticality)),
+            Self::Lifecycle => push(cell, [device.lifecycle()]),
+            Self::Risk => push(cell, [level(score)]),
+        }
+    }
+}
+
+/// Appends values as lines. A line break within a value becomes a space.
+pub(super) fn push(cell: &mut String, values: impl IntoIterator<Item = impl Display>) {
+    for value in values {
+        if !cell.is_empty() {
+            cell.push('\n');
+        }
+        let start = cell.len();
+        let _ = write!(cell, "{value}");
+        if cell[start..].contains('\n') {
+            let flat = cell.split_off(start).replace('\n', " ");
+            cell.push_str(&flat);
+        }
+    }
+}
+
+fn spellings(device: &Device, field: Field) -> impl Iterator<Item = &str> {
+    let (shown, reported) = (device.value(field), device.reported(field).map(|one| &*one.value));
+    shown
+        .into_iter()
+        .chain(reported.filter(|one| Some(*one) != shown && device.has_value(field, one)))
+}
+
+fn usual_subnet(device: &Device) -> Option<IpNet> {
+    let ip = primary_ip(device)?;
+    IpNet::new(ip, if ip.is_ipv4() { 24 } else { 64 }).ok().map(|subnet| subnet.trunc())
+}

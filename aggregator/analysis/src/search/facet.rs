@@ -1,0 +1,79 @@
+//! Counts devices under several attributes at once, for the filters beside a list.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use wardmesh_common::time::Timestamp;
+
+use super::group::Tally;
+use super::{Attribute, Filter, Index, Selection};
+
+/// The devices that pass a filter.
+#[derive(Default)]
+pub struct Breakdown<'a> {
+    pub total: usize,
+    pub new: usize,
+    pub end_of_life: usize,
+    /// The values of each attribute, the most frequent first.
+    pub facets: Vec<Vec<(&'a str, Tally)>>,
+}
+
+impl Index {
+    /// An attribute is counted without the filter on itself, so that its other values stay on offer.
+    pub fn breakdown(
+        &self,
+        filter: &Filter,
+        by: &[Attribute],
+        new_since: Timestamp,
+    ) -> Breakdown<'_> {
+        let mut breakdown = self.select(filter).breakdown(by, new_since);
+        for (attribute, values) in by.iter().zip(&mut breakdown.facets) {
+            if let Some(wider) = without(filter, *attribute) {
+                *values = self.select(&wider).breakdown(&[*attribute], new_since).facets.concat();
+            }
+        }
+        breakdown
+    }
+}
+
+/// `None` if the filter does not test the attribute.
+fn without(filter: &Filter, attribute: Attribute) -> Option<Filter> {
+    let mut wider = filter.clone();
+    match attribute {
+        Attribute::Risk => wider.scores.clear(),
+        Attribute::Subnet => wider.conditions.retain(|(tested, _)| *tested != Attribute::Ip),
+        _ => wider.conditions.retain(|(tested, _)| *tested != attribute),
+    }
+    let size = |filter: &Filter| filter.scores.len() + filter.conditions.len();
+    (size(&wider) < size(filter)).then_some(wider)
+}
+
+impl<'a> Selection<'a> {
+    fn breakdown(&self, by: &[Attribute], new_since: Timestamp) -> Breakdown<'a> {
+        let mut breakdown = Breakdown { total: self.entries.len(), ..Breakdown::default() };
+        let sizes = by.iter().map(|attribute| self.index.columns[*attribute as usize].len());
+        let mut by_cell: Vec<_> = sizes.map(|size| vec![Tally::default(); size]).collect();
+        for entry in &self.entries {
+            breakdown.new += usize::from(entry.first_seen >= new_since);
+            breakdown.end_of_life += usize::from(entry.is_end_of_life);
+            for (attribute, tallies) in by.iter().zip(&mut by_cell) {
+                tallies[entry.cells[*attribute as usize] as usize].include(1, entry.score);
+            }
+        }
+        breakdown.facets =
+            by.iter().zip(&by_cell).map(|(one, cells)| self.values(*one, cells)).collect();
+        breakdown
+    }
+
+    fn values(&self, attribute: Attribute, by_cell: &[Tally]) -> Vec<(&'a str, Tally)> {
+        let mut values = BTreeMap::<&str, Tally>::new();
+        for (cell, tally) in (0..).zip(by_cell).filter(|(_, tally)| tally.count > 0) {
+            for value in attribute.shown(self.index.columns[attribute as usize].get(cell)) {
+                values.entry(value).or_default().include(tally.count, tally.max_score);
+            }
+        }
+        let mut values: Vec<_> = values.into_iter().collect();
+        values.sort_by_key(|(_, tally)| Reverse(tally.count));
+        values
+    }
+}

@@ -1,0 +1,141 @@
+//! Searches, filters, sorts and counts the devices of one scope, in a dictionary-encoded index.
+//!
+//! A filter is evaluated once for each distinct value, so a query reads a few numbers for each device.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use hashbrown::HashMap;
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::map::HashKey;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::networks::Network;
+
+use super::risk::{Risk, Step};
+
+mod attribute;
+mod dictionary;
+mod facet;
+mod filter;
+mod group;
+mod order;
+mod text;
+
+pub use attribute::{Attribute, UNKNOWN};
+use dictionary::Dictionary;
+pub use facet::Breakdown;
+pub use filter::{Filter, Test};
+pub use group::Action;
+pub(crate) use order::natural_key;
+pub use order::{Order, Position};
+
+/// Outdated values that an index may hold, beyond one for each device, before a rebuild pays.
+const GARBAGE_MAX: usize = 100_000;
+
+const ATTRIBUTES: usize = Attribute::ALL.len();
+
+/// One device. Its texts are numbers in the index's dictionaries.
+struct Entry {
+    id: DeviceId,
+    cells: [u32; ATTRIBUTES],
+    text: u32,
+    score: u8,
+    steps: Arc<[Step]>,
+    first_seen: Timestamp,
+    last_seen: Timestamp,
+    is_external: bool,
+    is_end_of_life: bool,
+    has_matches: bool,
+}
+
+pub struct Index {
+    entries: Vec<Entry>,
+    slots: HashMap<DeviceId, usize, HashKey>,
+    columns: [Dictionary; ATTRIBUTES],
+    texts: Dictionary,
+    /// Distinct lists of remedies.
+    plans: BTreeSet<Arc<[Step]>>,
+    buffer: String,
+}
+
+impl Index {
+    pub fn new(key: HashKey) -> Self {
+        Self {
+            entries: Vec::new(),
+            slots: HashMap::with_hasher(key),
+            columns: std::array::from_fn(|_| Dictionary::new(key)),
+            texts: Dictionary::new(key),
+            plans: BTreeSet::new(),
+            buffer: String::new(),
+        }
+    }
+
+    /// Adds or replaces a device.
+    pub fn put(&mut self, device: &Device, network: Option<&Network>, risk: &Risk<'_>) {
+        let (score, steps) = (risk.score(), risk.steps());
+        let cells = Attribute::ALL.map(|(attribute, _)| {
+            attribute.write((device, network, score), &mut self.buffer);
+            self.columns[attribute as usize].intern(&self.buffer)
+        });
+        let steps = self.plans.get(steps.as_slice()).cloned().unwrap_or_else(|| {
+            let steps: Arc<[Step]> = steps.into();
+            self.plans.insert(Arc::clone(&steps));
+            steps
+        });
+        let cell = |one: Attribute| self.columns[one as usize].get(cells[one as usize]);
+        let entry = Entry {
+            id: device.id,
+            cells,
+            text: self.texts.intern(&text::of(device, cell)),
+            score,
+            steps,
+            first_seen: device.first_seen,
+            last_seen: device.last_seen,
+            is_external: device.is_external(),
+            is_end_of_life: risk.end_of_life().is_some(),
+            has_matches: risk.has_matches,
+        };
+        let slot = *self.slots.entry(device.id).or_insert(self.entries.len());
+        match self.entries.get_mut(slot) {
+            Some(known) => *known = entry,
+            None => self.entries.push(entry),
+        }
+    }
+
+    pub fn remove(&mut self, id: DeviceId) {
+        let Some(slot) = self.slots.remove(&id) else { return };
+        self.entries.swap_remove(slot);
+        if let Some(moved) = self.entries.get(slot) {
+            self.slots.insert(moved.id, slot);
+        }
+    }
+
+    /// Updates a device's times, which change too often to follow.
+    pub fn set_times(&mut self, device: &Device) {
+        if let Some(entry) = self.slots.get(&device.id).and_then(|slot| self.entries.get_mut(*slot))
+        {
+            (entry.first_seen, entry.last_seen) = (device.first_seen, device.last_seen);
+        }
+    }
+
+    /// The devices that an advisory names.
+    pub fn matched(&self) -> impl Iterator<Item = DeviceId> {
+        self.entries.iter().filter(|entry| entry.has_matches).map(|entry| entry.id)
+    }
+
+    pub fn needs_rebuild(&self) -> bool {
+        let sizes = self.columns.iter().chain([&self.texts]).map(Dictionary::len);
+        sizes.chain([self.plans.len()]).any(|size| size > 2 * self.entries.len() + GARBAGE_MAX)
+    }
+
+    fn cell(&self, entry: &Entry, attribute: Attribute) -> &str {
+        self.columns[attribute as usize].get(entry.cells[attribute as usize])
+    }
+}
+
+/// The entries that pass a filter.
+pub struct Selection<'a> {
+    index: &'a Index,
+    entries: Vec<&'a Entry>,
+}

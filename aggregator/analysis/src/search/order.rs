@@ -1,0 +1,167 @@
+//! Sorts a selection one page at a time, by keys that mean the same on every node.
+
+use std::collections::BinaryHeap;
+use std::str::FromStr;
+
+use wardmesh_common::id::{DeviceId, MintedId};
+use wardmesh_domain::state::evidence::Criticality;
+
+use super::{Attribute, Entry, Selection};
+
+/// Texts that agree in this many bytes are ordered by device ID.
+const KEY_LENGTH: usize = 64;
+
+/// The keys of an attribute's first values are computed once for a page. Most attributes have no more.
+const KEYS_CACHED: usize = 1024;
+
+type Key = [u8; KEY_LENGTH];
+
+/// The default is the order of discovery.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Order {
+    by: By,
+    is_descending: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum By {
+    #[default]
+    Id,
+    FirstSeen,
+    LastSeen,
+    Attribute(Attribute),
+}
+
+impl Order {
+    pub const RISK: Self = Self { by: By::Attribute(Attribute::Risk), is_descending: true };
+
+    pub const fn uses_times(self) -> bool {
+        matches!(self.by, By::FirstSeen | By::LastSeen)
+    }
+}
+
+/// Reads `FIELD`, `-FIELD`, `FIELD:asc` or `FIELD:desc`. Only `risk` descends by default.
+impl FromStr for Order {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let descending = text.strip_prefix('-').or_else(|| text.strip_suffix(":desc"));
+        let name = descending.or_else(|| text.strip_suffix(":asc")).unwrap_or(text);
+        let by = match name.replace('-', "_").as_str() {
+            "id" => By::Id,
+            "first_seen" => By::FirstSeen,
+            "last_seen" => By::LastSeen,
+            name => By::Attribute(Attribute::named(name).ok_or_else(|| {
+                let names = Attribute::ALL.map(|one| one.1).join(", ");
+                format!("cannot sort by '{text:.80}'; use {names}, first_seen, last_seen or id")
+            })?),
+        };
+        Ok(Self { by, is_descending: descending.is_some() || text == "risk" })
+    }
+}
+
+/// A device's place in an order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Position(Key, pub DeviceId);
+
+impl Position {
+    /// The ID, then the key without its padding. In the default order that is the ID alone.
+    pub fn to_bytes(self) -> Vec<u8> {
+        let length = self.0.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+        [&self.1.0.0.to_be_bytes(), &self.0[..length]].concat()
+    }
+
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (id, key) = bytes.split_first_chunk()?;
+        Some(Self(padded(key.iter().copied()), DeviceId(MintedId(u128::from_be_bytes(*id)))))
+    }
+}
+
+fn padded(bytes: impl IntoIterator<Item = u8>) -> Key {
+    let mut key = [0; KEY_LENGTH];
+    key.iter_mut().zip(bytes).for_each(|(to, byte)| *to = byte);
+    key
+}
+
+/// A key that ignores ASCII case and sorts numbers by value: `9.2` before `10.1`.
+pub(crate) fn natural_key(text: &str) -> Key {
+    let mut key = [0; KEY_LENGTH];
+    let mut free = key.iter_mut();
+    let mut append = |bytes: &[u8], convert: fn(&u8) -> u8| {
+        bytes.iter().zip(&mut free).for_each(|(byte, to)| *to = convert(byte));
+    };
+    for run in text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()) {
+        let zeros = run.iter().take_while(|byte| **byte == b'0').count();
+        if run[0].is_ascii_digit() {
+            append(&[b'0', (run.len() - zeros) as u8], u8::clone);
+        }
+        append(&run[zeros..], u8::to_ascii_lowercase);
+    }
+    key
+}
+
+impl Selection<'_> {
+    /// The first `limit` devices after a position, and the position of the last if more follow.
+    pub fn page(
+        &self,
+        order: Order,
+        after: Option<Position>,
+        limit: usize,
+    ) -> (Vec<DeviceId>, Option<Position>) {
+        let mut best = BinaryHeap::with_capacity(limit + 1);
+        let mut keys: Vec<Option<Key>> = vec![None; KEYS_CACHED];
+        let count = self.entries.len();
+        let positions = (0..count).map(|at| {
+            // Entries are roughly in discovery order. Starting at the likely winners spares the heap.
+            let is_reversed = order.is_descending && order != Order::RISK;
+            let entry = self.entries[if is_reversed { count - 1 - at } else { at }];
+            let cached = match order.by {
+                By::Attribute(Attribute::Risk) => keys.get_mut(usize::from(entry.score)),
+                By::Attribute(one) => keys.get_mut(entry.cells[one as usize] as usize),
+                _ => None,
+            };
+            let key = || self.key(entry, order);
+            Position(cached.map_or_else(key, |cached| *cached.get_or_insert_with(key)), entry.id)
+        });
+        for position in positions.filter(|one| after.as_ref().is_none_or(|after| one > after)) {
+            if best.len() <= limit {
+                best.push(position);
+            } else if let Some(mut worst) = best.peek_mut()
+                && position < *worst
+            {
+                *worst = position;
+            }
+        }
+        let (has_more, mut page) = (best.len() > limit, best.into_sorted_vec());
+        page.truncate(limit);
+        (page.iter().map(|position| position.1).collect(), page.pop().filter(|_| has_more))
+    }
+
+    fn key(&self, entry: &Entry, Order { by, is_descending }: Order) -> Key {
+        let mut key = match by {
+            By::Id if is_descending => padded(entry.id.0.0.to_be_bytes()),
+            By::Id => [0; KEY_LENGTH],
+            By::FirstSeen => padded(entry.first_seen.as_nanos().to_be_bytes()),
+            By::LastSeen => padded(entry.last_seen.as_nanos().to_be_bytes()),
+            By::Attribute(Attribute::Risk) => padded([entry.score]),
+            By::Attribute(attribute) => {
+                match (attribute, self.index.cell(entry, attribute).lines().next()) {
+                    // Missing values come last in both directions.
+                    (_, None) => return [u8::MAX; KEY_LENGTH],
+                    (Attribute::Mac, Some(mac)) => padded(mac.bytes()),
+                    (Attribute::Criticality, Some(word)) => padded(
+                        (1..)
+                            .zip(Criticality::ALL)
+                            .find(|one| one.1.as_str() == word)
+                            .map(|one| one.0),
+                    ),
+                    (_, Some(value)) => natural_key(value),
+                }
+            }
+        };
+        if is_descending {
+            key.iter_mut().for_each(|byte| *byte = !*byte);
+        }
+        key
+    }
+}

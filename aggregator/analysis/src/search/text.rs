@@ -1,0 +1,85 @@
+//! Free-text search, and the lookup of exact identifiers.
+
+use std::net::IpAddr;
+
+use memchr::memmem::Finder;
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::net::MacAddress;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::stand_in::is_stand_in;
+
+use super::attribute::push;
+use super::{Attribute, Entry, Index};
+use crate::summary::names;
+
+/// Searchable attributes that identify no single device.
+const DESCRIPTIVE: [Attribute; 5] =
+    [Attribute::Vendor, Attribute::Model, Attribute::Class, Attribute::Os, Attribute::Location];
+
+/// A device's searchable text in lower case: one line of descriptions, then a line for each identifier.
+pub(super) fn of<'a>(device: &'a Device, cell: impl Fn(Attribute) -> &'a str) -> String {
+    let mut text = cell(Attribute::Mac).replace(':', "").replace('\n', "\t");
+    for value in DESCRIPTIVE.into_iter().flat_map(|one| cell(one).split('\n')) {
+        text.extend(["\t", value]);
+    }
+    let hosts = cell(Attribute::Hostname).lines().filter(|name| name.parse::<IpAddr>().is_err());
+    let unqualified = hosts.filter_map(|name| Some(name.split_once('.')?.0));
+    let addresses = cell(Attribute::Ip).lines().chain(cell(Attribute::Mac).lines());
+    let mut identifiers: Vec<_> = names(device).chain(unqualified).chain(addresses).collect();
+    identifiers.sort_unstable();
+    identifiers.dedup();
+    push(&mut text, identifiers);
+    text.push('\n');
+    text.to_lowercase()
+}
+
+/// A term in lower case, and in the index's notation if it can be an address or a part of a MAC address.
+fn notations(term: &str) -> Vec<String> {
+    let term = term.to_lowercase();
+    let is_grouped = |separator: char, digits: usize| {
+        term.chars().all(|letter| letter == separator || letter.is_ascii_hexdigit())
+            && term.split(separator).map(str::len).max() == Some(digits)
+    };
+    let address = match (term.parse::<IpAddr>(), term.parse::<MacAddress>()) {
+        (Ok(ip), _) => Some(ip.to_string()),
+        (_, Ok(mac)) => Some(mac.to_string()),
+        _ if is_grouped('-', 2) => Some(term.replace('-', ":")),
+        _ if is_grouped('.', 4) => Some(term.replace('.', "")),
+        _ => None,
+    };
+    address.filter(|address| *address != term).into_iter().chain([term]).collect()
+}
+
+impl Index {
+    /// The entries that contain the query as a phrase or, if none does, each of its words.
+    pub(super) fn search<'a>(&self, entries: Vec<&'a Entry>, query: &str) -> Vec<&'a Entry> {
+        let words: Vec<_> = query.split_whitespace().collect();
+        let found = self.containing(entries.iter().copied(), &notations(&words.join(" ")));
+        if words.len() < 2 || !found.is_empty() {
+            return found;
+        }
+        words.iter().fold(entries, |left, word| self.containing(left.into_iter(), &notations(word)))
+    }
+
+    /// The devices with exactly this name, address, serial number or asset tag, ignoring case.
+    pub fn identified_by(&self, name: &str) -> Vec<DeviceId> {
+        let lines: Vec<_> = notations(name).iter().map(|name| format!("\n{name}\n")).collect();
+        let devices = self.entries.iter().filter(|entry| !is_stand_in(entry.id));
+        let mut ids: Vec<_> = self.containing(devices, &lines).iter().map(|one| one.id).collect();
+        ids.sort_unstable();
+        ids
+    }
+
+    fn containing<'a>(
+        &self,
+        entries: impl Iterator<Item = &'a Entry>,
+        any: &[String],
+    ) -> Vec<&'a Entry> {
+        let finders: Vec<_> = any.iter().map(Finder::new).collect();
+        let contains = |entry: &&Entry| {
+            let text = self.texts.get(entry.text).as_bytes();
+            finders.iter().any(|finder| finder.find(text).is_some())
+        };
+        entries.filter(contains).collect()
+    }
+}

@@ -1,0 +1,32 @@
+//! Learns, simulates and monitors segmentation policies, and proposes virtual patches and blocks.
+//!
+//! ```text
+//! site + traffic ─► learn, patch, block ─► revision ─► resolve ─► ruleset ─► simulate, monitor, rulesets
+//! ```
+
+pub(crate) mod addresses;
+pub mod block;
+pub mod diff;
+mod drift;
+pub mod learn;
+pub mod monitor;
+pub mod mud;
+pub mod patch;
+pub mod probes;
+pub mod resolve;
+pub mod ruleset;
+pub mod simulate;
+pub mod site;
+mod suspicion;
+pub mod traffic;
+
+/// The first few items, and the number of the rest.
+fn sample(items: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    const SHOWN: usize = 5;
+    let mut items = items.into_iter();
+    let shown: Vec<_> = items.by_ref().take(SHOWN).map(|item| item.to_string()).collect();
+    match items.count() {
+        0 => shown.join(", "),
+        rest => format!("{} and {rest} more", shown.join(", ")),
+    }
+}

@@ -1,0 +1,261 @@
+//! Finds violations, drift and obsolete rules at one site. The result depends only on its inputs, so any leader can repeat it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::net::Transport;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::correlate::Severity;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::alerts::{Alert, AlertKey, Endpoint, Facts};
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::segmentation::{
+    Deployment, Direction, Drift, Family, Protocol, Revision,
+};
+
+use super::drift::{leaks, moves};
+use super::resolve::resolve;
+use super::ruleset::Ruleset;
+use super::sample;
+use super::site::{Devices, Site};
+use super::traffic::{Conversation, Traffic};
+
+pub(super) const VIOLATED: &str = "policy-violated";
+pub(super) const DRIFT: &str = "policy-drift";
+const RETIREMENT: &str = "policy-retirement";
+
+/// The policies that are watched at one site.
+#[derive(Default)]
+pub struct Watched {
+    monitored: Vec<Arc<Revision>>,
+    /// Version 1 policies. They raise their own violations, but allow traffic here too.
+    version_1: Vec<Arc<Revision>>,
+    deployed: Vec<(Arc<Revision>, Deployment)>,
+}
+
+#[derive(Default)]
+pub struct Report {
+    pub alerts: Vec<Alert>,
+    pub drifts: Vec<Drift>,
+}
+
+impl Watched {
+    /// The sites of a tenant that have anything to watch.
+    pub fn all(state: &State, tenant: &TenantId) -> BTreeMap<SiteId, Self> {
+        let mut sites: BTreeMap<_, _> =
+            state.sites(tenant).map(|site| (site.id.clone(), Self::default())).collect();
+        for latest in state.latest_policies(tenant) {
+            let (is_v1, is_draft) =
+                (state.v1_policy(tenant, &latest.name).is_some(), latest.content.definition.draft);
+            for site in sites.values_mut().filter(|_| !is_draft) {
+                let list = if is_v1 { &mut site.version_1 } else { &mut site.monitored };
+                list.push(Arc::clone(&latest));
+            }
+            let revisions = state.policy_revisions(tenant, &latest.name);
+            let numbered = |number: u64| revisions.iter().find(|one| one.number == number).cloned();
+            for rollout in state.rollouts(tenant, &latest.name) {
+                let Some(site) = sites.get_mut(&rollout.site) else { continue };
+                let approval = rollout.approval.as_ref().filter(|_| is_draft);
+                site.monitored.extend(approval.and_then(|one| numbered(one.simulation.revision)));
+                site.deployed.extend(
+                    rollout.deployment.clone().and_then(|one| Some((numbered(one.revision)?, one))),
+                );
+            }
+        }
+        sites.retain(|_, site| {
+            site.monitored.retain(|policy| policy.content.target.is_policy());
+            !site.monitored.is_empty() || !site.deployed.is_empty()
+        });
+        sites
+    }
+
+    /// The devices whose traffic [`Self::check`] needs.
+    pub fn devices(&self, site: &Site) -> Devices {
+        let monitored = self.monitored.iter().flat_map(|policy| site.subjects(&policy.content));
+        monitored
+            .chain(self.deployed.iter().flat_map(|(_, deployment)| deployed_on(deployment, site)))
+            .collect()
+    }
+
+    /// `is_exposed` tells whether a device's firmware is still affected by an advisory.
+    pub fn check(
+        &self,
+        site: &Site,
+        traffic: &Traffic,
+        now: Timestamp,
+        is_exposed: &dyn Fn(&Device, &str) -> bool,
+    ) -> Report {
+        let mut report = Report { alerts: self.violations(site, traffic), drifts: Vec::new() };
+        for (policy, deployment) in &self.deployed {
+            let (target, devices) = (&policy.content.target, deployed_on(deployment, site));
+            let is_updated = |advisory: &str| {
+                devices.iter().all(|id| {
+                    site.hosts.get(id).is_some_and(|host| !is_exposed(&host.device, advisory))
+                })
+            };
+            let obsolete = match target.advisory.as_deref() {
+                Some(advisory) if is_updated(advisory) => {
+                    Some("none of its devices runs an affected version any more")
+                }
+                _ => target.is_expired(now).then_some("it has expired"),
+            };
+            if !target.is_expired(now) {
+                report.add_drift(policy, deployment, (site, traffic), now);
+            }
+            let Some(reason) = obsolete else { continue };
+            let title = format!(
+                "The {} '{}' can be retired at {}: {reason}",
+                target.kind(),
+                policy.name,
+                site.id
+            );
+            let mut alert = alert(RETIREMENT, policy, site, Severity::Low, title, now);
+            alert.key.key = format!("{}, revision {}", policy.name, policy.number);
+            alert.devices.extend(devices);
+            report.alerts.push(alert);
+        }
+        report
+    }
+
+    /// Traffic that none of a device's policies allows. Unanswered callers and internal pings are not its doing.
+    fn violations(&self, site: &Site, traffic: &Traffic) -> Vec<Alert> {
+        let mut compiled = Vec::new();
+        for policy in self.monitored.iter().chain(&self.version_1) {
+            let (history, definition) =
+                (traffic.history(site, site.subjects(&policy.content)), &policy.content.definition);
+            compiled.push((Ruleset::new(definition, &resolve(definition, &history).0), history));
+        }
+        let violates = |one: &&Conversation| {
+            let mut applying =
+                compiled.iter().filter(|(_, history)| history.subjects.contains(&one.device));
+            (one.answered || one.direction == Direction::Outbound)
+                && (one.protocol != Protocol::ICMP || one.peer.external)
+                && applying.all(|(rules, _)| {
+                    rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port).is_some()
+                })
+        };
+        let alerts = self.monitored.iter().zip(&compiled).filter_map(|(policy, (_, history))| {
+            let title = format!("Policy '{}' was violated at {}", policy.name, site.id);
+            let flows: Vec<_> = history.conversations.iter().filter(violates).collect();
+            with_flows(
+                alert(VIOLATED, policy, site, Severity::Medium, title, Timestamp::EPOCH),
+                &flows,
+                site,
+            )
+        });
+        alerts.collect()
+    }
+}
+
+impl Report {
+    fn add_drift(
+        &mut self,
+        policy: &Revision,
+        deployment: &Deployment,
+        (site, traffic): (&Site, &Traffic),
+        now: Timestamp,
+    ) {
+        let history = traffic.history(site, deployed_on(deployment, site));
+        let (leaks, moves) =
+            (leaks(&policy.content.definition, deployment, &history), moves(deployment, site));
+        let (kind, name) = (policy.content.target.kind(), &policy.name);
+        let title = format!(
+            "Traffic that the deployed {kind} '{name}' forbids was answered at {}",
+            site.id
+        );
+        self.alerts.extend(with_flows(
+            alert(DRIFT, policy, site, Severity::High, title, now),
+            &leaks,
+            site,
+        ));
+        let moved: Devices = moves.values().map(|one| site.whole_of(one.device)).collect();
+        if !moves.is_empty() {
+            let changes = sample(moves.values().map(|one| &one.text));
+            let title = format!(
+                "Addresses in the deployed {kind} '{name}' changed at {}: {changes}",
+                site.id
+            );
+            let mut alert = alert(DRIFT, policy, site, Severity::High, title, now);
+            alert.key.key = format!("{name}, addresses");
+            alert.devices.extend(&moved);
+            self.alerts.push(alert);
+        }
+        let affects_all = !leaks.is_empty() || moves.values().any(|one| one.is_peer);
+        let unprotected: Vec<_> = deployment
+            .protected
+            .iter()
+            .copied()
+            .filter(|id| affects_all || moved.contains(&site.whole_of(*id)))
+            .collect();
+        if !unprotected.is_empty() || !moves.is_empty() || (affects_all && !deployment.drifted) {
+            let (name, site, moved) = (name.clone(), site.id.clone(), moves.into_keys().collect());
+            self.drifts.push(Drift { name, site, confirmed_at: deployment.at, unprotected, moved });
+        }
+    }
+
+    /// Drops the alerts that would add nothing to their findings.
+    pub fn keep_new(&mut self, state: &State, tenant: &TenantId) {
+        self.alerts.retain_mut(|alert| {
+            let Some(finding) = state.finding_of(tenant, &alert.key) else { return true };
+            let known: Devices =
+                state.devices_of(finding).into_iter().map(|id| state.whole_of(id)).collect();
+            let is_new =
+                alert.at > finding.last_seen || alert.devices.iter().any(|id| !known.contains(id));
+            alert.at = alert.at.max(finding.last_seen.plus(Duration::from_nanos(1)));
+            is_new && alert.key.rule != RETIREMENT
+        });
+    }
+}
+
+fn deployed_on(deployment: &Deployment, site: &Site) -> Devices {
+    deployment.resolution.devices.values().map(|id| site.whole_of(*id)).collect()
+}
+
+fn alert(
+    rule: &str,
+    policy: &Revision,
+    site: &Site,
+    severity: Severity,
+    title: String,
+    at: Timestamp,
+) -> Alert {
+    let mut alert =
+        Alert::new(AlertKey::new(rule, Some(site.id.clone()), &policy.name), severity, title, at);
+    alert.detail = [
+        ("policy".to_owned(), policy.name.clone()),
+        ("revision".to_owned(), policy.number.to_string()),
+    ]
+    .into();
+    alert
+}
+
+/// Adds the devices of some flows and the facts of the latest; `None` without flows.
+fn with_flows(mut alert: Alert, flows: &[&Conversation], site: &Site) -> Option<Alert> {
+    let latest = flows.iter().max_by_key(|one| one.totals.last)?;
+    let end = |device: Option<DeviceId>, ip| Some(Endpoint { device, ip: Some(ip), mac: None });
+    let (source, peer) = latest
+        .direction
+        .order(end(Some(latest.device), latest.address), end(latest.peer.device, latest.peer.ip));
+    let transport = match latest.protocol {
+        Protocol::TCP => Transport::Tcp,
+        Protocol::UDP => Transport::Udp,
+        Protocol::ICMP => Transport::Icmp,
+        other => Transport::Other(other.number(Family::V4)),
+    };
+    let ports = Vec::from_iter(latest.protocol.has_ports().then_some(latest.port));
+    let text = format!("{}, {}", site.name(latest.device), latest.describe());
+    alert.at = latest.totals.last;
+    alert.title = format!("{}: {text}", alert.title);
+    alert.facts = Facts {
+        source,
+        peer,
+        transport: Some(transport),
+        ports,
+        protocol: latest.totals.application.as_deref().map(str::to_owned),
+    };
+    alert.devices = flows.iter().map(|one| one.device).collect::<Devices>().into_iter().collect();
+    alert.detail.insert("latest".to_owned(), text);
+    Some(alert)
+}

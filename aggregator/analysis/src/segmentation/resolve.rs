@@ -1,0 +1,242 @@
+//! Finds the addresses that a policy's devices, roles and names have at one site.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use wardmesh_common::net::Transport;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::segmentation::{
+    Definition, Direction, Peer, Prefix, Protocol, Resolution, Role, Verdict,
+};
+
+use super::addresses::AddressSet;
+use super::ruleset::{DNS, DO_NOT_BLOCK, NTP};
+use super::sample;
+use super::site::{Devices, Site};
+use super::traffic::{Conversation, History};
+
+/// RFC 1918 and RFC 4193.
+const PRIVATE: [&str; 4] = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"];
+
+/// Shared, link-local, multicast and broadcast addresses, which are not the internet either.
+const LOCAL: [&str; 6] =
+    ["100.64.0.0/10", "169.254.0.0/16", "224.0.0.0/4", "255.255.255.255", "fe80::/10", "ff00::/8"];
+
+/// Classes of hosts that anybody may bring, so that the class says nothing about a role.
+const COMMON_CLASSES: [&str; 4] = ["computer", "workstation", "dicom-node", "hl7-sender"];
+
+fn parsed(prefixes: &[&str]) -> Vec<Prefix> {
+    prefixes.iter().filter_map(|text| text.parse().ok()).collect()
+}
+
+/// Resolves a policy, and describes the bindings that it had to infer or could not make.
+pub fn resolve(definition: &Definition, history: &History<'_>) -> (Resolution, Vec<String>) {
+    let (site, mut notes) = (history.site, Vec::new());
+    let bound = |peer: &Peer| definition.bindings.get(site.id.as_str())?.get(peer);
+    let inside = history
+        .conversations
+        .iter()
+        .filter(|one| !one.peer.external)
+        .map(|one| Prefix::from(one.peer.ip));
+    let inside = inside.chain(site.holders.keys().map(|ip| Prefix::from(*ip)));
+    let private = [parsed(&PRIVATE), site.networks.clone()].concat();
+    let essential = [DNS, NTP, DO_NOT_BLOCK].map(Peer::role);
+    let named = definition
+        .entries
+        .iter()
+        .map(|entry| if entry.peer == Peer::External { &Peer::Internal } else { &entry.peer });
+    let mut resolution = Resolution::default();
+    for peer in named.chain(&essential).collect::<BTreeSet<_>>() {
+        let mut found: BTreeSet<Prefix> = match peer {
+            Peer::Any | Peer::External | Peer::Network(_) => continue,
+            Peer::Internal => inside
+                .clone()
+                .chain(private.clone())
+                .chain(parsed(&LOCAL))
+                .collect::<AddressSet>()
+                .prefixes()
+                .into_iter()
+                .collect(),
+            Peer::SameVendor => {
+                let vendors: BTreeSet<_> = history
+                    .subjects
+                    .iter()
+                    .filter_map(|id| site.value(*id, Field::Vendor))
+                    .collect();
+                site.addresses_where(|device| {
+                    device.value(Field::Vendor).is_some_and(|own| vendors.contains(own))
+                })
+            }
+            Peer::Name(name) => addresses_named(history, name),
+            Peer::Role(name) if name == DO_NOT_BLOCK => site.do_not_block.clone(),
+            Peer::Role(_) if bound(peer).is_some() => BTreeSet::new(),
+            Peer::Role(name) if name == DNS || name == NTP => {
+                let servers = servers(history, if name == DNS { 53 } else { 123 });
+                if servers.len() > 1 {
+                    notes.push(format!(
+                        "Check {peer} at {}, which is never blocked: {}. Bind it to choose the servers.",
+                        site.id,
+                        sample(&servers)
+                    ));
+                }
+                if servers.is_empty() { private.iter().copied().collect() } else { servers }
+            }
+            Peer::Role(_) => {
+                let inferred = definition
+                    .infer
+                    .get(peer)
+                    .map(|role| infer(definition, peer, role, history))
+                    .unwrap_or_default();
+                if !inferred.is_empty() {
+                    notes.push(format!(
+                        "Check {peer}, which was inferred from the traffic at {}: {}.",
+                        site.id,
+                        sample(&inferred)
+                    ));
+                }
+                inferred
+            }
+        };
+        found.extend(bound(peer).into_iter().flatten());
+        if !found.is_empty()
+            || bound(peer).is_some()
+            || !peer.is_bindable()
+            || essential.contains(peer)
+        {
+            resolution.peers.insert(peer.clone(), found.into_iter().collect());
+        }
+    }
+    let hosts = resolution
+        .peers
+        .iter()
+        .filter(|(peer, _)| **peer != Peer::Internal)
+        .flat_map(|(_, prefixes)| prefixes);
+    resolution.owners = hosts
+        .filter_map(|prefix| prefix.host())
+        .filter_map(|ip| Some((ip, *site.holders.get(&ip)?)))
+        .collect();
+    resolution.devices = history
+        .subjects
+        .iter()
+        .flat_map(|id| site.addresses(*id).iter().map(move |ip| (*ip, *id)))
+        .collect();
+    notes.extend(unbound(definition, &resolution, site));
+    (refreshed(resolution, site), notes)
+}
+
+/// Takes away the device addresses that are no longer current, and adds the present do-not-block list.
+pub fn refreshed(mut resolution: Resolution, site: &Site) -> Resolution {
+    resolution
+        .devices
+        .retain(|ip, device| site.addresses(*device).contains(ip) && !site.exempt.contains(*ip));
+    let exempt = resolution.peers.entry(Peer::role(DO_NOT_BLOCK)).or_default();
+    exempt.extend(&site.do_not_block);
+    exempt.sort_unstable();
+    exempt.dedup();
+    resolution
+}
+
+/// The devices whose every current address is in a resolution.
+pub fn protected(resolution: &Resolution, site: &Site) -> Devices {
+    let devices = resolution.devices.values().map(|id| site.whole_of(*id));
+    devices
+        .filter(|id| site.addresses(*id).iter().all(|ip| resolution.devices.contains_key(ip)))
+        .collect()
+}
+
+/// One line for each subject that rules with these addresses do not cover.
+pub fn left_out(subjects: &Devices, resolution: &Resolution, site: &Site) -> Vec<String> {
+    let line = |id| {
+        let reason = match site.addresses(id) {
+            [] => "has no current, undisputed address here",
+            addresses if addresses.iter().any(|ip| site.exempt.contains(*ip)) => {
+                "is a central station or on the do-not-block list"
+            }
+            _ => "has an address that was not in the approved simulation",
+        };
+        format!("{} {id} {reason}", site.name(id))
+    };
+    (subjects - &protected(resolution, site)).into_iter().map(line).collect()
+}
+
+/// Describes the roles and names without addresses, whose entries match nothing.
+pub fn unbound(definition: &Definition, resolution: &Resolution, site: &Site) -> Option<String> {
+    let peers = definition.entries.iter().map(|entry| &entry.peer);
+    let missing: BTreeSet<_> =
+        peers.filter(|peer| peer.is_bindable() && !resolution.peers.contains_key(peer)).collect();
+    (!missing.is_empty()).then(|| {
+        format!("No address at {} for {}. Give each its addresses, or none, with wardmesh policies bind.", site.id, sample(missing))
+    })
+}
+
+/// External hosts that the devices reached under a name, and internal hosts with that host name.
+fn addresses_named(history: &History<'_>, name: &str) -> BTreeSet<Prefix> {
+    let is_same = |other: &str| other.trim_end_matches('.').eq_ignore_ascii_case(name);
+    let mut found =
+        history.site.addresses_where(|device| device.value(Field::Hostname).is_some_and(is_same));
+    let reached = history.conversations.iter().filter(|one| {
+        one.direction == Direction::Outbound && one.totals.names.iter().any(|own| is_same(own))
+    });
+    found.extend(reached.map(|one| Prefix::from(one.peer.ip)));
+    found
+}
+
+/// The internal hosts that serve a UDP port to any device of the site, so that a standby server is included.
+fn servers(history: &History<'_>, port: u16) -> BTreeSet<Prefix> {
+    let mut found = history.site.addresses_where(|device| {
+        device
+            .services
+            .iter()
+            .any(|seen| seen.serves && seen.transport == Transport::Udp && seen.port == Some(port))
+    });
+    found.retain(|prefix| !history.site.suspicions.is_attacker(prefix.0.addr()));
+    let is_server = |one: &&Conversation| {
+        one.answered
+            && !one.peer.external
+            && (one.direction, one.protocol, one.port) == (Direction::Outbound, Protocol::UDP, port)
+    };
+    found.extend(
+        history.conversations.iter().filter(is_server).map(|one| Prefix::from(one.peer_ip())),
+    );
+    found
+}
+
+/// The internal peers on a role's services that have its class, or that at least half of the active devices use.
+fn infer(
+    definition: &Definition,
+    peer: &Peer,
+    role: &Role,
+    history: &History<'_>,
+) -> BTreeSet<Prefix> {
+    let entries: Vec<_> = definition
+        .entries
+        .iter()
+        .filter(|entry| entry.peer == *peer && entry.action == Verdict::Allow)
+        .collect();
+    let (mut candidates, mut active) = (BTreeMap::new(), Devices::new());
+    for one in history.trusted() {
+        active.insert(one.device);
+        if !one.peer.external
+            && entries.iter().any(|entry| entry.covers(one.direction, one.protocol, one.port))
+        {
+            candidates.entry(one.peer_ip()).or_insert((one, Devices::new())).1.insert(one.device);
+        }
+    }
+    let most = candidates.values().map(|(_, users)| users.len()).max().unwrap_or(0);
+    let fits = |(one, users): &&(&Conversation, Devices)| {
+        let class = one.peer.device.and_then(|id| history.site.value(id, Field::Class));
+        let has_class = class.is_some_and(|class| role.classes.iter().any(|own| own == class));
+        let is_common = class.is_some_and(|class| COMMON_CLASSES.contains(&class));
+        // Anybody can call the devices, so a caller must also be of the same kind.
+        let is_plausible = one.direction == Direction::Outbound
+            || has_class
+            || (role.classes.is_empty() && !is_common);
+        (has_class && !is_common)
+            || (is_plausible && 2 * users.len() >= active.len() && 2 * users.len() > most)
+    };
+    candidates
+        .values()
+        .filter(fits)
+        .flat_map(|(one, _)| history.peer_addresses(one))
+        .map(Prefix::from)
+        .collect()
+}

@@ -1,0 +1,58 @@
+//! Replays a site's recorded traffic against one revision.
+
+use std::cmp::Reverse;
+
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::state::segmentation::{Direction, Entry, Revision, Simulation};
+
+use super::resolve::{left_out, resolve};
+use super::ruleset::Ruleset;
+use super::sample;
+use super::traffic::{Conversation, History};
+
+/// The result to record, and each blocked conversation with the entry that blocks it. Answered ones come first.
+pub fn simulate<'a>(
+    policy: &Revision,
+    history: &'a History<'_>,
+    knowledge: &Knowledge,
+) -> (Simulation, Vec<(&'a Conversation, Entry)>) {
+    let (site, definition) = (history.site, &policy.content.definition);
+    let (resolution, notes) = resolve(definition, history);
+    let rules = Ruleset::new(definition, &resolution);
+    let (mut flows, mut blocked) = (0, Vec::new());
+    let is_other_end = |_: &Conversation, next: &Conversation| {
+        next.direction == Direction::Inbound
+            && next.peer.device.is_some_and(|id| history.subjects.contains(&site.whole_of(id)))
+    };
+    for ends in history.conversations.chunk_by(is_other_end) {
+        flows += ends.first().map_or(0, |one| one.totals.flows);
+        blocked.extend(ends.iter().filter(|one| !site.exempt.contains(one.address)).find_map(
+            |one| {
+                Some((
+                    one,
+                    rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port)?.clone(),
+                ))
+            },
+        ));
+    }
+    blocked.sort_by_key(|(one, _)| Reverse((one.answered, one.totals.flows)));
+
+    let mut warnings = [history.blind_spots(), notes].concat();
+    let missing = left_out(&history.subjects, &resolution, site);
+    if !missing.is_empty() {
+        warnings.push(format!("Left out of exports at {}: {}.", site.id, sample(missing)));
+    }
+    // Blocking a peer interrupts that peer too.
+    let peers =
+        blocked.iter().filter(|(one, _)| one.answered).filter_map(|(one, _)| one.peer.device);
+    let simulation = Simulation {
+        revision: policy.number,
+        life_support: site
+            .has_life_support(knowledge, history.subjects.iter().copied().chain(peers)),
+        blocked: blocked.iter().map(|(one, _)| one.totals.flows).sum(),
+        resolution,
+        flows,
+        warnings,
+    };
+    (simulation, blocked)
+}

@@ -1,0 +1,257 @@
+//! A copy of one site's inventory, with the addresses that are safe to write into rules.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::profiling::explain;
+use wardmesh_domain::state::devices::{Address, Device};
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::networks::SiteNetwork;
+use wardmesh_domain::state::segmentation::{Draft, Prefix};
+use wardmesh_domain::state::{State, Stored};
+
+use super::addresses::AddressSet;
+use super::suspicion::Suspicions;
+use crate::summary::DeviceSummary;
+
+/// Devices that are read under one lock of the state.
+const STEP: usize = 1_000;
+
+/// An address that was unused for this long may have been given away unseen.
+const STALE_AFTER: Duration = Duration::from_hours(30 * 24);
+
+/// Two devices dispute an address if both used it this recently, in overlapping periods.
+const DISPUTE_WINDOW: Duration = Duration::from_hours(1);
+
+pub type Devices = BTreeSet<DeviceId>;
+
+pub(crate) struct Host {
+    pub(crate) device: Arc<Device>,
+    /// Current and undisputed.
+    pub(crate) addresses: Vec<IpAddr>,
+}
+
+pub struct Site {
+    pub id: SiteId,
+    pub(crate) hosts: BTreeMap<DeviceId, Host>,
+    /// The present holder of each address that a device has used.
+    pub(crate) holders: BTreeMap<IpAddr, DeviceId>,
+    pub(super) networks: Vec<Prefix>,
+    /// The site's do-not-block list and its central stations.
+    pub(super) do_not_block: BTreeSet<Prefix>,
+    /// `do_not_block`, indexed for lookups.
+    pub(super) exempt: AddressSet,
+    pub(super) suspicions: Suspicions,
+    pub(super) silent_sensors: Vec<String>,
+    wholes: BTreeMap<DeviceId, DeviceId>,
+    last_event: Timestamp,
+    /// The latest sight of any device. Unlike `last_event`, it leaves out the sensors' own reports.
+    last_traffic: Timestamp,
+}
+
+pub(super) const fn is_link_local(ip: IpAddr) -> bool {
+    match ip {
+        IpAddr::V4(ip) => ip.is_link_local(),
+        IpAddr::V6(ip) => ip.is_unicast_link_local(),
+    }
+}
+
+impl Site {
+    /// Reads sites in steps, so that the state is never held for long.
+    pub fn read<S: Deref<Target = State>>(
+        state: impl Fn() -> S,
+        tenant: &TenantId,
+        ids: &[SiteId],
+    ) -> Vec<Self> {
+        let mut sites: BTreeMap<_, _> =
+            ids.iter().map(|id| (id.clone(), Self::new(&state(), tenant, id))).collect();
+        let mut next = Some(None);
+        while let Some(after) = next {
+            let state = state();
+            let (devices, last) = state.shared_devices(tenant, after, STEP);
+            next = last.map(Some);
+            for device in devices.iter().filter(|device| !device.is_external()) {
+                for presence in &device.sites {
+                    if let Some(site) = sites.get_mut(&presence.site) {
+                        site.add(&state, device, presence.last_seen);
+                    }
+                }
+            }
+        }
+        sites
+            .into_values()
+            .map(|site| site.without_stale().without_disputes().with_central_stations())
+            .collect()
+    }
+
+    fn with_central_stations(mut self) -> Self {
+        let is_station = |device: &Device| device.value(Field::Class) == Some("central-station");
+        self.do_not_block.extend(self.addresses_where(is_station));
+        self.exempt = self.do_not_block.iter().copied().collect();
+        self
+    }
+
+    pub(super) fn addresses_where(&self, is_wanted: impl Fn(&Device) -> bool) -> BTreeSet<Prefix> {
+        let addresses = self.select(is_wanted).into_iter().flat_map(|id| self.addresses(id));
+        addresses.map(|ip| Prefix::from(*ip)).collect()
+    }
+
+    fn new(state: &State, tenant: &TenantId, id: &SiteId) -> Self {
+        let networks = SiteNetwork::all(state)
+            .filter(|row| row.tenant == *tenant && (row.network.site == *id || row.network.shared));
+        let sensors = state
+            .sensors(tenant)
+            .filter(|sensor| sensor.site == *id && sensor.revoked_at.is_none());
+        let silent = sensors.filter(|sensor| {
+            sensor.is_silent(state.at()) || sensor.blind.is_some_and(|outage| outage.lasts)
+        });
+        Self {
+            id: id.clone(),
+            hosts: BTreeMap::new(),
+            holders: BTreeMap::new(),
+            networks: networks.map(|row| Prefix(row.network.prefix)).collect(),
+            do_not_block: state.do_not_block(tenant, id).iter().copied().collect(),
+            exempt: AddressSet::default(),
+            suspicions: Suspicions::at(state, tenant, id),
+            silent_sensors: silent.map(|sensor| sensor.name.clone()).collect(),
+            wholes: BTreeMap::new(),
+            last_event: state.site(tenant, id).and_then(|site| site.last_event).unwrap_or_default(),
+            last_traffic: Timestamp::EPOCH,
+        }
+    }
+
+    fn add(&mut self, state: &State, device: &Arc<Device>, last_seen: Timestamp) {
+        let mut held = Vec::<&Address>::new();
+        for address in device.ips.iter().filter(|address| !is_link_local(address.ip)) {
+            let holder = state.holder_of(
+                &device.tenant,
+                &self.id,
+                address.ip,
+                state.at().max(self.last_event),
+            );
+            self.holders.extend(holder.map(|holder| (address.ip, holder)));
+            held.extend((holder == Some(device.id)).then_some(address));
+        }
+        let has_left = device
+            .sites
+            .iter()
+            .filter_map(|other| other.visits.last())
+            .any(|visit| visit.from > last_seen);
+        let is_replaced = |old: &Address| {
+            old.ip.is_ipv4()
+                && held.iter().any(|new| new.ip.is_ipv4() && new.first_seen > old.last_seen)
+        };
+        let current = held.iter().filter(|one| !has_left && !is_replaced(one));
+        self.last_traffic = self.last_traffic.max(last_seen);
+        let addresses = current.map(|address| address.ip).collect();
+        self.wholes.extend(state.parts_of(device).iter().map(|part| (*part, device.id)));
+        self.hosts.insert(device.id, Host { device: Arc::clone(device), addresses });
+    }
+
+    fn without_stale(mut self) -> Self {
+        for Host { device, addresses } in self.hosts.values_mut() {
+            let is_fresh = |one: &&Address| self.last_traffic.since(one.last_seen) < STALE_AFTER;
+            addresses.retain(|ip| device.ips.iter().filter(is_fresh).any(|one| one.ip == *ip));
+        }
+        self
+    }
+
+    /// The time of the latest traffic, if any address may have changed hands since.
+    pub(super) fn outdated_since(&self) -> Option<Timestamp> {
+        Some(self.last_traffic)
+            .filter(|at| !self.hosts.is_empty() && self.last_event.since(*at) >= STALE_AFTER)
+    }
+
+    fn without_disputes(mut self) -> Self {
+        let mut disputed = BTreeSet::new();
+        // Only a device of this site alone is known to have used its addresses here.
+        for rival in self
+            .hosts
+            .values()
+            .map(|host| &host.device)
+            .filter(|one| !one.router && one.sites.len() == 1)
+        {
+            for claim in &rival.ips {
+                let holder = self
+                    .holders
+                    .get(&claim.ip)
+                    .filter(|id| **id != rival.id)
+                    .and_then(|id| self.hosts.get(id));
+                let own =
+                    holder.and_then(|host| host.device.ips.iter().find(|own| own.ip == claim.ip));
+                if own.is_some_and(|own| {
+                    claim.last_seen > own.first_seen
+                        && own.last_seen.since(claim.last_seen) < DISPUTE_WINDOW
+                }) {
+                    disputed.insert(claim.ip);
+                }
+            }
+        }
+        self.hosts.values_mut().for_each(|host| host.addresses.retain(|ip| !disputed.contains(ip)));
+        self
+    }
+
+    /// The device that a stored ID means after merges.
+    pub(crate) fn whole_of(&self, device: DeviceId) -> DeviceId {
+        self.wholes.get(&device).copied().unwrap_or(device)
+    }
+
+    pub(crate) fn addresses(&self, device: DeviceId) -> &[IpAddr] {
+        self.hosts.get(&self.whole_of(device)).map_or(&[], |host| &host.addresses)
+    }
+
+    pub(super) fn value(&self, device: DeviceId, field: Field) -> Option<&str> {
+        self.hosts.get(&device)?.device.value(field)
+    }
+
+    /// A device as this site alone saw it.
+    pub fn summary(&self, device: DeviceId) -> Option<DeviceSummary> {
+        let whole = Cow::Borrowed(&*self.hosts.get(&self.whole_of(device))?.device);
+        Device::within(whole, std::slice::from_ref(&self.id))
+            .map(|device| DeviceSummary::of(&device))
+    }
+
+    pub(crate) fn name(&self, device: DeviceId) -> String {
+        self.summary(device).map_or_else(|| device.to_string(), |summary| summary.name)
+    }
+
+    pub fn select(&self, is_wanted: impl Fn(&Device) -> bool) -> Devices {
+        self.hosts.iter().filter(|(_, host)| is_wanted(&host.device)).map(|(id, _)| *id).collect()
+    }
+
+    /// The devices that a policy applies to here.
+    pub fn subjects(&self, policy: &Draft) -> Devices {
+        if policy.target.is_policy() {
+            return self.select(|device| policy.definition.selects(device));
+        }
+        policy
+            .target
+            .devices
+            .get(&self.id)
+            .into_iter()
+            .flatten()
+            .map(|id| self.whole_of(*id))
+            .collect()
+    }
+
+    pub fn has_life_support(
+        &self,
+        knowledge: &Knowledge,
+        devices: impl IntoIterator<Item = DeviceId>,
+    ) -> bool {
+        let mut kinds = BTreeSet::new();
+        devices.into_iter().filter_map(|id| self.hosts.get(&self.whole_of(id))).any(|host| {
+            kinds.insert(
+                [Field::Class, Field::Model, Field::LifeSupport]
+                    .map(|field| host.device.value(field)),
+            ) && explain(knowledge, &host.device).life_support
+        })
+    }
+}

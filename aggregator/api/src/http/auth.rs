@@ -1,0 +1,290 @@
+//! Who asks, and whether they may. Every route passes here; an answer without a principal is a fault of the node.
+//!
+//! A bearer token or a session cookie names the caller. With `http.trust_loopback`, a direct request from the node's own
+//! host needs neither. That is unsafe behind a proxy that adds no header, and with `kubectl port-forward`.
+
+use std::collections::HashMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::{Duration, Instant};
+
+use axum::extract::{ConnectInfo, MatchedPath, Request, State};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
+use sha2::{Digest, Sha256};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::credentials::{CREDENTIALS_MAX, Credential};
+use wardmesh_domain::state::decisions::{Decision, Intent};
+
+use super::permits::{self, Permit};
+use super::principal::Principal;
+use super::problem::{Problem, kinds};
+use super::session::CSRF_HEADER;
+use super::{Api, no_method};
+use crate::refusals::Refused;
+
+/// How exactly it is remembered when a token was used last: each time would be a write for each read.
+const USED_WITHIN: Duration = Duration::from_hours(1);
+
+/// When that is tried again where it was not agreed on.
+const NOTED_WITHIN: Duration = Duration::from_secs(60);
+
+/// The layer of the API.
+pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next: Next) -> Response {
+    let route = request.extensions().get::<MatchedPath>().cloned();
+    let route = route.as_ref().map(MatchedPath::as_str);
+    let permit = route.and_then(|route| permits::permit(request.method().as_str(), route));
+    if permit.is_some_and(Permit::is_open) {
+        return without_name(request, next).await;
+    }
+    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|info| info.0.ip());
+    let asked = format!("{} {}", request.method(), route.unwrap_or("unknown"));
+    let principal = match api.who(request.headers(), peer).await {
+        Ok(principal) => Principal { from: peer, ..principal },
+        Err(problem) if problem.kind().status != 401 => return problem.into_response(),
+        Err(problem) => {
+            let stranger = Principal { from: peer, ..Principal::anyone() };
+            api.refuse("unauthorized", &stranger, asked);
+            return problem.into_response();
+        }
+    };
+    let permitted = match (permit, route) {
+        (Some(permit), _) => permit.check(&principal),
+        // There is nothing to protect: the answer is that there is no such route.
+        (None, None) => Ok(()),
+        (None, Some(route)) => match permits::methods(route) {
+            Some(methods) => {
+                let problem = no_method(request.method().clone(), request.uri().clone()).await;
+                let allow = HeaderValue::from_str(&methods).ok().map(|all| (header::ALLOW, all));
+                return (HeaderMap::from_iter(allow), problem).into_response();
+            }
+            None => Err(Problem::new(
+                &kinds::FORBIDDEN,
+                "Access denied: no role is permitted to use this route.",
+            )),
+        },
+    };
+    let permitted = permitted.and_then(|()| {
+        let headers = request.headers();
+        if request.method().is_safe() {
+            Ok(())
+        } else {
+            api.check_csrf(headers, api.browser(headers).header(CSRF_HEADER))
+        }
+    });
+    if let Err(problem) = permitted {
+        api.refuse("denied", &principal, asked);
+        return problem.into_response();
+    }
+    request.extensions_mut().insert(principal);
+    next.run(request).await
+}
+
+/// The layer of probes and of their own port, where nobody says who it is.
+pub(crate) async fn without_name(mut request: Request, next: Next) -> Response {
+    request.extensions_mut().insert(Principal::anyone());
+    next.run(request).await
+}
+
+impl Api {
+    /// Remembers that somebody was turned away.
+    pub(super) fn refuse(&self, what: &'static str, principal: &Principal, about: String) {
+        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
+        self.refusals.note(Refused { tenant, what, by, from: principal.address(), about });
+    }
+
+    pub(super) async fn who(
+        &self,
+        headers: &HeaderMap,
+        peer: Option<IpAddr>,
+    ) -> Result<Principal, Problem> {
+        if let Some(token) = bearer(headers) {
+            return match self.holder(&Sha256::digest(token).into()) {
+                Some(holder) => Ok(holder),
+                None => self.oidc_user(token).await,
+            };
+        }
+        if let Some(cookie) = self.session_cookie(headers) {
+            return self.session_user(cookie).await;
+        }
+        if headers.contains_key(header::AUTHORIZATION) {
+            return Err(invalid_token());
+        }
+        if self.trusts(peer) && is_direct(headers) {
+            return Ok(Principal::admin("host"));
+        }
+        let detail = "A bearer token is required. Only direct requests from the node's own \
+            host are exempt, and only if 'http.trust_loopback' is on.";
+        let hint = if self.backend.founder().is_none() && self.backend.state().cluster().is_none() {
+            "This node has no tokens yet. To initialise a cluster, set 'http.admin_token' and send that token."
+        } else {
+            "Send 'Authorization: Bearer TOKEN' with an API token from your administrator."
+        };
+        Err(Problem::new(&kinds::UNAUTHORIZED, detail).hint(hint))
+    }
+
+    /// Whether direct requests from an address need no credentials.
+    pub(super) fn trusts(&self, peer: Option<IpAddr>) -> bool {
+        peer.is_some_and(|ip| ip.to_canonical().is_loopback())
+            && self.sign_in.trusts_loopback(self.backend.founder().is_some())
+    }
+
+    /// The cluster's time, by which credentials expire.
+    pub(super) fn now(&self) -> Timestamp {
+        self.known.now(self.backend.state().at())
+    }
+
+    /// The user of a JWT from the identity provider.
+    pub(super) async fn oidc_user(&self, token: &[u8]) -> Result<Principal, Problem> {
+        let oidc =
+            self.backend.oidc().filter(|_| token.contains(&b'.')).ok_or_else(invalid_token)?;
+        oidc.check(token, self.now()).await.map(Principal::known_elsewhere).map_err(|cause| {
+            Problem::new(&kinds::UNAUTHORIZED, format!("OIDC authentication failed: {cause}."))
+        })
+    }
+
+    /// The holder of a valid admin or API token, by its hash.
+    pub(super) fn holder(&self, hash: &[u8; 32]) -> Option<Principal> {
+        let state = self.backend.state();
+        // The token that was given to the node is the administrator's, in place of the one that the cluster was founded with:
+        // whoever configures a node has all that is on it, and another one is given where that became known.
+        let admin = self.backend.founder().or_else(|| state.admin_token());
+        if admin.is_some_and(|known| same(hash, &known)) {
+            return Some(Principal::admin("admin"));
+        }
+        let now = self.known.now(state.at());
+        let credential = state.credential(hash).filter(|credential| credential.holds(now))?;
+        self.note_use(credential, now);
+        Some(Principal::of(credential))
+    }
+
+    /// Has it remembered that a token is used, once in a while.
+    fn note_use(&self, credential: &Credential, now: Timestamp) {
+        let id = credential.grant.id();
+        let is_known = credential.used_at.is_some_and(|at| now.since(at) < USED_WITHIN);
+        if is_known || !self.known.is_due(id) {
+            return;
+        }
+        let (tenant, by, reason) = (credential.tenant.clone(), String::new(), String::new());
+        let decision = Decision { tenant, by, reason, intent: Intent::Use(id) };
+        let backend = std::sync::Arc::clone(&self.backend);
+        tokio::spawn(async move {
+            if let Err(cause) = backend.propose(Action::Decide(decision)).await {
+                tracing::debug!(%cause, "the use of a token is not remembered yet");
+            }
+        });
+    }
+}
+
+/// What this node knows of tokens beside the agreed state.
+#[derive(Debug, Default)]
+pub(super) struct Known {
+    /// The latest agreed time, and when it was learned: it goes on where no leader is heard, so that tokens end there too.
+    time: Mutex<Option<(Timestamp, Instant)>>,
+    /// When it was last tried to have the use of a token remembered.
+    noted: Mutex<HashMap<u64, Instant>>,
+}
+
+impl Known {
+    fn now(&self, agreed: Timestamp) -> Timestamp {
+        let mut time = self.time.lock();
+        let (at, learned) = match *time {
+            Some(known) if known.0 >= agreed => known,
+            _ => *time.insert((agreed, Instant::now())),
+        };
+        at.plus(learned.elapsed())
+    }
+
+    fn is_due(&self, id: u64) -> bool {
+        let mut noted = self.noted.lock();
+        if noted.len() >= CREDENTIALS_MAX {
+            noted.clear();
+        }
+        let is_due = noted.get(&id).is_none_or(|at| at.elapsed() >= NOTED_WITHIN);
+        if is_due {
+            noted.insert(id, Instant::now());
+        }
+        is_due
+    }
+}
+
+fn invalid_token() -> Problem {
+    Problem::new(&kinds::UNAUTHORIZED, "The token is invalid, expired or revoked.")
+}
+
+/// The token of a `Bearer` credential (RFC 6750 section 2.1); the scheme in any case.
+pub(super) fn bearer(headers: &HeaderMap) -> Option<&[u8]> {
+    let (scheme, token) = headers.get(header::AUTHORIZATION)?.as_bytes().split_at_checked(7)?;
+    scheme.eq_ignore_ascii_case(b"bearer ").then(|| token.trim_ascii())
+}
+
+/// Takes the same time wherever the first difference is.
+pub(super) fn same(one: &[u8; 32], other: &[u8; 32]) -> bool {
+    let differences = one.iter().zip(other).fold(0, |sum, (a, b)| sum | (a ^ b));
+    std::hint::black_box(differences) == 0
+}
+
+/// Whether no proxy forwarded it, and no web page sent it that is not this server's own: neither one
+/// of another origin nor one whose name was pointed here (DNS rebinding).
+fn is_direct(headers: &HeaderMap) -> bool {
+    let text = |name: HeaderName| headers.get(name).map(|value| value.to_str().unwrap_or_default());
+    let forwarded = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
+    let proxied = forwarded.iter().any(|name| headers.contains_key(*name));
+    let host = text(header::HOST);
+    let origin = text(header::ORIGIN).map(|origin| origin.split_once("://").map(|(_, host)| host));
+    let own_page = origin.is_none_or(|origin| origin.is_some() && origin == host);
+    let fetched = text(HeaderName::from_static("sec-fetch-site"));
+    let own_site = fetched.is_none_or(|site| matches!(site, "same-origin" | "none"));
+    !proxied && own_page && own_site && host.is_none_or(is_own_name)
+}
+
+fn is_own_name(host: &str) -> bool {
+    let name = match host.strip_prefix('[') {
+        Some(rest) => rest.split(']').next().unwrap_or_default(),
+        None => host.split(':').next().unwrap_or_default(),
+    };
+    name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_proxy_or_a_foreign_page_is_not_the_own_host() {
+        let host = ("host", "127.0.0.1:8443");
+        let cases: &[(&[(&'static str, &'static str)], bool)] = &[
+            (&[], true),
+            (&[("host", "localhost:8443")], true),
+            (&[("host", "[::1]:8443")], true),
+            (&[("host", "rebound.example:8443")], false),
+            (&[("x-forwarded-for", "192.0.2.7")], false),
+            (&[host, ("origin", "http://127.0.0.1:8443")], true),
+            (&[host, ("origin", "https://127.0.0.1:8443")], true),
+            (&[host, ("origin", "http://evil.example")], false),
+            (&[host, ("origin", "null")], false),
+            (&[host, ("sec-fetch-site", "cross-site")], false),
+            (&[host, ("sec-fetch-site", "same-origin")], true),
+        ];
+        for (headers, expected) in cases {
+            let all = headers.iter().map(|(name, value)| {
+                (HeaderName::from_static(name), HeaderValue::from_static(value))
+            });
+            assert_eq!(is_direct(&all.collect()), *expected, "{headers:?}");
+        }
+    }
+
+    #[test]
+    fn the_agreed_time_goes_on_by_itself_and_never_back() {
+        let known = Known::default();
+        let at = Timestamp::from_nanos(1_000);
+        let first = known.now(at);
+        assert!(first >= at && known.now(Timestamp::from_nanos(5)) >= first);
+        assert!(
+            known.now(first.plus(Duration::from_hours(1))) >= first.plus(Duration::from_hours(1))
+        );
+        assert!(known.is_due(7) && !known.is_due(7) && known.is_due(8));
+    }
+}

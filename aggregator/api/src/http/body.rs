@@ -1,0 +1,149 @@
+//! Request bodies: JSON of a known shape and size, nothing else.
+
+use axum::body::{Bytes, to_bytes};
+use axum::extract::{FromRequest, Request};
+use axum::http::{Method, header};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+use wardmesh_analysis::files::FILE_BYTES_MAX;
+use wardmesh_domain::state::packs::PACK_BYTES_MAX;
+
+use super::Api;
+use super::problem::{Problem, kinds};
+
+/// Bytes of a body: the largest is a list of a few addresses.
+pub(crate) const BODY_LENGTH_MAX: usize = 64 * 1024;
+
+/// A body that was read.
+pub(crate) struct Body<T>(pub(crate) T);
+
+impl<T: DeserializeOwned> FromRequest<Api> for Body<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
+        let bytes = read(request, BODY_LENGTH_MAX, &[JSON]).await?;
+        serde_json::from_slice(&bytes)
+            .map(Self)
+            .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
+    }
+}
+
+/// Bytes of a policy. The largest published MUD files have 75 KiB.
+const LARGE_BODY_LENGTH_MAX: usize = 4 * 1024 * 1024;
+
+/// A JSON body that contains a document.
+pub(crate) struct LargeBody<T>(pub(crate) T);
+
+impl<T: DeserializeOwned> FromRequest<Api> for LargeBody<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
+        let bytes = read(request, LARGE_BODY_LENGTH_MAX, &[JSON]).await?;
+        wardmesh_analysis::files::json(&bytes)
+            .map(Self)
+            .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
+    }
+}
+
+/// A member of a merge patch (RFC 7396): left out, `null`, or a value.
+pub(crate) type Change<T> = Option<Option<T>>;
+
+/// `null` is a value, other than nothing.
+pub(crate) fn given<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    from: D,
+) -> Result<Change<T>, D::Error> {
+    Option::deserialize(from).map(Some)
+}
+
+/// A text to set, `null` as an empty one.
+pub(crate) fn text(
+    pointer: &str,
+    text: Change<String>,
+    length_max: usize,
+) -> Result<Option<String>, Problem> {
+    let text = text.map(Option::unwrap_or_default);
+    match text.as_ref().map(String::len).filter(|length| *length > length_max) {
+        None => Ok(text),
+        Some(length) => {
+            let detail = format!("'{pointer}' is {length} bytes long; the limit is {length_max}.");
+            let problem = Problem::new(&kinds::INVALID_BODY, detail);
+            Err(problem.over(pointer, length_max as u64, length as u64))
+        }
+    }
+}
+
+/// A file of any importable format, for [`wardmesh_analysis::files`] to read.
+pub(crate) struct Upload(pub(crate) Bytes);
+
+impl FromRequest<Api> for Upload {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
+        read(request, FILE_BYTES_MAX, &[&[JSON], TABLES].concat()).await.map(Self)
+    }
+}
+
+/// A table in CSV or xlsx, unread.
+pub(crate) struct Table(pub(crate) Bytes);
+
+impl FromRequest<Api> for Table {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
+        read(request, FILE_BYTES_MAX, TABLES).await.map(Self)
+    }
+}
+
+/// The text of a fingerprint pack, not yet compiled.
+pub(crate) struct PackText(pub(crate) String);
+
+impl FromRequest<Api> for PackText {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
+        let types = ["application/toml", "application/xml", "text/xml"];
+        let text = String::from_utf8(read(request, PACK_BYTES_MAX, &types).await?.into());
+        text.map(Self).map_err(|cause| {
+            Problem::new(&kinds::INVALID_BODY, format!("The pack is not UTF-8: {cause}."))
+        })
+    }
+}
+
+const JSON: &str = "application/json";
+
+const TABLES: &[&str] = &[
+    "text/csv",
+    "text/tab-separated-values",
+    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+    "application/gzip",
+    "application/octet-stream",
+];
+
+/// The bytes of a body that says that it is of one of these types.
+async fn read(request: Request, most: usize, types: &[&str]) -> Result<Bytes, Problem> {
+    // Also what keeps web pages of other origins out: a form cannot send these types.
+    let content_type = request.headers().get(header::CONTENT_TYPE);
+    let content_type = content_type.and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let essence = content_type.split(';').next().unwrap_or_default().trim();
+    let is = |known: &str| essence.eq_ignore_ascii_case(known);
+    // RFC 7396 section 4; what PATCH takes here is that.
+    let is_merge = request.method() == Method::PATCH && is("application/merge-patch+json");
+    if !is_merge && !types.iter().any(|known| is(known)) {
+        let detail = format!(
+            "Content type '{}' is not supported.",
+            essence.chars().take(80).collect::<String>()
+        );
+        let hint = format!("Send 'Content-Type: {}'.", types.first().unwrap_or(&JSON));
+        return Err(Problem::new(&kinds::UNSUPPORTED_MEDIA_TYPE, detail).hint(hint));
+    }
+    to_bytes(request.into_body(), most).await.map_err(|cause| unread(&cause, most))
+}
+
+fn unread(cause: &axum::Error, most: usize) -> Problem {
+    let cause = std::error::Error::source(cause).map_or_else(String::new, ToString::to_string);
+    if cause.contains("length limit") {
+        let detail = format!("The request body exceeds the limit of {most} bytes.");
+        return Problem::new(&kinds::BODY_TOO_LARGE, detail);
+    }
+    Problem::new(&kinds::INVALID_BODY, "The request body is incomplete.")
+}

@@ -1,0 +1,80 @@
+//! Closed sets of values. Each is declared once, for both the parser and the OpenAPI `enum`.
+
+use utoipa::openapi::RefOr;
+use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
+use utoipa::{PartialSchema, ToSchema};
+use wardmesh_analysis::exposures::Standing;
+use wardmesh_analysis::search::Attribute;
+use wardmesh_connectors::export::settings::formats;
+use wardmesh_domain::correlate::RULES;
+use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::evidence::{Criticality, Lifecycle};
+use wardmesh_domain::state::findings::{Severity, Status};
+use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::sinks::{Format, SinkType, Topic};
+use wardmesh_domain::state::treatments::Remedy;
+
+use super::backend::Consistency;
+use super::silence::STATES;
+
+macro_rules! choices {
+    ($($name:ident = $words:expr $(, default $default:expr)?;)*) => {$(
+        pub(crate) enum $name {}
+
+        impl $name {
+            /// The accepted values.
+            pub(crate) fn words() -> Vec<&'static str> {
+                $words.into_iter().collect()
+            }
+        }
+
+        impl PartialSchema for $name {
+            fn schema() -> RefOr<Schema> {
+                let text = ObjectBuilder::new().schema_type(Type::String);
+                $(let text = text.default(Some($default.into()));)?
+                text.enum_values(Some(Self::words())).into()
+            }
+        }
+
+        impl ToSchema for $name {}
+    )*};
+}
+
+choices! {
+    Audiences = wardmesh_analysis::guides::cards::AUDIENCES;
+    Buckets = ["hour", "day"];
+    Categories = Category::ALL.iter().map(|one| one.as_str());
+    Consistencies = Consistency::ALL.map(Consistency::as_str), default "leader";
+    Criticalities = Criticality::ALL.iter().map(|one| one.as_str());
+    DeviceAttributes = Attribute::ALL.map(|one| one.1);
+    Discrepancies = ["unlisted", "unseen", "differing"];
+    Dispositions = Remedy::ALL.iter().map(|one| one.as_str());
+    Exercises = crate::exercises::all().iter().map(|one| one.name.as_str());
+    Expansions = ["detail"];
+    ExposureStates = Standing::ALL.map(Standing::as_str);
+    FindingOrders = ["newest", "severity"], default "newest";
+    FindingRoles = wardmesh_domain::state::members::Role::ALL.iter().map(|one| one.as_str());
+    FindingStatuses = Status::ALL.iter().map(|one| one.as_str());
+    FlowAxes = wardmesh_analysis::flows::matrix::Axis::ALL.map(|(word, _)| word);
+    FlowOrders = ["time", "bytes"];
+    Lifecycles = Lifecycle::ALL.iter().map(|one| one.as_str());
+    // The first stage, `discovered`, is the absence of a label.
+    LifecycleLabels = Lifecycles::words().split_off(1);
+    RemoteTools = wardmesh_common::remote_tools::REMOTE_TOOLS;
+    Roles = Role::ALL.iter().map(|one| one.as_str());
+    Rules = RULES.iter().flat_map(|rule| rule.names()).copied();
+    SensorStates = STATES;
+    SessionStatuses = wardmesh_analysis::remote_access::Verdict::WORDS;
+    Severities = Severity::ALL.map(Severity::as_str);
+    SinkFormats = Format::ALL.iter().map(|one| one.as_str());
+    SinkTypes = SinkType::ALL.iter().map(|one| one.as_str());
+    StreamFormats = formats(SinkType::Syslog).iter().map(|one| one.as_str()), default "json";
+    Teams = wardmesh_domain::state::contacts::Team::ALL.iter().map(|one| one.as_str());
+    Topics = Topic::ALL.iter().map(|one| one.as_str());
+}
+
+/// The error message for a value outside a closed set.
+pub(crate) fn not_among(value: &str, words: &[&str]) -> String {
+    let value: String = value.chars().take(80).collect();
+    format!("invalid value '{value}'; expected one of {}", words.join(", "))
+}

@@ -1,0 +1,77 @@
+//! Whoever asks: for whose data, as what, at which sites.
+
+use std::net::IpAddr;
+
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::credentials::{Credential, Role};
+
+use crate::access::oidc::Bearer;
+
+/// Who asks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Principal {
+    /// Whose data it may see.
+    pub(crate) tenant: TenantId,
+    /// What it is trusted with; nothing before it is known.
+    pub(crate) roles: Vec<Role>,
+    /// The sites that it may look at; `None` for all.
+    pub(crate) sites: Option<Vec<SiteId>>,
+    /// By what name its changes are remembered.
+    pub(crate) name: String,
+    /// Until when it is known by what it showed; `None` for ever.
+    pub(crate) until: Option<Timestamp>,
+    /// Where it asks from.
+    pub(crate) from: Option<IpAddr>,
+}
+
+impl Principal {
+    /// Who need not say who it is.
+    pub(crate) fn anyone() -> Self {
+        let (tenant, name) = (TenantId::default_tenant(), String::new());
+        Self { tenant, roles: Vec::new(), sites: None, name, until: None, from: None }
+    }
+
+    /// An administrator of the cluster.
+    pub(crate) fn admin(name: &str) -> Self {
+        Self { roles: vec![Role::Admin], name: name.to_owned(), ..Self::anyone() }
+    }
+
+    /// Who has a token.
+    pub(crate) fn of(credential: &Credential) -> Self {
+        let Credential { tenant, grant, .. } = credential;
+        Self {
+            tenant: tenant.clone(),
+            roles: vec![grant.role],
+            sites: Some(grant.sites.clone()).filter(|sites| !sites.is_empty()),
+            name: grant.name.clone(),
+            until: Some(grant.until),
+            from: None,
+        }
+    }
+
+    /// Whom an identity provider knows: of the default tenant.
+    pub(crate) fn known_elsewhere(Bearer { name, roles, sites, until }: Bearer) -> Self {
+        Self { roles, sites, name, until: Some(until), ..Self::anyone() }
+    }
+
+    /// Whether it may see what is about a site.
+    pub(crate) fn sees(&self, site: &SiteId) -> bool {
+        self.sites.as_ref().is_none_or(|sites| sites.contains(site))
+    }
+
+    /// Whether it may see what is about some sites together; what is about none is for who may see all.
+    pub(crate) fn sees_all_of(&self, sites: &[SiteId]) -> bool {
+        self.sites.is_none() || (!sites.is_empty() && sites.iter().all(|site| self.sees(site)))
+    }
+
+    /// Whether it has to do with the nodes, which all tenants share.
+    pub(crate) fn runs_the_cluster(&self) -> bool {
+        self.sites.is_none() && self.tenant == TenantId::default_tenant()
+    }
+
+    /// The address that it asks from, as the audit has it.
+    pub(crate) fn address(&self) -> String {
+        self.from.map(|ip| ip.to_canonical().to_string()).unwrap_or_default()
+    }
+}

@@ -1,0 +1,128 @@
+//! Changes to the state: proposed to the cluster, answered once they are agreed on and applied.
+
+use std::fmt::Display;
+
+use wardmesh_domain::state::command::{Action, Signed};
+use wardmesh_domain::state::decisions::{Decision, Intent, Note, REASON_LENGTH_MAX};
+use wardmesh_domain::state::receipt::Receipt;
+
+use super::Api;
+use super::backend::ProposeError;
+use super::fresh::RETRY;
+use super::principal::Principal;
+use super::problem::{Problem, kinds};
+use super::query::Asked;
+
+impl Api {
+    /// Has a change that somebody asks for agreed on; its log index.
+    pub(super) async fn propose(&self, asked: &Asked, action: Action) -> Result<u64, Problem> {
+        match self.agree(&asked.principal, action).await? {
+            (Receipt::Accepted | Receipt::Done, index) => Ok(index),
+            (receipt, _) => Err(refused(receipt)),
+        }
+    }
+
+    /// Has a command agreed on, with who had it done; what it came to, and its log index. What it is about and may not be
+    /// seen is answered as what does not exist.
+    pub(super) async fn agree(
+        &self,
+        principal: &Principal,
+        action: Action,
+    ) -> Result<(Receipt, u64), Problem> {
+        if let Some(receipt) = self.view_of(principal).out_of_reach(&action) {
+            return Ok((receipt, 0));
+        }
+        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
+        let signed = Signed { tenant, by, from: principal.address(), action };
+        let agreed = self.backend.propose(Action::Signed(Box::new(signed))).await;
+        agreed.map_err(|error| self.failed(&error))
+    }
+
+    /// Has it remembered what somebody is about to do that is not agreed on in the state; without that it is not done.
+    pub(super) async fn note(
+        &self,
+        asked: &Asked,
+        what: &str,
+        about: String,
+    ) -> Result<(), Problem> {
+        let detail = String::new();
+        let note = Note { what: what.to_owned(), about, detail };
+        self.decide(asked, String::new(), Intent::Note(note)).await.map(drop)
+    }
+
+    /// Fails if an intent would need a cluster upgrade.
+    pub(super) fn check_version(&self, asked: &Asked, intent: Intent) -> Result<(), Problem> {
+        let (tenant, (by, reason)) = (asked.principal.tenant.clone(), Default::default());
+        let action = Action::Decide(Decision { tenant, by, reason, intent });
+        self.backend.state().needs_upgrade(&action).map(refused).map_or(Ok(()), Err)
+    }
+
+    pub(super) fn failed(&self, error: &ProposeError) -> Problem {
+        let detail = format!("{error}.");
+        match error {
+            ProposeError::NoLeader if self.backend.state().cluster().is_none() => {
+                Problem::not_initialised()
+            }
+            ProposeError::NoLeader => Problem::new(&kinds::NO_LEADER, detail)
+                .hint("Nothing was changed. Retry when a majority of the nodes is running.")
+                .retry_after(RETRY),
+            ProposeError::Overloaded { retry_after } => {
+                Problem::new(&kinds::OVERLOADED, detail).retry_after(*retry_after)
+            }
+            ProposeError::DiskFull { retry_after, .. } => Problem::new(&kinds::DISK_FULL, detail)
+                .hint(
+                    "Nothing was changed. Free space on that volume or enlarge it; the cluster \
+                    resumes automatically.",
+                )
+                .retry_after(*retry_after),
+            ProposeError::TooLong(_) => Problem::new(&kinds::BODY_TOO_LARGE, detail),
+            ProposeError::TimedOut => Problem::new(&kinds::TIMED_OUT, detail).retry_after(RETRY),
+        }
+    }
+}
+
+impl Api {
+    /// Has a decision of whoever asks agreed on; what it came to, and its log index.
+    pub(super) async fn decide(
+        &self,
+        asked: &Asked,
+        reason: String,
+        intent: Intent,
+    ) -> Result<(Receipt, u64), Problem> {
+        let Principal { tenant, name: by, .. } = asked.principal.clone();
+        self.agree(&asked.principal, Action::Decide(Decision { tenant, by, reason, intent })).await
+    }
+}
+
+/// Why somebody decides something, where they have to say so.
+pub(super) fn reason(text: &str, is_required: bool) -> Result<String, Problem> {
+    let text = text.trim();
+    if is_required && text.is_empty() {
+        return Err(Problem::field("/reason", "'reason' is required and must not be blank"));
+    }
+    let read = super::body::text("/reason", Some(Some(text.to_owned())), REASON_LENGTH_MAX)?;
+    Ok(read.unwrap_or_default())
+}
+
+/// Whether a decision about something was carried out.
+pub(super) fn decided(receipt: Receipt, thing: &str, id: impl Display) -> Result<(), Problem> {
+    match receipt {
+        Receipt::Accepted | Receipt::Updated { .. } => Ok(()),
+        Receipt::Stale { revision } => {
+            let detail =
+                format!("The {thing} '{id}' has revision {revision}; nothing was changed.");
+            Err(Problem::new(&kinds::STALE, detail).revision(revision))
+        }
+        Receipt::NotFound => Err(Problem::no_such(thing, id)),
+        other => Err(refused(other)),
+    }
+}
+
+/// The answer to a receipt that tells of no change.
+pub(super) fn refused(receipt: Receipt) -> Problem {
+    match receipt {
+        Receipt::Refused(why) => Problem::new(&kinds::REFUSED, why),
+        Receipt::NotFound => Problem::new(&kinds::NOT_FOUND, "Resource not found."),
+        _ => Problem::new(&kinds::INTERNAL, "The command returned an unexpected result."),
+    }
+}

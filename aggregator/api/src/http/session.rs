@@ -1,0 +1,150 @@
+//! Starts, checks and ends browser sessions.
+
+use axum::http::HeaderMap;
+use sha2::{Digest, Sha256};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::sessions::{Login, Session};
+
+use super::Api;
+use super::auth::{bearer, same};
+use super::fresh::{RETRY, WAIT_DEFAULT};
+use super::principal::Principal;
+use super::problem::{Problem, kinds};
+use super::propose::refused;
+use crate::access::{derive, draw};
+
+pub(super) const COOKIE: &str = "session";
+pub(super) const CSRF_HEADER: &str = "x-csrf-token";
+
+/// The token that must accompany changes made with a credential that a browser sends by itself.
+pub(super) fn csrf_token(credential: &str) -> String {
+    derive("csrf", credential.as_bytes())
+}
+
+pub(super) fn random_secret() -> Result<String, Problem> {
+    draw("").map_err(|cause| Problem::new(&kinds::INTERNAL, cause))
+}
+
+impl Api {
+    /// The session cookie, unless a bearer token takes precedence.
+    pub(super) fn session_cookie<'a>(&'a self, headers: &'a HeaderMap) -> Option<&'a str> {
+        self.browser(headers).cookie(COOKIE).filter(|_| bearer(headers).is_none())
+    }
+
+    /// Checks the origin and the CSRF token of a change that a cookie authenticates.
+    pub(super) fn check_csrf(
+        &self,
+        headers: &HeaderMap,
+        given: Option<&str>,
+    ) -> Result<(), Problem> {
+        let Some(cookie) = self.session_cookie(headers) else { return Ok(()) };
+        self.browser(headers).check_origin()?;
+        if given.is_some_and(|given| same(&hash(given), &hash(&csrf_token(cookie)))) {
+            return Ok(());
+        }
+        Err(Problem::new(
+            &kinds::FORBIDDEN,
+            "The CSRF token is missing or belongs to another session.",
+        )
+        .hint("Reload the page. Programs should send a bearer token."))
+    }
+
+    /// The user of a session. A session that this node knows needs no leader.
+    pub(super) async fn session_user(&self, cookie: &str) -> Result<Principal, Problem> {
+        let session = self.find_session(cookie).await?;
+        session.and_then(|session| self.user_of(session)).ok_or_else(|| {
+            Problem::new(&kinds::UNAUTHORIZED, "The session has ended.").hint("Sign in again.")
+        })
+    }
+
+    /// The user of a session that is still valid.
+    fn user_of(&self, Session { tenant, name, login, .. }: Session) -> Option<Principal> {
+        let Login { token, roles, sites, until, .. } = login;
+        let is_valid =
+            self.now() < until && token.is_none_or(|token| self.holder(&token).is_some());
+        is_valid.then_some(Principal { tenant, roles, sites, name, until: Some(until), from: None })
+    }
+
+    async fn find_session(&self, cookie: &str) -> Result<Option<Session>, Problem> {
+        let find = || self.backend.state().session(&hash(cookie)).cloned();
+        if let Some(session) = find() {
+            return Ok(Some(session));
+        }
+        // It may have started on another node a moment ago.
+        self.catch_up_anonymously().await?;
+        Ok(find())
+    }
+
+    /// Catches up with the leader for a caller who is not known yet.
+    pub(super) async fn catch_up_anonymously(&self) -> Result<(), Problem> {
+        let _place = self.waiting_place()?;
+        self.catch_up().await.map_err(|problem| {
+            let is_lasting = problem.kind().code == kinds::NOT_INITIALISED.code;
+            if is_lasting { problem } else { problem.hint("Try again in a few seconds.") }
+        })
+    }
+
+    /// Keeps anonymous requests that wait for another system from taking all of the node's capacity.
+    pub(super) fn waiting_place(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Problem> {
+        self.waiting.try_acquire().map_err(|_| {
+            Problem::new(&kinds::OVERLOADED, "Too many requests are waiting.").retry_after(RETRY)
+        })
+    }
+
+    /// Fails if the cluster cannot store sessions yet.
+    pub(super) fn check_sessions_available(&self) -> Result<(), Problem> {
+        if self.backend.state().cluster().is_none() {
+            return Err(Problem::not_initialised());
+        }
+        match self.view_of(&Principal::anyone()).needs_upgrade(Intent::SignOut(0)) {
+            None => Ok(()),
+            Some(_) => Err(Problem::new(&kinds::REFUSED, "Sign-in needs apply version 2, and the cluster is at version 1.")
+                .hint("Update every node, then run 'wardmesh cluster upgrade'. The CLI and the API work meanwhile.")),
+        }
+    }
+
+    /// Starts a session that ends no later than `user.until`, and returns the cookie's value.
+    pub(super) async fn start_session(
+        &self,
+        user: &Principal,
+        token: Option<[u8; 32]>,
+    ) -> Result<String, Problem> {
+        let cookie = random_secret()?;
+        let latest = self.now().plus(self.sign_in.session_lifetime);
+        let login = Login {
+            hash: hash(&cookie),
+            token,
+            roles: user.roles.clone(),
+            sites: user.sites.clone(),
+            until: user.until.map_or(latest, |until| until.min(latest)),
+        };
+        self.commit_session(user, Intent::SignIn(login)).await?;
+        Ok(cookie)
+    }
+
+    /// Ends a session on all nodes, unless it has ended already.
+    pub(super) async fn end_session(
+        &self,
+        cookie: &str,
+        from: Option<std::net::IpAddr>,
+    ) -> Result<(), Problem> {
+        let Some(session) = self.find_session(cookie).await? else { return Ok(()) };
+        let id = session.login.id();
+        let Some(user) = self.user_of(session) else { return Ok(()) };
+        self.commit_session(&Principal { from, ..user }, Intent::SignOut(id)).await
+    }
+
+    async fn commit_session(&self, user: &Principal, intent: Intent) -> Result<(), Problem> {
+        let (tenant, by, reason) = (user.tenant.clone(), user.name.clone(), String::new());
+        match self.agree(user, Action::Decide(Decision { tenant, by, reason, intent })).await? {
+            (Receipt::Accepted, index) => self.applied_here(index, WAIT_DEFAULT).await,
+            (receipt, _) => Err(refused(receipt)),
+        }
+    }
+}
+
+pub(super) fn hash(secret: &str) -> [u8; 32] {
+    Sha256::digest(secret).into()
+}

@@ -1,0 +1,58 @@
+//! What was published, from the file to the list.
+
+use serde_json::{Value, json};
+use wardmesh_domain::state::advisories::ID_BYTES_MAX;
+
+use super::fake::{Client, client, fake};
+
+fn document(id: &str, versions: &str) -> Value {
+    let product = json!({"category": "product_version_range", "name": versions,
+        "product": {"name": "x", "product_id": "1"}});
+    let name = json!({"category": "product_name", "name": "DCMTK", "branches": [product]});
+    json!({
+        "document": {"csaf_version": "2.0", "title": "<b>", "tracking": {"id": id}},
+        "product_tree": {"branches": [{"category": "vendor", "name": "OFFIS", "branches": [name]}]},
+        "vulnerabilities": [{"cve": "CVE-2022-2119", "product_status": {"known_affected": ["1"]}}],
+    })
+}
+
+#[tokio::test]
+async fn what_is_imported_is_listed_and_replaced() {
+    let (client, fake) = Client::of(fake());
+    let path = "/api/v1/advisories/import";
+    let answer = client.post(path, &document("B/1", "<3.6.7").to_string()).await;
+    let imported =
+        json!({"kind": "advisory", "id": "B/1", "cves": 1, "products": 1, "not_understood": 0});
+    assert_eq!((answer.status, answer.json()), (200, imported), "{}", answer.text);
+    client.post(path, &document("A", "some").to_string()).await;
+    client.post(path, &document("B/1", "<3.6.8").to_string()).await;
+    let catalogue = json!({"catalogVersion": "7", "vulnerabilities": [{"cveID": "CVE-2022-2119"}]});
+    assert_eq!(client.post(path, &catalogue.to_string()).await.json()["kind"], "known_exploited");
+    let first = client.fetch("/api/v1/advisories?limit=1").await.json();
+    assert_eq!(first["data"][0]["id"], "A");
+    let next = first["page"]["next"].as_str().unwrap();
+    let second = client.fetch(&format!("/api/v1/advisories?limit=1&cursor={next}")).await.json();
+    assert_eq!(second["data"][0]["known_exploited"], json!(["CVE-2022-2119"]));
+    assert_eq!(second["page"]["next"], Value::Null);
+    let one = client.fetch("/api/v1/advisories/B%2F1").await.json();
+    assert_eq!(one["affected"][0]["versions"], "<3.6.8");
+    assert_eq!(client.fetch("/api/v1/exposures").await.json()["data"], json!([]));
+    let device = client.fetch("/api/v1/devices").await.json()["data"][0]["id"].clone();
+    let path = format!("/api/v1/devices/{}/exposures", device.as_str().unwrap());
+    assert_eq!(client.fetch(&path).await.status, 200);
+    assert_eq!(fake.state.lock().published().advisories(&"default".parse().unwrap()).count(), 2);
+}
+
+#[tokio::test]
+async fn what_cannot_be_held_is_refused_before_it_is_proposed() {
+    let client = client();
+    let path = "/api/v1/advisories/import";
+    client.post(path, "{}").await.is_problem(400, "invalid-body");
+    let long = document(&"x".repeat(ID_BYTES_MAX + 1), "<1").to_string();
+    client.post(path, &long).await.is_problem(413, "body-too-large");
+    let many: Vec<_> = (0..70_000).map(|n| json!({"cveID": format!("CVE-2026-{n}")})).collect();
+    let catalogue = json!({"catalogVersion": "7", "vulnerabilities": many}).to_string();
+    client.post(path, &catalogue).await.is_problem(413, "body-too-large");
+    client.fetch("/api/v1/advisories/none").await.is_problem(404, "not-found");
+    client.fetch("/api/v1/guides/none").await.is_problem(404, "not-found");
+}

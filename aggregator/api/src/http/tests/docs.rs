@@ -1,0 +1,279 @@
+//! The documentation that a node serves, and connections to it.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use serde_json::Value;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
+use super::fake::{client, fake};
+use crate::http::problem::kinds;
+
+const ROUTES: &[&str] = &[
+    "delete /api/v1/cluster/members/{id}",
+    "delete /api/v1/credentials/{id}",
+    "delete /api/v1/devices/lists/{name}",
+    "delete /api/v1/networks/{site}/{address}/{length}",
+    "delete /api/v1/packs/{name}",
+    "delete /api/v1/policies/{name}",
+    "delete /api/v1/remote-access/vendors/{name}",
+    "delete /api/v1/sboms/{id}",
+    "delete /api/v1/sessions/{id}",
+    "delete /api/v1/sinks/{name}",
+    "get /api/v1/advisories",
+    "get /api/v1/advisories/{id}",
+    "get /api/v1/audit",
+    "get /api/v1/capacity",
+    "get /api/v1/cluster",
+    "get /api/v1/cluster/archive",
+    "get /api/v1/cluster/members",
+    "get /api/v1/cluster/rollups",
+    "get /api/v1/cluster/snapshot",
+    "get /api/v1/credentials",
+    "get /api/v1/detection/hosts",
+    "get /api/v1/devices",
+    "get /api/v1/devices/classes",
+    "get /api/v1/devices/counts",
+    "get /api/v1/devices/facets",
+    "get /api/v1/devices/lists",
+    "get /api/v1/devices/reconciliation",
+    "get /api/v1/devices/resolve",
+    "get /api/v1/devices/{id}",
+    "get /api/v1/devices/{id}/classification",
+    "get /api/v1/devices/{id}/dependents",
+    "get /api/v1/devices/{id}/evidence",
+    "get /api/v1/devices/{id}/exposures",
+    "get /api/v1/devices/{id}/history",
+    "get /api/v1/dispositions",
+    "get /api/v1/drills",
+    "get /api/v1/drills/exercises",
+    "get /api/v1/drills/{id}",
+    "get /api/v1/enrolment-tokens",
+    "get /api/v1/events",
+    "get /api/v1/events/{id}",
+    "get /api/v1/exposures",
+    "get /api/v1/exposures/matrix",
+    "get /api/v1/feeds",
+    "get /api/v1/findings",
+    "get /api/v1/findings/counts",
+    "get /api/v1/findings/{id}",
+    "get /api/v1/findings/{id}/devices",
+    "get /api/v1/findings/{id}/stix",
+    "get /api/v1/flows",
+    "get /api/v1/flows/matrix",
+    "get /api/v1/guides",
+    "get /api/v1/guides/{rule}",
+    "get /api/v1/guides/{rule}/cards",
+    "get /api/v1/hunts",
+    "get /api/v1/hunts/{id}",
+    "get /api/v1/networks",
+    "get /api/v1/packs",
+    "get /api/v1/policies",
+    "get /api/v1/policies/{name}",
+    "get /api/v1/policies/{name}/diff",
+    "get /api/v1/policies/{name}/export",
+    "get /api/v1/policies/{name}/probes",
+    "get /api/v1/policies/{name}/revisions",
+    "get /api/v1/recalls",
+    "get /api/v1/recalls/{id}",
+    "get /api/v1/recalls/{id}/devices",
+    "get /api/v1/remote-access",
+    "get /api/v1/remote-access/vendors",
+    "get /api/v1/risks",
+    "get /api/v1/risks/actions",
+    "get /api/v1/risks/trend",
+    "get /api/v1/risks/weights",
+    "get /api/v1/sboms",
+    "get /api/v1/sboms/{id}",
+    "get /api/v1/sensors",
+    "get /api/v1/sensors/{id}",
+    "get /api/v1/sensors/{id}/watermark",
+    "get /api/v1/sessions",
+    "get /api/v1/sinks",
+    "get /api/v1/sites",
+    "get /api/v1/sites/{id}/contacts",
+    "get /api/v1/sites/{id}/do-not-block",
+    "get /api/v1/stream",
+    "get /api/v1/suppressions",
+    "get /api/v1/totals",
+    "get /api/v1/whoami",
+    "get /docs/errors/{code}",
+    "get /livez",
+    "get /metrics",
+    "get /openapi.json",
+    "get /readyz",
+    "get /startupz",
+    "get /version",
+    "patch /api/v1/devices/{id}",
+    "patch /api/v1/exposures/{id}",
+    "patch /api/v1/findings/{id}",
+    "patch /api/v1/risks/weights",
+    "post /api/v1/advisories/import",
+    "post /api/v1/cluster/init",
+    "post /api/v1/cluster/members",
+    "post /api/v1/cluster/members/{id}/promote",
+    "post /api/v1/cluster/members/{id}/replace",
+    "post /api/v1/cluster/snapshot",
+    "post /api/v1/cluster/transfer-leader",
+    "post /api/v1/cluster/upgrade",
+    "post /api/v1/credentials",
+    "post /api/v1/detection/hosts",
+    "post /api/v1/detection/hosts/revoke",
+    "post /api/v1/devices/import",
+    "post /api/v1/devices/merge",
+    "post /api/v1/devices/{id}/split",
+    "post /api/v1/dispositions",
+    "post /api/v1/drills",
+    "post /api/v1/drills/{id}/answers",
+    "post /api/v1/enrolment-tokens",
+    "post /api/v1/enrolment-tokens/{id}/withdraw",
+    "post /api/v1/findings/triage",
+    "post /api/v1/findings/{id}/block",
+    "post /api/v1/hunts",
+    "post /api/v1/hunts/{id}/stop",
+    "post /api/v1/networks",
+    "post /api/v1/networks/addresses/import",
+    "post /api/v1/networks/import",
+    "post /api/v1/patches",
+    "post /api/v1/policies/{name}/approve",
+    "post /api/v1/policies/{name}/confirm",
+    "post /api/v1/policies/{name}/learn",
+    "post /api/v1/policies/{name}/rollback",
+    "post /api/v1/policies/{name}/simulate",
+    "post /api/v1/policies/{name}/withdraw",
+    "post /api/v1/recalls/import",
+    "post /api/v1/registry/import",
+    "post /api/v1/sboms/import",
+    "post /api/v1/sensors",
+    "post /api/v1/sensors/{id}/approve",
+    "post /api/v1/sensors/{id}/quarantine",
+    "post /api/v1/sensors/{id}/revoke",
+    "post /api/v1/sinks",
+    "post /api/v1/sinks/{name}/test",
+    "post /api/v1/sites",
+    "post /api/v1/sites/{id}/do-not-block",
+    "post /api/v1/sites/{id}/reopen",
+    "post /api/v1/sites/{id}/retire",
+    "post /api/v1/suppressions",
+    "post /api/v1/suppressions/{id}/lift",
+    "put /api/v1/detection/learning-period",
+    "put /api/v1/feeds/{name}",
+    "put /api/v1/packs/{name}",
+    "put /api/v1/policies/{name}",
+    "put /api/v1/remote-access/vendors/{name}",
+    "put /api/v1/sites/{id}/contacts",
+    "put /api/v1/sites/{id}/end-date",
+];
+
+fn references(value: &Value, found: &mut BTreeSet<String>) {
+    match value {
+        Value::Object(object) => {
+            if let Some(Value::String(reference)) = object.get("$ref") {
+                found.insert(reference.clone());
+            }
+            object.values().for_each(|value| references(value, found));
+        }
+        Value::Array(values) => values.iter().for_each(|value| references(value, found)),
+        _ => {}
+    }
+}
+
+#[tokio::test]
+async fn the_description_lists_every_route_and_has_every_schema() {
+    let description = client().fetch("/openapi.json").await.json();
+    let paths = description["paths"].as_object().unwrap();
+    let mut routes: Vec<String> = paths
+        .iter()
+        .flat_map(|(path, item)| {
+            item.as_object().unwrap().keys().map(move |method| format!("{method} {path}"))
+        })
+        .collect();
+    routes.sort();
+    assert_eq!(routes, ROUTES);
+    let mut wanted = BTreeSet::new();
+    references(&description, &mut wanted);
+    assert!(wanted.len() > 20, "{wanted:?}");
+    for reference in wanted {
+        let pointer = reference.trim_start_matches('#');
+        assert!(description.pointer(pointer).is_some(), "{reference} is missing");
+    }
+}
+
+#[tokio::test]
+async fn every_described_parameter_is_known_and_no_other() {
+    let client = client();
+    let description = client.fetch("/openapi.json").await.json();
+    for (path, item) in description["paths"].as_object().unwrap() {
+        let parameters = item["get"]["parameters"].as_array().cloned().unwrap_or_default();
+        for parameter in parameters.iter().filter(|parameter| parameter["in"] == "query") {
+            let name = parameter["name"].as_str().unwrap();
+            let answer = client.fetch(&format!("{}?{name}=x", path.replace("{id}", "x"))).await;
+            assert!(!answer.text.contains("unknown-parameter"), "{path} {name}: {}", answer.text);
+        }
+    }
+}
+
+#[test]
+fn the_committed_description_is_this_one() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../openapi.json");
+    let now = crate::http::openapi_json();
+    if std::env::var_os("WARDMESH_WRITE_GOLDEN").is_some() {
+        std::fs::write(&path, &now).unwrap();
+    }
+    let committed = std::fs::read_to_string(&path).unwrap_or_default();
+    assert!(committed == now, "the API changed: review it, then run with WARDMESH_WRITE_GOLDEN=1");
+}
+
+#[tokio::test]
+async fn every_kind_of_error_has_a_page() {
+    let client = client();
+    let codes: BTreeSet<&str> = kinds::ALL.iter().map(|kind| kind.code).collect();
+    assert_eq!(codes.len(), kinds::ALL.len(), "codes are unique");
+    for kind in kinds::ALL {
+        let answer = client.fetch(&format!("/docs/errors/{}", kind.code)).await;
+        assert_eq!(answer.status, 200);
+        assert_eq!(answer.header("content-type"), "text/html; charset=utf-8");
+        assert!(answer.text.contains(kind.code) && !answer.text.contains("  "), "{}", answer.text);
+    }
+}
+
+#[tokio::test]
+async fn the_page_of_the_api_asks_nobody_else() {
+    let client = client();
+    let page = client.fetch("/docs").await.text;
+    let parts = page.split('"').filter_map(|part| part.strip_prefix("/docs/"));
+    let parts: Vec<_> = parts.collect();
+    assert_eq!(parts, ["swagger-ui.css", "swagger-ui-bundle.js", "page.js"]);
+    assert!(!page.contains("://") && !page.contains("<script>"), "{page}");
+    for part in parts {
+        assert_eq!(client.fetch(&format!("/docs/{part}")).await.status, 200, "{part}");
+    }
+    let start = client.fetch("/docs/page.js").await.text;
+    assert!(start.contains("'/openapi.json'") && start.contains("validatorUrl: null"), "{start}");
+    assert_eq!(client.fetch("/docs/nothing").await.status, 404);
+}
+
+#[tokio::test]
+async fn connections_are_served_and_ended_in_order() {
+    let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
+    let router = crate::http::router(Arc::new(fake()));
+    let served = tokio::spawn(crate::http::serve(listener, None, router, async {
+        let _ = stopped.await;
+    }));
+    let mut kept = TcpStream::connect(address).await.unwrap();
+    kept.write_all(b"GET /api/v1/sites HTTP/1.1\r\nhost: localhost\r\n\r\n").await.unwrap();
+    let mut text = vec![0; 4_096];
+    let length = kept.read(&mut text).await.unwrap();
+    let text = String::from_utf8_lossy(&text[..length]).into_owned();
+    assert!(text.starts_with("HTTP/1.1 200"), "{text}");
+    let mut idle = TcpStream::connect(address).await.unwrap();
+    stop.send(()).unwrap();
+    let end = tokio::time::timeout(std::time::Duration::from_secs(5), served);
+    end.await.expect("idle connections do not hold the end").unwrap();
+    assert_eq!(idle.read(&mut [0; 16]).await.unwrap_or_default(), 0);
+    assert!(TcpStream::connect(address).await.is_err());
+}

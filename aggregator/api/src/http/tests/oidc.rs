@@ -1,0 +1,224 @@
+//! Discovery, role mapping and the code flow, against a provider on loopback.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::{StatusCode, Uri};
+use axum::{Json, Router};
+use data_encoding::BASE64URL_NOPAD;
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::testkit::at;
+
+use super::fake::{Answer, Client, Fake, fake};
+use super::sessions::{advance, cookie_of, get};
+use crate::access::SignInSettings;
+use crate::access::oidc::testing::Issuer;
+use crate::access::oidc::{self, Oidc, OidcConfig, OidcOptions};
+use crate::http::session::hash;
+
+struct Provider {
+    url: String,
+    key: Issuer,
+    is_down: bool,
+    key_fetches: usize,
+    /// ID tokens by PKCE challenge.
+    granted: HashMap<String, String>,
+}
+
+type Shared = Arc<Mutex<Provider>>;
+
+fn fields(encoded: &str) -> HashMap<String, String> {
+    url::form_urlencoded::parse(encoded.as_bytes()).into_owned().collect()
+}
+
+async fn answer(
+    State(provider): State<Shared>,
+    uri: Uri,
+    body: String,
+) -> Result<Json<Value>, StatusCode> {
+    let mut provider = provider.lock();
+    let url = provider.url.clone();
+    Ok(Json(match uri.path() {
+        _ if provider.is_down => return Err(StatusCode::BAD_GATEWAY),
+        "/.well-known/openid-configuration" => json!({
+            "issuer": url, "jwks_uri": format!("{url}/keys"), "authorization_endpoint": format!("{url}/auth"),
+            "token_endpoint": format!("{url}/token"), "userinfo_endpoint": format!("{url}/me"),
+        }),
+        "/keys" => {
+            provider.key_fetches += 1;
+            json!({"keys": [{"kty": "future"}, provider.key.public()]})
+        }
+        "/token" => {
+            let challenge = BASE64URL_NOPAD.encode(&hash(&fields(&body)["code_verifier"]));
+            let token = provider.granted.remove(&challenge).ok_or(StatusCode::BAD_REQUEST)?;
+            json!({"id_token": token, "access_token": "opaque"})
+        }
+        "/me" => json!({"sub": "u1", "email": "jo@example.org"}),
+        _ => return Err(StatusCode::NOT_FOUND),
+    }))
+}
+
+async fn provider() -> Shared {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let (url, key) = (format!("http://{}", listener.local_addr().unwrap()), Issuer::new("one"));
+    let provider = Arc::new(Mutex::new(Provider {
+        url,
+        key,
+        is_down: false,
+        key_fetches: 0,
+        granted: HashMap::new(),
+    }));
+    let router = Router::new().fallback(answer).with_state(Arc::clone(&provider));
+    tokio::spawn(crate::http::serve(listener, None, router, std::future::pending()));
+    provider
+}
+
+fn config(issuer: &str) -> OidcConfig {
+    let config =
+        json!({"issuer": issuer, "audience": "api", "role_claim": "groups", "name_claim": "email"});
+    serde_json::from_value(config).unwrap()
+}
+
+fn node(provider: &Shared) -> (Client, Arc<Fake>) {
+    let options = OidcOptions {
+        roles: Some(vec![(Role::Analyst, vec!["soc".to_owned()])]),
+        client: Some(oidc::Client { id: "console".to_owned(), secret_file: None, scopes: None }),
+        ..OidcOptions::default()
+    };
+    let oidc = Some(Oidc::load_with(&config(&provider.lock().url), options.clone()).unwrap());
+    Client::of(Fake {
+        oidc,
+        sign_in: SignInSettings { oidc: options, ..SignInSettings::default() },
+        ..fake()
+    })
+}
+
+fn token(provider: &Shared, changes: &[Value]) -> String {
+    let provider = provider.lock();
+    let expiry = at(90_000).as_nanos() / 1_000_000_000;
+    let mut claims = json!({"iss": provider.url, "aud": "api", "exp": expiry, "sub": "u1", "groups": ["soc", "admin"]});
+    claims
+        .as_object_mut()
+        .unwrap()
+        .extend(changes.iter().flat_map(|one| one.as_object().unwrap().clone()));
+    provider.key.sign(&claims)
+}
+
+async fn whoami(client: &Client, token: &str) -> Answer {
+    client.away(token).fetch("/api/v1/whoami").await
+}
+
+async fn skip(seconds: u64) {
+    tokio::time::pause();
+    tokio::time::advance(Duration::from_secs(seconds)).await;
+    tokio::time::resume();
+}
+
+/// Starts a sign-in, which the provider grants; returns the callback's path and the browser's cookie.
+async fn authorise(client: &Client, provider: &Shared, change: Value) -> (String, String) {
+    let start = client.fetch("/console/sign-in/oidc?next=/console/findings").await;
+    let query = fields(start.header("location").split_once("/auth?").unwrap().1);
+    assert_eq!(query["redirect_uri"], "http://localhost/console/sign-in/callback");
+    let token = token(provider, &[json!({"aud": "console", "nonce": query["nonce"]}), change]);
+    provider.lock().granted.insert(query["code_challenge"].clone(), token);
+    (format!("/console/sign-in/callback?code=c&state={}", query["state"]), cookie_of(&start))
+}
+
+#[tokio::test]
+async fn keys_are_discovered_and_follow_a_rotation() {
+    assert!(Oidc::load(&config("http://login.example")).is_err(), "plain HTTP");
+    let provider = provider().await;
+    let ((client, _), old) = (node(&provider), token(&provider, &[]));
+    assert_eq!(whoami(&client, &old).await.status, 200);
+
+    provider.lock().key = Issuer::new("two");
+    let new = token(&provider, &[]);
+    skip(60).await;
+    assert_eq!(whoami(&client, &new).await.status, 200);
+    for _ in 0..20 {
+        assert_eq!(whoami(&client, &old).await.status, 401);
+    }
+    assert!(provider.lock().key_fetches < 10, "unknown keys must not flood the provider");
+
+    provider.lock().key = Issuer::new("three");
+    for (is_down, expected) in [(true, 200), (false, 401)] {
+        provider.lock().is_down = is_down;
+        skip(600).await;
+        assert_eq!(
+            whoami(&client, &new).await.status,
+            expected,
+            "cached keys last only during an outage"
+        );
+    }
+}
+
+#[tokio::test]
+async fn only_mapped_groups_count_among_two_hundred_and_sub_names_a_program() {
+    let provider = provider().await;
+    let (client, _) = node(&provider);
+    let groups: Vec<_> =
+        (0..200).map(|id| format!("{id:036}")).chain(["admin".into(), "soc".into()]).collect();
+    let user = whoami(&client, &token(&provider, &[json!({"groups": groups})])).await.json();
+    assert_eq!((&user["name"], &user["roles"]), (&json!("oidc:u1"), &json!(["analyst"])));
+}
+
+#[tokio::test]
+async fn a_rejected_token_is_told_the_cause() {
+    let provider = provider().await;
+    let (client, _) = node(&provider);
+    for (change, cause) in [
+        (json!({"aud": "billing"}), "audience"),
+        (json!({"iss": "https://other.example"}), "issuer"),
+        (json!({"exp": 1}), "expired"),
+        (json!({"padding": "x".repeat(32 * 1024)}), "limit is 32768"),
+    ] {
+        let answer = whoami(&client, &token(&provider, &[change])).await;
+        assert!(answer.status == 401 && answer.text.contains(cause), "{}", answer.text);
+    }
+}
+
+#[tokio::test]
+async fn a_sign_in_that_began_on_one_node_completes_on_another() {
+    let provider = provider().await;
+    let ((first, _), (second, fake)) = (node(&provider), node(&provider));
+    first.fetch("/api/v1/whoami").await.is_problem(401, "unauthorized");
+    let (callback, cookie) = authorise(&first, &provider, json!({})).await;
+    let answer = get(&second, &callback, &cookie).await;
+    assert_eq!(answer.header("location"), "/console/findings", "{}", answer.text);
+    assert_eq!(get(&second, &callback, &cookie).await.status, 401, "a used code");
+    // The session outlives the ID token.
+    advance(&fake, Duration::from_hours(2));
+    let user = get(&second, "/api/v1/whoami", &cookie_of(&answer)).await.json();
+    assert_eq!(
+        (&user["name"], &user["roles"]),
+        (&json!("oidc:jo@example.org"), &json!(["analyst"]))
+    );
+}
+
+#[tokio::test]
+async fn a_callback_that_does_not_match_starts_no_session() {
+    let provider = provider().await;
+    let (client, fake) = node(&provider);
+    for (change, cause) in [
+        (json!({"nonce": "other"}), "nonce"),
+        (json!({"aud": "api"}), "audience"),
+        (json!({"azp": "other"}), "another client"),
+        (json!({"groups": ["admin"]}), "no Wardmesh role"),
+    ] {
+        let (callback, cookie) = authorise(&client, &provider, change).await;
+        assert!(get(&client, &callback, &cookie).await.text.contains(cause), "{cause}");
+    }
+    let (callback, cookie) = authorise(&client, &provider, json!({})).await;
+    for (path, cookie, cause) in [
+        (callback.clone(), "", "another browser"),
+        (format!("{callback}x"), &cookie, "another browser"),
+        (callback.replace("code=c", "error=%3Cdenied%3E"), &cookie, "&lt;denied&gt;"),
+    ] {
+        assert!(get(&client, &path, cookie).await.text.contains(cause), "{path}");
+    }
+    assert_eq!(fake.state.lock().sessions().count(), 0);
+}

@@ -1,0 +1,30 @@
+//! The contacts, lifetime and learning period of the caller's sites.
+
+use std::time::Duration;
+
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::contacts::Contact;
+use wardmesh_domain::state::retirement::SiteEnd;
+use wardmesh_domain::state::sites::Site;
+
+use super::View;
+
+impl View<'_> {
+    pub(crate) fn contacts(&self, site: &Site) -> &[Contact] {
+        self.state.contacts(&site.tenant, &site.id)
+    }
+
+    pub(crate) fn site_end(&self, site: &Site) -> Option<&SiteEnd> {
+        self.state.site_end(&site.tenant, &site.id)
+    }
+
+    pub(crate) fn retired_sites(&self) -> impl Iterator<Item = &SiteId> {
+        self.sites()
+            .map(|site| &site.id)
+            .filter(|site| self.state.is_site_retired(self.tenant(), site))
+    }
+
+    pub(crate) fn learning_period(&self, site: &Site) -> Duration {
+        self.state.learning_period(&site.tenant, &site.id)
+    }
+}

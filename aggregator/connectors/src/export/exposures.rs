@@ -1,0 +1,158 @@
+//! Compares a tenant's exposures with those that the change feed has announced.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::hash::Hasher;
+use std::ops::Deref;
+
+use siphasher::sip::SipHasher13;
+use wardmesh_analysis::exposures::{Catalogue, Equipment, Matcher, Rated, Standing, Unseen};
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_domain::state::announced::{Announced, ExposureDelta, NewExposure, Unit};
+use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::{State, Stored};
+
+/// Devices taken while the state is held.
+const DEVICES_AT_ONCE: usize = 5_000;
+
+/// The limits of one message. Further units go into further messages; the advisory lists further CVEs.
+const UNITS_MAX: usize = 64;
+const CVES_MAX: usize = 32;
+
+/// Messages in one command, about 3 kB each.
+const COMMAND_MAX: usize = 64;
+
+/// The commands that bring the feed up to date.
+pub fn differences<S: Deref<Target = State>>(
+    state: impl Fn() -> S,
+    catalogue: &Catalogue,
+    tenant: &TenantId,
+) -> Vec<ExposureDelta> {
+    let rows: Vec<_> =
+        Announced::all(&state()).filter(|row| row.tenant == *tenant).cloned().collect();
+    let mut comparison = Comparison::default();
+    for row in rows {
+        comparison.unmatched.entry(row.group).or_default().extend(row.units);
+    }
+    let treatments = state().treatments();
+    let matcher = Matcher::new(catalogue, &treatments);
+    let mut next = catalogue.advisory(0).map(|_| None);
+    while let Some(after) = next {
+        let (devices, last) = state().shared_devices(tenant, after, DEVICES_AT_ONCE);
+        next = last.map(Some);
+        for device in devices.iter().filter(|device| !device.is_external()) {
+            for rated in matcher.assess(device).exposures() {
+                for presence in &device.sites {
+                    let unit = hash(&[&device.id.0.0.to_le_bytes()]);
+                    comparison.note(&rated, Some(&presence.site), (unit, Unit::Seen(device.id)));
+                }
+            }
+        }
+    }
+    let lists = state().lists();
+    let is_unseen = |device: Option<_>| {
+        device.is_none_or(|id| {
+            let state = state();
+            state.device(tenant, state.whole_of(id)).is_none()
+        })
+    };
+    for item in lists.items(tenant).filter(|item| is_unseen(item.listed.device)) {
+        let unit = hash(&[item.list.as_bytes(), item.key.as_bytes()]);
+        let unseen = Unseen::of(&item);
+        for rated in matcher.assess_equipment(tenant, Equipment::Unseen(&unseen)).exposures() {
+            comparison.note(&rated, item.site, (unit, Unit::Listed(item.key.to_string())));
+        }
+    }
+    comparison.finish()
+}
+
+#[derive(Default)]
+struct Comparison {
+    /// Announced units that have not been found exposed yet, by group.
+    unmatched: HashMap<u64, HashSet<u64>>,
+    began: BTreeMap<u64, NewExposure>,
+}
+
+impl Comparison {
+    fn note(&mut self, rated: &Rated<'_>, site: Option<&SiteId>, unit: (u64, Unit)) {
+        let Some(severity) = severity(rated) else { return };
+        let (advisory, matched, standing) =
+            (&rated.advisory.notice.id, rated.matched, rated.standing.as_str());
+        let is_exploited = !matched.exploited.is_empty();
+        // A change in any of these is news, such as a vulnerability that becomes known exploited.
+        let grade = if is_exploited { "exploited" } else { severity.as_str() };
+        let group = [
+            advisory.as_str(),
+            &matched.installed.name,
+            site.map_or("", SiteId::as_str),
+            standing,
+            grade,
+        ];
+        let group = hash(&group.map(str::as_bytes));
+        if self.unmatched.get_mut(&group).is_some_and(|units| units.remove(&unit.0)) {
+            return;
+        }
+        let exposure = self.began.entry(group).or_insert_with(|| NewExposure {
+            advisory: advisory.clone(),
+            product: matched.installed.name.clone(),
+            site: site.cloned(),
+            severity,
+            standing: standing.to_owned(),
+            cves: matched.cves.iter().take(CVES_MAX).cloned().collect(),
+            is_exploited,
+            remedy: matched.remedy.clone(),
+            units: Vec::new(),
+        });
+        exposure.units.push(unit);
+    }
+
+    fn finish(self) -> Vec<ExposureDelta> {
+        let (mut began, mut ended) = (Vec::new(), Vec::new());
+        for (group, mut exposure) in self.began {
+            let units = std::mem::take(&mut exposure.units);
+            began.extend(
+                units.chunks(UNITS_MAX).map(|units| {
+                    (group, NewExposure { units: units.to_vec(), ..exposure.clone() })
+                }),
+            );
+        }
+        for (group, units) in self.unmatched {
+            ended.extend(
+                Vec::from_iter(units).chunks(8 * UNITS_MAX).map(|units| (group, units.to_vec())),
+            );
+        }
+        let began = began
+            .chunks(COMMAND_MAX)
+            .map(|part| ExposureDelta { began: part.to_vec(), ended: Vec::new() });
+        let ended = ended
+            .chunks(COMMAND_MAX)
+            .map(|part| ExposureDelta { began: Vec::new(), ended: part.to_vec() });
+        began.chain(ended).collect()
+    }
+}
+
+/// The CVSS rating, or critical if known exploited; one step lower while the version is unconfirmed.
+fn severity(rated: &Rated<'_>) -> Option<Severity> {
+    use Severity::{Critical, High, Low, Medium};
+    let (affected, likely) = match rated.matched.cvss {
+        _ if !rated.matched.exploited.is_empty() => (Critical, High),
+        Some(90..) => (Critical, High),
+        Some(70..) => (High, Medium),
+        Some(40..) | None => (Medium, Low),
+        Some(_) => (Low, Low),
+    };
+    match rated.standing {
+        Standing::Affected => Some(affected),
+        Standing::Likely => Some(likely),
+        _ => None,
+    }
+}
+
+/// Results are stored: changing this function announces every exposure again.
+fn hash(parts: &[&[u8]]) -> u64 {
+    let mut hasher = SipHasher13::new();
+    for part in parts {
+        hasher.write(part);
+        hasher.write(&[0]);
+    }
+    hasher.finish()
+}

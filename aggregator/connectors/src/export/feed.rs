@@ -1,0 +1,71 @@
+//! Reads the change feed for one sink or stream.
+
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::changes::{Change, Changed};
+use wardmesh_domain::state::sinks::{Cursor, Filter, Topic};
+
+use super::message::Message;
+
+#[derive(Clone, Debug)]
+pub struct Reader {
+    pub tenant: TenantId,
+    pub filter: Filter,
+    pub cursor: Cursor,
+    pub link_url: String,
+}
+
+impl Reader {
+    pub(crate) fn is_at_end(&self, state: &State) -> bool {
+        self.cursor.change >= state.last_change()
+    }
+
+    /// Moves past one entry, and returns its message if the filter accepts it.
+    ///
+    /// Callers release the state between steps, so that a backlog does not hold up ingest.
+    pub fn step(&mut self, state: &State) -> Option<Message> {
+        let change = state.changes_after(self.cursor.change).next()?;
+        let expected = self.cursor.change + 1;
+        if change.number > expected {
+            self.cursor.change = change.number - 1;
+            return Some(Message::gap(self, change.at, expected..=self.cursor.change));
+        }
+        if let (Changed::Audit(number), Some(next)) = (&change.subject, self.cursor.audit) {
+            let next = next.max(state.retained_deeds().start);
+            self.cursor.audit = Some(next.min(*number) + 1);
+            if next < *number {
+                return self.audit(state, next);
+            }
+        }
+        self.cursor.change = change.number;
+        self.render(state, change)
+    }
+
+    pub(super) fn render(&self, state: &State, change: &Change) -> Option<Message> {
+        let wants = |topic, severity, sites: &[SiteId]| {
+            change.tenant == self.tenant
+                && self.filter.topics.contains(&topic)
+                && severity >= self.filter.min_severity
+                && (self.filter.sites.is_none() || sites.iter().any(|site| self.sees(site)))
+        };
+        match &change.subject {
+            Changed::Finding(finding) => wants(Topic::Findings, finding.severity, &finding.sites)
+                .then(|| Message::finding(self, state, change, finding))?,
+            Changed::Exposure(exposure) => {
+                wants(Topic::Exposures, exposure.severity, exposure.site.as_slice())
+                    .then(|| Message::exposure(self, state, change, exposure))
+            }
+            Changed::Audit(number) => self.audit(state, *number),
+        }
+    }
+
+    pub(super) fn sees(&self, site: &SiteId) -> bool {
+        self.filter.sites.as_ref().is_none_or(|sites| sites.contains(site))
+    }
+
+    fn audit(&self, state: &State, number: u64) -> Option<Message> {
+        let is_wanted = self.filter.topics.contains(&Topic::Audit) && self.filter.sites.is_none();
+        let deed = state.deed(number).filter(|deed| is_wanted && deed.tenant == self.tenant)?;
+        Some(Message::audit(self, deed))
+    }
+}

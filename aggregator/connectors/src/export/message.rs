@@ -1,0 +1,316 @@
+//! One notification with everything that a format needs. Its serialisation is the `json` format.
+
+use std::ops::RangeInclusive;
+
+use data_encoding::HEXLOWER;
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+use url::form_urlencoded::byte_serialize;
+use wardmesh_analysis::findings::{FindingFacts, Host};
+use wardmesh_analysis::guides;
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::announced::{NewExposure, Unit};
+use wardmesh_domain::state::audit::Deed;
+use wardmesh_domain::state::changes::{Change, FindingChange, Transition};
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::findings::{Finding, Severity, Status};
+
+use super::feed::Reader;
+
+const DEVICE_IN_USE: &str = "Do not patch, restart, scan or disconnect a medical device without clinical approval: it may be treating a patient.";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Finding(Transition),
+    Exposure,
+    Audit,
+    /// The number of missed changes.
+    Gap(u64),
+    Test,
+}
+
+impl Kind {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Finding(transition) => transition.as_str(),
+            Self::Exposure => "exposure.created",
+            Self::Audit => "audit.recorded",
+            Self::Gap(_) => "gap",
+            Self::Test => "test",
+        }
+    }
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Message {
+    /// The same in every delivery of this message.
+    pub key: String,
+    pub sequence: u64,
+    #[serde(rename = "type", serialize_with = "kind")]
+    pub kind: Kind,
+    #[serde(rename = "timestamp", serialize_with = "time")]
+    pub(crate) at: Timestamp,
+    pub(crate) tenant: String,
+    /// The finding's ID, or else the key.
+    pub(crate) id: String,
+    pub(crate) rule: String,
+    #[serde(serialize_with = "severity")]
+    pub(crate) severity: Severity,
+    #[serde(serialize_with = "status")]
+    pub(crate) status: Option<Status>,
+    pub(crate) title: String,
+    pub(crate) sites: Vec<String>,
+    /// The severity and sites of the finding's previous message, if they differ.
+    #[serde(skip)]
+    pub(crate) former: Option<(Severity, Vec<String>)>,
+    /// The source of an attack comes first.
+    pub(crate) devices: Vec<Host>,
+    pub facts: Value,
+    /// The typed part of `facts`; empty unless this is a finding.
+    #[serde(skip)]
+    pub(crate) finding: FindingFacts,
+    pub(crate) first_step: String,
+    pub(crate) patient_safety: String,
+    pub(crate) link: String,
+}
+
+fn kind<S: Serializer>(kind: &Kind, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(kind.as_str())
+}
+
+fn time<S: Serializer>(at: &Timestamp, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(&at.to_rfc3339_millis())
+}
+
+fn severity<S: Serializer>(severity: &Severity, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(severity.as_str())
+}
+
+fn status<S: Serializer>(status: &Option<Status>, to: S) -> Result<S::Ok, S::Error> {
+    status.map(Status::as_str).serialize(to)
+}
+
+impl Message {
+    fn new(kind: Kind, tenant: &TenantId, key: String, sequence: u64, at: Timestamp) -> Self {
+        Self {
+            id: key.clone(),
+            key,
+            sequence,
+            kind,
+            at,
+            tenant: tenant.to_string(),
+            rule: kind.as_str().split('.').next().unwrap_or_default().to_owned(),
+            severity: Severity::Informational,
+            status: None,
+            title: String::new(),
+            sites: Vec::new(),
+            former: None,
+            devices: Vec::new(),
+            facts: json!({}),
+            finding: FindingFacts::default(),
+            first_step: String::new(),
+            patient_safety: String::new(),
+            link: String::new(),
+        }
+    }
+
+    /// The key includes the time, because a restored backup uses numbers again.
+    fn of_change(kind: Kind, change: &Change) -> Self {
+        let key = format!("chg_{}_{}", change.at.as_millis(), change.number);
+        Self::new(kind, &change.tenant, key, change.number, change.at)
+    }
+
+    /// `None` if the finding or its change has no part that the reader's sites may see.
+    pub(super) fn finding(
+        reader: &Reader,
+        state: &State,
+        change: &Change,
+        then: &FindingChange,
+    ) -> Option<Self> {
+        let visible = |sites: &[SiteId]| -> Vec<_> {
+            sites.iter().filter(|site| reader.sees(site)).map(ToString::to_string).collect()
+        };
+        let (sites, former) = (visible(&then.sites), then.former.as_ref());
+        let former = former.map(|(severity, sites)| (*severity, visible(sites)));
+        let is_new = reader.filter.sites.is_some()
+            && former.as_ref().is_some_and(|(_, sites)| sites.is_empty());
+        let is_unchanged =
+            former.as_ref().is_some_and(|former| (former.0, &former.1) == (then.severity, &sites));
+        let transition = match then.transition {
+            _ if is_new && then.status.is_pending() => Transition::Created,
+            // It only reached sites that the reader may not know of.
+            Transition::Escalated if is_unchanged => return None,
+            transition => transition,
+        };
+        let mut message = Self {
+            id: then.id.to_string(),
+            rule: then.rule.clone(),
+            severity: then.severity,
+            status: Some(then.status),
+            title: then.rule.clone(),
+            sites,
+            former: former.filter(|_| !is_new && !is_unchanged),
+            link: format!("{}/console/findings/{}", reader.link_url, then.id),
+            ..Self::of_change(Kind::Finding(transition), change)
+        };
+        if let Some(guide) = guides::of(&then.rule) {
+            message.title = guide.what;
+            message.first_step = guide.first.into_iter().next().unwrap_or_default();
+            message.patient_safety = format!("{} {}", guide.patient_safety, guide.do_not.join(" "));
+        }
+        match (state.finding(&change.tenant, then.id), &reader.filter.sites) {
+            (None, _) => message.facts["evicted"] = true.into(),
+            (Some(finding), None) => message.describe(state, finding),
+            (Some(finding), Some(sites)) => {
+                message.describe(state, &*state.finding_within(finding, sites)?)
+            }
+        }
+        Some(message)
+    }
+
+    fn describe(&mut self, state: &State, finding: &Finding) {
+        let facts = FindingFacts::of(state, finding);
+        self.facts = json!(facts);
+        self.title.clone_from(&facts.title);
+        let is_source =
+            |host: &Host| facts.source.as_ref().is_some_and(|source| source.device == host.device);
+        let others = facts.named_devices.iter().filter(|host| !is_source(host));
+        self.devices = facts.source.iter().chain(others).cloned().collect();
+        self.finding = facts;
+        if let Some(facts) = self.facts.as_object_mut() {
+            facts.retain(|name, _| !matches!(name.as_str(), "title" | "named_devices"));
+        }
+        self.facts["count"] = finding.count.into();
+        self.facts["first_seen"] = finding.first_seen.to_rfc3339_millis().into();
+        self.facts["last_seen"] = finding.last_seen.to_rfc3339_millis().into();
+        self.facts["detail"] = json!(finding.detail);
+    }
+
+    pub(super) fn exposure(
+        reader: &Reader,
+        state: &State,
+        change: &Change,
+        new: &NewExposure,
+    ) -> Self {
+        let NewExposure { advisory, product, standing, .. } = new;
+        let summary = |id| {
+            let device = state.shown(state.device(&change.tenant, state.whole_of(id))?)?;
+            Some(Host::of(&*Device::within(device, new.site.as_slice())?))
+        };
+        let host = |(_, unit): &(u64, Unit)| match unit {
+            Unit::Seen(id) => {
+                summary(*id).unwrap_or(Host { device: Some(id.to_string()), ..Host::default() })
+            }
+            Unit::Listed(key) => Host { name: Some(key.clone()), ..Host::default() },
+        };
+        let count = new.units.len();
+        let verb = if standing == "affected" { "affects" } else { "probably affects" };
+        let noun = if count == 1 { "device" } else { "devices" };
+        let place = new.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
+        let segment = byte_serialize(advisory.as_bytes()).collect::<String>().replace('+', "%20");
+        Self {
+            severity: new.severity,
+            status: Some(Status::Open),
+            title: format!("{advisory} {verb} {count} {product} {noun}{place}"),
+            sites: new.site.iter().map(ToString::to_string).collect(),
+            devices: new.units.iter().map(host).collect(),
+            facts: json!({
+                "advisory": advisory,
+                "advisory_title": state.advisory(&change.tenant, advisory).map(|one| &one.notice.title),
+                "product": product,
+                "state": standing,
+                "cves": new.cves,
+                "known_exploited": new.is_exploited,
+                "remedy": new.remedy,
+                "device_count": count,
+            }),
+            first_step: "Ask biomedical engineering to confirm the installed version and plan the manufacturer's fix.".to_owned(),
+            patient_safety: DEVICE_IN_USE.to_owned(),
+            link: format!("{}/console/vulnerabilities/{segment}", reader.link_url),
+            ..Self::of_change(Kind::Exposure, change)
+        }
+    }
+
+    /// The facts are the entry as `GET /audit` has it, so a receiver can verify the hash chain.
+    pub(super) fn audit(reader: &Reader, deed: &Deed) -> Self {
+        let hash = HEXLOWER.encode(&deed.hash());
+        let given = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        let by = if deed.by.is_empty() { "unknown" } else { &deed.by };
+        Self {
+            title: format!("{by}: {} {} {}", deed.what, deed.about, deed.detail)
+                .trim_end()
+                .to_owned(),
+            facts: json!({
+                "tenant": deed.tenant.as_str(),
+                "number": deed.place,
+                "at": deed.at.to_string(),
+                "by": deed.by,
+                "from": given(&deed.from),
+                "what": deed.what,
+                "about": deed.about,
+                "detail": deed.detail,
+                "reason": given(&deed.reason),
+                "hash": hash,
+                "previous": HEXLOWER.encode(&deed.previous),
+            }),
+            link: format!("{}/console/admin/audit", reader.link_url),
+            ..Self::new(
+                Kind::Audit,
+                &deed.tenant,
+                format!("aud_{hash:.32}"),
+                reader.cursor.change,
+                deed.at,
+            )
+        }
+    }
+
+    pub(super) fn gap(reader: &Reader, at: Timestamp, missed: RangeInclusive<u64>) -> Self {
+        let (from, to) = missed.into_inner();
+        Self {
+            severity: Severity::High,
+            title: format!(
+                "Changes {from} to {to} left the change feed before they were delivered"
+            ),
+            facts: json!({"from": from, "to": to, "reason": "evicted"}),
+            first_step: "List the open findings: wardmesh findings list --status open.".to_owned(),
+            link: format!("{}/console/findings", reader.link_url),
+            ..Self::new(
+                Kind::Gap(to - from + 1),
+                &reader.tenant,
+                format!("gap_{from}_{to}"),
+                to,
+                at,
+            )
+        }
+    }
+
+    pub fn test(tenant: &TenantId, sink: &str, link_url: &str, at: Timestamp) -> Self {
+        let device = Host {
+            name: Some("test-device".to_owned()),
+            ip: Some("192.0.2.1".to_owned()),
+            ..Host::default()
+        };
+        Self {
+            status: Some(Status::Open),
+            title: format!("Test message from Wardmesh for sink {sink}"),
+            sites: vec!["test-site".to_owned()],
+            devices: vec![device],
+            first_step: "No action is needed.".to_owned(),
+            patient_safety: "This is a test. No device is affected.".to_owned(),
+            link: format!("{link_url}/console/admin/sinks"),
+            ..Self::new(Kind::Test, tenant, format!("test_{}", at.as_nanos()), 0, at)
+        }
+    }
+
+    /// The items of a list among the facts.
+    pub(super) fn list(&self, fact: &str) -> &[Value] {
+        self.facts[fact].as_array().map_or(&[], Vec::as_slice)
+    }
+
+    /// A time among the facts, in milliseconds since the Unix epoch.
+    pub(super) fn millis(&self, fact: &str) -> Option<u64> {
+        self.facts[fact].as_str()?.parse().ok().map(Timestamp::as_millis)
+    }
+}

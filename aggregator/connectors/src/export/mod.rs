@@ -1,0 +1,36 @@
+//! Turns the change feed into messages, and sends them to sinks.
+//!
+//! ```text
+//! state ─► feed ─► message ─► formats ─► transport      one `worker` a sink, started by `wardmesh_node::dispatcher`
+//!            └──► GET /api/v1/stream
+//! ```
+
+pub mod exposures;
+#[allow(missing_docs)]
+pub mod feed;
+pub mod formats;
+pub mod health;
+#[allow(missing_docs)]
+pub mod message;
+mod secrets;
+pub mod settings;
+#[cfg(test)]
+pub(crate) mod tests;
+#[allow(missing_docs)]
+pub mod transport;
+#[allow(missing_docs)]
+pub mod worker;
+
+/// A node's own settings for delivery.
+#[derive(Clone, Debug, Default)]
+pub struct Environment {
+    /// The sender's host name in syslog, Splunk and mail.
+    #[doc(hidden)]
+    pub node: String,
+    /// The start of links in messages, without a final slash.
+    #[doc(hidden)]
+    pub link_url: String,
+    /// The only directory from which sinks can read files.
+    #[doc(hidden)]
+    pub secrets: Option<std::path::PathBuf>,
+}

@@ -1,0 +1,62 @@
+//! Reads the secrets of sinks. A secret is sent to a destination that an API caller chose, so only the files
+//! that the node's operator put into the tenant's secrets directory can be named.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use wardmesh_common::id::TenantId;
+
+use super::Environment;
+use super::settings::is_name;
+
+const SECRET_BYTES_MAX: usize = 8_192;
+
+impl Environment {
+    fn secrets_of(&self, tenant: &TenantId) -> Result<PathBuf, String> {
+        let root = self.secrets.clone().ok_or("this node has no directory for sink secrets")?;
+        Ok(if *tenant == TenantId::default_tenant() {
+            root
+        } else {
+            root.join("tenants").join(tenant.as_str())
+        })
+    }
+
+    /// The name of a secret that was given by name or by its full path.
+    #[doc(hidden)]
+    pub fn secret_name(&self, tenant: &TenantId, given: &str) -> Result<String, String> {
+        let directory = self.secrets_of(tenant)?;
+        let name =
+            Path::new(given).strip_prefix(&directory).ok().and_then(Path::to_str).unwrap_or(given);
+        is_name(name).then(|| name.to_owned()).ok_or_else(|| {
+            format!(
+                "expected the name of a file in {}: put the secret there on every node",
+                directory.display()
+            )
+        })
+    }
+
+    /// Errors never quote the content.
+    pub(super) fn secret(&self, tenant: &TenantId, name: &str) -> Result<String, String> {
+        let path = self.secrets_of(tenant)?.join(self.secret_name(tenant, name)?);
+        read_line(&path).map_err(|cause| {
+            format!("cannot read the secret {} on node {}: {cause}", path.display(), self.node)
+        })
+    }
+}
+
+/// Follows symbolic links, with which Kubernetes mounts secrets.
+fn read_line(path: &Path) -> io::Result<String> {
+    if !path.metadata()?.is_file() {
+        return Err(io::Error::other("not a regular file"));
+    }
+    let mut text = String::new();
+    File::open(path)?.take(SECRET_BYTES_MAX as u64 + 1).read_to_string(&mut text)?;
+    let line = text.trim_start_matches('\u{feff}').trim();
+    if text.len() > SECRET_BYTES_MAX || line.is_empty() || line.contains(char::is_control) {
+        return Err(io::Error::other(format!(
+            "expected one line of 1 to {SECRET_BYTES_MAX} bytes"
+        )));
+    }
+    Ok(line.to_owned())
+}

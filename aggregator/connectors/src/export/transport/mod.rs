@@ -1,0 +1,127 @@
+//! Blocking clients for the types of sinks. No error contains a URL, a secret or a receiver's text.
+
+use std::time::Duration;
+
+use url::Url;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::sinks::{Settings, SinkType};
+
+use super::Environment;
+use super::message::Message;
+use super::settings::{parse_url, unsupported};
+use crate::outbound::Trust;
+
+mod email;
+mod http;
+mod syslog;
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A delivery that must be repeated.
+#[derive(Debug)]
+pub struct Failure {
+    pub cause: String,
+    /// The pause that the receiver asked for.
+    pub(crate) retry_after: Duration,
+}
+
+impl From<String> for Failure {
+    fn from(cause: String) -> Self {
+        Self { cause, retry_after: Duration::ZERO }
+    }
+}
+
+trait Transport: Send {
+    /// Succeeds only if the receiver has accepted every message.
+    fn send(&self, batch: &[Message]) -> Result<(), Failure>;
+}
+
+/// The URL and the secret, as they are in the files now.
+#[derive(PartialEq, Eq)]
+struct Target {
+    url: Url,
+    secret: Option<String>,
+}
+
+/// The client of one sink. It reads the secret files before each batch, so they can be rotated.
+pub struct Sender {
+    environment: Environment,
+    tenant: TenantId,
+    settings: Settings,
+    current: Option<(Target, Box<dyn Transport>)>,
+}
+
+impl Sender {
+    pub const fn new(environment: Environment, tenant: TenantId, settings: Settings) -> Self {
+        Self { environment, tenant, settings, current: None }
+    }
+
+    /// Checks the files and options without connecting.
+    pub fn check(mut self) -> Result<(), String> {
+        self.transport().map(drop)
+    }
+
+    pub fn send(&mut self, batch: &[Message]) -> Result<(), Failure> {
+        self.transport()?.send(batch)
+    }
+
+    fn transport(&mut self) -> Result<&dyn Transport, String> {
+        let Self { environment, tenant, settings, current } = self;
+        let read = |name: &Option<String>| {
+            name.as_ref().map(|name| environment.secret(tenant, name)).transpose()
+        };
+        let url = read(&settings.url_file)?.or_else(|| settings.url.clone()).unwrap_or_default();
+        let target =
+            Target { url: parse_url(settings.kind, &url)?, secret: read(&settings.secret_file)? };
+        let transport = match current.take() {
+            Some((known, transport)) if known == target => transport,
+            _ => open(settings, &target, host_name(&environment.node))?,
+        };
+        Ok(current.insert((target, transport)).1.as_ref())
+    }
+}
+
+fn open(settings: &Settings, target: &Target, node: String) -> Result<Box<dyn Transport>, String> {
+    let trust = settings.ca.as_ref().map(|pem| Trust::from_pem(pem.as_bytes())).transpose();
+    let trust = trust.map_err(|cause| format!("invalid CA file: {cause}"))?.unwrap_or_default();
+    Ok(match settings.kind {
+        SinkType::Syslog => Box::new(syslog::Syslog::new(settings, target, &trust, node)?),
+        SinkType::Email => Box::new(email::Email::new(settings, target, &trust, node)?),
+        SinkType::Webhook | SinkType::Splunk | SinkType::Alertmanager => {
+            Box::new(http::Http::new(settings, target, &trust, node)?)
+        }
+        kind => return Err(unsupported(kind)),
+    })
+}
+
+/// A node's name, reduced to what syslog and SMTP allow.
+fn host_name(node: &str) -> String {
+    let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || *letter == '-';
+    let labels =
+        node.split('.').map(|label| label.chars().filter(is_plain).take(63).collect::<String>());
+    let labels: Vec<_> = labels.filter(|label| !label.is_empty()).collect();
+    if labels.is_empty() { "wardmesh".to_owned() } else { labels.join(".") }
+}
+
+impl Target {
+    /// The host without the brackets of an IPv6 address.
+    fn host(&self) -> String {
+        self.url.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned()
+    }
+
+    /// The value of the only query parameter that a syslog or SMTP URL may have.
+    fn option(
+        &self,
+        name: &str,
+        values: [&'static str; 2],
+    ) -> Result<Option<&'static str>, String> {
+        if self.url.authority().contains('@') || self.url.path().len() > 1 {
+            return Err("the URL of this type takes no user and no path".to_owned());
+        }
+        let Some(query) = self.url.query() else { return Ok(None) };
+        let value = values.into_iter().find(|value| query == format!("{name}={value}"));
+        value
+            .map(Some)
+            .ok_or_else(|| format!("the only option of this URL is ?{name}={}", values.join("|")))
+    }
+}

@@ -1,0 +1,76 @@
+//! The `[history.clickhouse]` section of a node's configuration.
+
+use std::path::PathBuf;
+
+use serde::Deserialize;
+use url::Url;
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ClickHouseConfig {
+    pub(crate) url: ServerUrl,
+    /// Other servers of the cluster.
+    #[serde(default)]
+    pub fallback_urls: Vec<ServerUrl>,
+    #[serde(default = "database")]
+    pub(crate) database: Identifier,
+    pub(crate) user: Option<String>,
+    pub(crate) password_file: Option<PathBuf>,
+    pub(crate) ca_file: Option<PathBuf>,
+    /// A cluster in the server's `remote_servers`.
+    pub cluster: Option<Identifier>,
+    /// By default, tables are replicated if there is a cluster.
+    pub replicated: Option<bool>,
+    /// 0 keeps events for ever.
+    #[serde(default = "retention_days")]
+    pub(crate) retention_days: u16,
+}
+
+fn database() -> Identifier {
+    Identifier("wardmesh".to_owned())
+}
+
+const fn retention_days() -> u16 {
+    180
+}
+
+/// A name that needs no escaping between SQL quotes of any kind.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub struct Identifier(String);
+
+impl TryFrom<String> for Identifier {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let is_plain =
+            text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+        (is_plain && (1..=64).contains(&text.len()))
+            .then_some(Self(text))
+            .ok_or("expected 1 to 64 letters, digits, underscores or hyphens")
+    }
+}
+
+impl std::fmt::Display for Identifier {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// The URL of an HTTP interface. It holds no credentials, so it may be logged.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub struct ServerUrl(pub(crate) Url);
+
+impl TryFrom<String> for ServerUrl {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let is_base =
+            |url: &Url| matches!(url.scheme(), "http" | "https") && !text.contains(['@', '?', '#']);
+        text.parse().ok().filter(is_base).map(Self).ok_or(
+            "expected a URL such as https://clickhouse.example.org:8443; credentials belong in \
+             user and password_file",
+        )
+    }
+}

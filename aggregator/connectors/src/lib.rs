@@ -1,0 +1,5 @@
+//! Clients of other systems.
+
+pub mod export;
+pub mod history;
+pub mod outbound;

@@ -1,0 +1,182 @@
+//! Keeps the devices of a state classified.
+//!
+//! [`Profiler::take`] copies references under the state's lock, [`Work::run`] classifies without the lock, and the
+//! caller commits the actions. One round must end before the next begins.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use wardmesh_common::id::{DeviceId, TenantId};
+
+use crate::state::State;
+use crate::state::command::{Action, Command};
+use crate::state::decisions::{Decision, Intent};
+use crate::state::devices::Device;
+use crate::state::effects::Effects;
+use crate::state::packs::StoredPack;
+use crate::state::verdicts::Verdicts;
+
+mod input;
+#[allow(missing_docs)]
+mod library;
+mod outcome;
+#[cfg(test)]
+mod tests;
+
+#[doc(hidden)]
+pub use input::explain;
+#[doc(hidden)]
+pub use library::Compiled;
+pub use library::Library;
+#[doc(hidden)]
+pub use outcome::{differences, reclassified};
+
+/// Changed devices in one round.
+const CHANGED_MAX: usize = 1_024;
+
+/// Devices that one round rechecks beside the changed ones.
+const RECHECKED_MAX: usize = 2_048;
+
+type DeviceKey = (TenantId, DeviceId);
+
+/// The devices that wait to be classified.
+#[derive(Debug, Default)]
+pub struct Profiler {
+    #[doc(hidden)]
+    pub library: Arc<Library>,
+    /// Changed devices. They become `due` when that is empty, so busy devices starve no others.
+    changed: BTreeSet<DeviceKey>,
+    due: BTreeSet<DeviceKey>,
+    /// Where the recheck of all devices continues.
+    recheck: Option<Bound<DeviceKey>>,
+    /// `State::packs_hash` when the latest recheck began.
+    packs: Option<u64>,
+}
+
+impl Profiler {
+    /// A profiler that begins by rechecking every device, as a new leader must.
+    #[must_use]
+    pub fn new(library: Arc<Library>) -> Self {
+        Self { library, ..Self::default() }
+    }
+
+    /// A profiler for a state whose devices are all classified.
+    #[doc(hidden)]
+    pub fn following(state: &State) -> Self {
+        Self { packs: state.packs_hash(), ..Self::default() }
+    }
+
+    /// Queues the devices in [`Effects::refaceted`].
+    pub fn notice(&mut self, changed: impl IntoIterator<Item = DeviceKey>) {
+        self.changed.extend(changed);
+    }
+
+    /// Whether the latest round took all the work.
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        self.recheck.is_none() && self.due.is_empty() && self.changed.is_empty()
+    }
+
+    /// The next round. There is none under apply version 1.
+    pub fn take(&mut self, state: &State) -> Option<Work> {
+        let Some(packs) = state.packs_hash() else {
+            self.changed.clear();
+            return None;
+        };
+        if self.packs.replace(packs) != Some(packs) {
+            self.recheck = Some(Bound::Unbounded);
+        }
+        if self.is_idle() {
+            return None;
+        }
+        if self.due.is_empty() {
+            std::mem::swap(&mut self.due, &mut self.changed);
+        }
+        let mut work = Work {
+            is_relearning: self.recheck.is_some(),
+            library: Arc::clone(&self.library),
+            tenants: BTreeMap::new(),
+        };
+        for key in std::iter::from_fn(|| self.due.pop_first()).take(CHANGED_MAX) {
+            let id = key.1;
+            let found = state.subjects(Bound::Included(key)).next();
+            found
+                .filter(|device| device.id == id)
+                .into_iter()
+                .for_each(|device| work.add(state, device, false));
+        }
+        if let Some(from) = self.recheck.take() {
+            let mut devices = state.subjects(from);
+            devices.by_ref().take(RECHECKED_MAX).for_each(|device| work.add(state, device, true));
+            self.recheck =
+                devices.next().map(|next| Bound::Included((next.tenant.clone(), next.id)));
+        }
+        Some(work)
+    }
+
+    /// Applies a command to a state that has no Raft log, then the classifications that follow from it.
+    pub fn apply(&mut self, state: &mut State, command: &Command) -> Effects {
+        let mut effects = state.apply(state.applied() + 1, command);
+        self.notice(effects.refaceted.iter().cloned());
+        while let Some(work) = self.take(state) {
+            for action in work.run() {
+                let command = Command::new(command.at, action);
+                effects.refaceted.extend(state.apply(state.applied() + 1, &command).refaceted);
+            }
+        }
+        effects
+    }
+}
+
+/// The devices of one round.
+#[derive(Debug)]
+pub struct Work {
+    /// A recheck is under way, so committed answers may come from other knowledge.
+    is_relearning: bool,
+    library: Arc<Library>,
+    tenants: BTreeMap<TenantId, Share>,
+}
+
+/// One tenant's part of a round.
+#[derive(Debug)]
+struct Share {
+    packs: Vec<Arc<StoredPack>>,
+    /// Each device, and whether to classify it even if its facts are unchanged.
+    devices: BTreeMap<DeviceId, (Arc<Device>, bool)>,
+}
+
+impl Work {
+    fn add(&mut self, state: &State, device: Arc<Device>, recheck: bool) {
+        let new =
+            |tenant: &TenantId| Share { packs: state.packs(tenant), devices: BTreeMap::new() };
+        let share = self.tenants.entry(device.tenant.clone()).or_insert_with_key(new);
+        share.devices.insert(device.id, (device, recheck));
+    }
+
+    /// Classifies the devices. Returns one action for each tenant with something to commit.
+    #[must_use]
+    pub fn run(self) -> Vec<Action> {
+        let actions = self.tenants.into_iter().filter_map(|(tenant, share)| {
+            let compiled = self.library.compile(&tenant, share.packs);
+            let verdicts = share.devices.into_values().filter_map(|(device, recheck)| {
+                let is_current = device.is_classified();
+                let changed = (recheck || !is_current)
+                    .then(|| outcome::of(&compiled.knowledge, &device, self.is_relearning))
+                    .filter(|outcome| device.answers().is_none_or(|old| !outcome.confirms(old)));
+                (changed.is_some() || !is_current)
+                    .then(|| (device.id, device.input_hash(), changed))
+            });
+            let mut verdicts = verdicts.peekable();
+            verdicts.peek()?;
+            let intent = Intent::Classify(Verdicts::pack(verdicts));
+            Some(Action::Decide(Decision {
+                tenant,
+                by: String::new(),
+                reason: String::new(),
+                intent,
+            }))
+        });
+        actions.collect()
+    }
+}

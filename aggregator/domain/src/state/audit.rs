@@ -1,0 +1,145 @@
+//! Who changed what, when, from where and why, and who was refused: the latest of it, in the order in which it was agreed on.
+//!
+//! Each entry has the hash of the one before it of its tenant, so that none can be altered, taken out or put in without
+//! altering all that follow.
+
+use sha2::{Digest, Sha256};
+use wardmesh_common::id::TenantId;
+use wardmesh_common::time::Timestamp;
+
+use super::State;
+use super::command::{Action, Signed};
+use super::detection::changes::Changed;
+use super::receipt::Receipt;
+use super::storage::record::{Record, record};
+use super::storage::table::Entity;
+use super::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
+
+/// Changes that are remembered, those of all tenants together; the oldest make room. The archive has all of them.
+pub const DEEDS_MAX: u64 = 65_536;
+
+/// What the first entry of a tenant has as the hash of the one before it.
+pub const BEGINNING: [u8; 32] = [0; 32];
+
+/// One change that somebody made, or that was refused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Deed {
+    /// Counts from 0 over all tenants.
+    pub number: u64,
+    /// Whose data it is about.
+    pub tenant: TenantId,
+    /// Counts from 1 over those of the tenant.
+    pub place: u64,
+    /// The leader's time.
+    pub at: Timestamp,
+    /// Who did it; empty where nobody knows.
+    pub by: String,
+    /// The address that it was asked from; empty where it was not asked over HTTP.
+    pub from: String,
+    /// Why; empty where nobody said.
+    pub reason: String,
+    /// What was done: `label`, `merge`; `denied` and `unauthorized` for what was refused.
+    pub what: String,
+    /// The id of what it was done to.
+    pub about: String,
+    /// More of it, in words.
+    pub detail: String,
+    /// Of the tenant's entry before.
+    pub previous: [u8; 32],
+}
+
+record!(Deed { number, tenant, place, at, by, from, reason, what, about, detail, previous });
+
+/// The oldest one's place is the next one's.
+impl Entity for Deed {
+    type Key = u64;
+    const KIND: u8 = 11;
+
+    fn key(&self) -> u64 {
+        self.number % DEEDS_MAX
+    }
+}
+
+impl Deed {
+    /// SHA-256 over the entry before and all that this one says. How all tenants' entries are numbered is left out: nobody
+    /// who checks it can know.
+    #[must_use]
+    pub fn hash(&self) -> [u8; 32] {
+        let mut bytes = Vec::with_capacity(256);
+        Self { number: 0, ..self.clone() }.write(&mut bytes);
+        Sha256::digest(&bytes).into()
+    }
+}
+
+impl State {
+    /// Remembers a change.
+    pub(super) fn note_deed(
+        &mut self,
+        at: Timestamp,
+        (tenant, by, reason): (&TenantId, &str, &str),
+        (what, about, detail): (&str, String, String),
+    ) {
+        let number = self.core.deeds;
+        self.core.deeds = number.saturating_add(1);
+        let chain = self.core.chains.entry(tenant.clone()).or_insert((0, BEGINNING));
+        let deed = Deed {
+            number,
+            tenant: tenant.clone(),
+            place: chain.0.saturating_add(1),
+            at,
+            by: clipped(by).to_owned(),
+            from: clipped(&self.scratch.from).to_owned(),
+            reason: clipped_to(reason, REASON_LENGTH_MAX).to_owned(),
+            what: clipped(what).to_owned(),
+            about: clipped(&about).to_owned(),
+            detail: clipped_to(&detail, REASON_LENGTH_MAX).to_owned(),
+            previous: chain.1,
+        };
+        *chain = (deed.place, deed.hash());
+        self.tables.deeds.insert(deed);
+        self.record_change(tenant, Changed::Audit(number));
+    }
+
+    /// The numbers of the audit entries that are retained.
+    #[doc(hidden)]
+    pub const fn retained_deeds(&self) -> std::ops::Range<u64> {
+        self.core.deeds.saturating_sub(DEEDS_MAX)..self.core.deeds
+    }
+
+    #[doc(hidden)]
+    pub fn deed(&self, number: u64) -> Option<&Deed> {
+        self.tables.deeds.get(&(number % DEEDS_MAX)).filter(|deed| deed.number == number)
+    }
+
+    /// The tenants that have an audit entry, as every tenant with a sink or an advisory does.
+    #[doc(hidden)]
+    pub fn audited_tenants(&self) -> impl Iterator<Item = &TenantId> {
+        self.core.chains.keys()
+    }
+
+    /// Remembers what somebody had done that tells nothing of itself.
+    pub(super) fn note_signed(&mut self, signed: &Signed, receipt: &Receipt) {
+        let what = match &signed.action {
+            Action::DefineSite(site) => ("site", site.site.to_string(), site.title.clone()),
+            Action::Enrol(enrol) => {
+                ("enrol", enrol.sensor.to_string(), format!("{} at {}", enrol.name, enrol.site))
+            }
+            Action::Revoke(sensor) => ("revoke", sensor.to_string(), String::new()),
+            Action::Publish { notice, .. } => ("import", notice.id.clone(), notice.title.clone()),
+            Action::ListExploited { version, cves, .. } => {
+                ("import", "known exploited".to_owned(), format!("{version}: {}", cves.len()))
+            }
+            _ => return,
+        };
+        if matches!(receipt, Receipt::Accepted | Receipt::Done) {
+            self.note_deed(self.core.at, (&signed.tenant, &signed.by, ""), what);
+        }
+    }
+
+    /// A tenant's changes, the latest first, before the one at a place.
+    pub fn deeds(&self, tenant: &TenantId, before: Option<u64>) -> impl Iterator<Item = &Deed> {
+        let deeds = self.retained_deeds().rev().filter_map(|number| self.deed(number));
+        let deeds = deeds.filter(move |deed| deed.tenant == *tenant);
+        deeds.skip_while(move |deed| before.is_some_and(|before| deed.place >= before))
+    }
+}

@@ -1,0 +1,472 @@
+//! Commands as bytes: frozen, whole, and nothing but them.
+
+use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::mud::Allowed;
+
+use super::*;
+use crate::state::advisories::{AdvisedProduct, Notice};
+use crate::state::alerts::{Alert, AlertKey, Alerts};
+use crate::state::assets::{Listed, Listing};
+use crate::state::bindings::AddressTable;
+use crate::state::credentials::{Grant, Role};
+use crate::state::decisions::{Intent, Note};
+use crate::state::dispositions::{Dispose, Target};
+use crate::state::enrolment::{Invite, Redeem, Rekey};
+use crate::state::evidence::Field;
+use crate::state::feeds::{Check, Feed};
+use crate::state::findings::{Severity, Triage};
+use crate::state::hunts::{Hit, Progress, Quarry};
+use crate::state::labels::{CategoryLabel, Label, Speaker};
+use crate::state::lists::{Join, Joins, ListChange, Locator};
+use crate::state::networks::{Network, NetworkChange};
+use crate::state::packs::Pack;
+use crate::state::parts::Assembly;
+use crate::state::policies::Policy;
+use crate::state::profile::{Category, Traits};
+use crate::state::publications::{Details, ProductDetails, Publication, Remediation, Score};
+use crate::state::recalls::Recall;
+use crate::state::sboms::Sbom;
+use crate::state::scores::Scores;
+use crate::state::searches::{NewSearch, SearchReport};
+use crate::state::settings::{Authorisation, HostRole, LearningPeriod};
+use crate::state::source::Source;
+use crate::state::suppressions::{Scope, Suppress};
+use crate::state::treatments::{Remedy, Treat};
+use crate::state::verdicts::{Outcome, Value, Verdicts};
+use crate::state::weights::Factor;
+use crate::state::{announced, sinks};
+
+fn samples() -> Vec<Action> {
+    let sensor = SensorId([7; 16]);
+    let frame = |bytes: &'static [u8]| Submission {
+        sensor,
+        clock_offset: -5,
+        frame: Bytes::from_static(bytes),
+    };
+    let (tenant, site) = ("default".parse().unwrap(), "st-jude".parse().unwrap());
+    vec![
+        Action::Found { cluster: ClusterId([1; 16]), key: HashKey([2; 16]), admin_token: [3; 32] },
+        Action::Ingest(vec![frame(b"one"), frame(b""), frame(b"three")]),
+        Action::OpenEpoch(OpenEpoch {
+            sensor,
+            tenant: TenantId::clone(&tenant),
+            epoch: 9,
+            held: vec![1, 2],
+            lane: Lane::Bulk,
+            tails: vec![3, 4, 0],
+            remote: "192.0.2.7:4433".into(),
+            version: "1".into(),
+        }),
+        Action::Skip(Skip {
+            sensor,
+            epoch: 9,
+            lane: Lane::Bulk,
+            seq: 4,
+            chain: 5,
+            events: 6,
+            reason: "malformed".into(),
+        }),
+        Action::DefineSite(DefineSite {
+            tenant: TenantId::clone(&tenant),
+            site,
+            title: "St Jude".into(),
+        }),
+        Action::Enrol(Enrol { sensor, tenant, site: "st-jude".parse().unwrap(), name: "s".into() }),
+    ]
+}
+
+/// Actions that came after these.
+fn later_samples() -> Vec<Action> {
+    vec![
+        Action::Revoke(SensorId([7; 16])),
+        Action::Tick,
+        Action::UpdateFinding(UpdateFinding {
+            tenant: "default".parse().unwrap(),
+            finding: FindingId(MintedId(7)),
+            expected: vec![3],
+            status: Some(Status::Resolved),
+            assignee: None,
+            note: Some("cable".into()),
+            by: "admin".into(),
+        }),
+        Action::ReportNode(ReportNode {
+            node: 2,
+            name: "node-2".to_owned(),
+            path: "/data".to_owned(),
+            free: 1,
+            enough: false,
+            short: true,
+        }),
+        Action::ReportClock(ReportClock {
+            node: 3,
+            name: "agg-3".into(),
+            offset: -7_200_000_000_000,
+            off: true,
+        }),
+        Action::ReportCertificate(ReportCertificate { node: 3, name: "agg-3".into(), late: true }),
+        Action::Publish {
+            tenant: "default".parse().unwrap(),
+            notice: Notice {
+                id: "ICSMA-22-174-01".into(),
+                title: "OFFIS DCMTK".into(),
+                cves: vec!["CVE-2022-2119".into()],
+                products: vec![AdvisedProduct {
+                    vendor: "OFFIS".into(),
+                    name: "DCMTK".into(),
+                    versions: "<3.6.7".into(),
+                    understood: true,
+                }],
+            },
+        },
+        Action::ListExploited {
+            tenant: "default".parse().unwrap(),
+            version: "2025.08.25".into(),
+            cves: vec!["CVE-2017-0144".into()],
+        },
+    ]
+}
+
+/// What people decide, a sample of each.
+fn decisions() -> Vec<Action> {
+    let (device, at) = (DeviceId(MintedId(7)), Timestamp::from_nanos(9));
+    let assembly = || Assembly { device, parts: vec![DeviceId(MintedId(8))] };
+    let values = vec![(Field::Name, "Pump 7".to_owned()), (Field::Owner, String::new())];
+    let hit = Hit {
+        indicator: "203.0.113.7".parse().unwrap(),
+        site: "st-jude".parse().unwrap(),
+        count: 3,
+        first_seen: at,
+        last_seen: at,
+        devices: vec![device],
+        evidence: Default::default(),
+    };
+    let scope = Scope { rule: Some("new-device".into()), ..Scope::default() };
+    let allowed = vec![Allowed { protocol: Some(6), port: Some(104), outside: None }];
+    let applies = vec![(Field::Class, "ct-scanner".to_owned())];
+    let listed = Listed { asset_tag: "T-1".into(), device: Some(device), ..Listed::default() };
+    let scores = vec![(2119, 430)];
+    let intents = [
+        Intent::Label(Label { device, expected: vec![1], speaker: Speaker::People, values }),
+        Intent::Merge(assembly()),
+        Intent::Split(assembly()),
+        Intent::Treat(Treat {
+            device,
+            advisory: "ICSMA-22-174-01".into(),
+            remedy: Some(Remedy::Accepted),
+            until: Some(at),
+        }),
+        Intent::Score(Scores { year: 2022, version: "2025-08-25".into(), scores }),
+        Intent::Suppress(Suppress { scope, until: at }),
+        Intent::Lift(412),
+        Intent::Allow(Policy { name: "ct".into(), applies, allowed }),
+        Intent::Hunt(Quarry { indicators: vec!["evil.example".parse().unwrap()], since: Some(at) }),
+        Intent::Report(Progress { hunt: 412, events: 10, hits: vec![hit], done: true }),
+        Intent::List(Listing { list: 5, assets: vec![listed] }),
+        Intent::Register(vec![("0040F5".into(), "Acme".into())]),
+        Intent::Upgrade(1),
+        Intent::Grant(Grant {
+            hash: [5; 32],
+            role: Role::Auditor,
+            sites: vec!["st-jude".parse().unwrap()],
+            name: "grafana".into(),
+            until: at,
+        }),
+        Intent::Rescind(412),
+        Intent::Use(412),
+        Intent::Note(Note { what: "denied".into(), about: "x".into(), detail: "2 times".into() }),
+    ];
+    intents.into_iter().map(decide).collect()
+}
+
+fn decide(intent: Intent) -> Action {
+    let (tenant, by, reason) = (TenantId::default_tenant(), "admin".into(), "seen".into());
+    Action::Decide(Decision { tenant, by, reason, intent })
+}
+
+fn enrolments() -> Vec<Action> {
+    let sensor = SensorId([7; 16]);
+    let intents = [
+        Intent::Invite(Invite {
+            site: "st-jude".parse().unwrap(),
+            name: "icu".into(),
+            key: [4; 32],
+            until: Timestamp::from_nanos(9),
+            uses: 2,
+            replaces: Some(sensor),
+            approval: true,
+        }),
+        Intent::Withdraw(412),
+        Intent::Redeem(Redeem { token: 412, key: [5; 32], sensor, name: "icu".into() }),
+        Intent::Rekey(Rekey { sensor, from: [5; 32], to: [6; 32] }),
+        Intent::Quarantine(sensor),
+        Intent::Approve(sensor),
+    ];
+    intents.into_iter().map(decide).collect()
+}
+
+/// Something that was asked for over HTTP.
+fn signed() -> Action {
+    let (tenant, by, from) = (TenantId::default_tenant(), "jo".into(), "192.0.2.7".into());
+    let action = Action::Revoke(SensorId([7; 16]));
+    Action::Signed(Box::new(Signed { tenant, by, from, action }))
+}
+
+fn all() -> Vec<Action> {
+    [samples(), later_samples(), decisions(), vec![signed()], enrolments()].concat()
+}
+
+#[test]
+fn a_signature_has_no_other_in_it() {
+    let Action::Signed(outer) = signed() else { panic!() };
+    let nested = Action::Signed(Box::new(Signed { action: signed(), ..*outer }));
+    let bytes = Command::new(Timestamp::EPOCH, nested).encode().unwrap();
+    assert_eq!(Command::decode(bytes), Err(NotACommand::Layout));
+}
+
+#[test]
+fn commands_are_frozen() {
+    let at = Timestamp::from_nanos(77);
+    let encode = |action| match action {
+        Action::Found { .. } => Command { apply_version: 1, at, action }.encode().unwrap(),
+        _ => Command::new(at, action).encode().unwrap(),
+    };
+    let encoded: Vec<_> = all().into_iter().map(encode).collect();
+    let samples: Vec<_> = encoded.iter().map(|bytes| ("command", bytes.as_ref())).collect();
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/command-v1.hex");
+    wardmesh_common::golden::check(&path, &samples);
+}
+
+fn version_2() -> Vec<Action> {
+    let scanner = Authorisation {
+        site: "a".parse().ok(),
+        role: HostRole::Scanner,
+        prefix: "10.0.0.9/32".parse().unwrap(),
+    };
+    let vendor = crate::state::remote_access::VendorKey { name: "acme".into(), site: None };
+    let (device, category) = (DeviceId(MintedId(7)), Some(Category::Medical));
+    let class = Value {
+        field: Field::Class,
+        text: "ventilator".into(),
+        source: Source::named("upnp.model_name"),
+        confidence: 900,
+        since: Timestamp::from_nanos(9),
+        is_turn: true,
+    };
+    let outcome = Outcome {
+        traits: Traits { category, criticality: 800, fixed_function: true },
+        values: vec![class],
+    };
+    let label = Label { device, expected: vec![1], speaker: Speaker::People, values: Vec::new() };
+    let intents = [
+        Intent::Classify(Verdicts::pack([
+            (device, 5, Some(outcome)),
+            (DeviceId(MintedId(8)), 6, None),
+        ])),
+        Intent::ImportPack(Pack::new("own".into(), "version = 2".into()).unwrap()),
+        Intent::RemovePack("own".into()),
+        Intent::ChangeWeights([(Factor::Internet, Some(5)), (Factor::Kev, None)].into()),
+        Intent::ChangeList(ListChange {
+            list: "site:a".into(),
+            site: "a".parse().ok(),
+            import: 3,
+            base: 2,
+            remove: vec!["T-0".into()],
+            set: vec![(
+                Locator {
+                    key: "T-1".into(),
+                    site: "b".parse().ok(),
+                    other_macs: vec!["00:03:b1:00:00:02".parse().unwrap()],
+                    ip: Some([10, 2, 0, 5].into()),
+                },
+                Listed { asset_tag: "T-1".into(), ..Listed::default() },
+            )],
+        }),
+        Intent::JoinEntries(Joins {
+            list: "default".into(),
+            base: 2,
+            entries: vec![Join { key: "T-1".into(), device, serial: "007".into() }],
+        }),
+        Intent::CheckFeed(Check { feed: Feed::Kev, cursor: "c".into(), complete: true }),
+        Intent::SetLearningPeriod(LearningPeriod { site: None, seconds: Some(60) }),
+        Intent::AuthoriseHost(scanner.clone()),
+        Intent::RevokeHost(scanner),
+        Intent::SetSiteEnd(("a".parse().unwrap(), Some(Timestamp::from_nanos(9)))),
+        Intent::SignIn(crate::state::sessions::Login {
+            hash: [1; 32],
+            token: Some([2; 32]),
+            roles: vec![crate::state::credentials::Role::Analyst],
+            sites: Some(vec!["a".parse().unwrap()]),
+            until: Timestamp::from_nanos(9),
+        }),
+        Intent::SignOut(7),
+        Intent::RetireSite("a".parse().unwrap()),
+        Intent::ReopenSite("a".parse().unwrap()),
+        Intent::PublishAdvisory(Box::new(publication())),
+        Intent::AttachSbom(Box::new(Sbom {
+            components: vec![Default::default()],
+            statements: vec![Default::default()],
+            ..Sbom::default()
+        })),
+        Intent::RemoveSbom("acme:aerolo:all".into()),
+        Intent::ImportRecalls(vec![Recall { id: "Z-1".into(), class: 2, ..Recall::default() }]),
+        Intent::Dispose(Box::new(Dispose {
+            advisory: "A".into(),
+            target: Target::Entry(device),
+            site: None,
+            remedy: None,
+            until: None,
+        })),
+        Intent::ApproveVendor(crate::state::remote_access::Vendor {
+            key: vendor.clone(),
+            sources: vec!["198.51.100.0/24".parse().unwrap()],
+            windows: vec!["Tue 02:00-04:00".into()],
+            tools: vec!["rdp".into()],
+            classes: Vec::new(),
+            manufacturers: vec!["Acme".into()],
+        }),
+        Intent::RemoveVendor(vendor),
+        Intent::AddSink(crate::state::testkit::sink(
+            sinks::SinkType::Syslog,
+            sinks::Format::Cef,
+            sinks::Topic::Audit,
+        )),
+        Intent::RemoveSink("siem".into()),
+        Intent::CheckpointSinks(sinks::Checkpoint { sinks: vec![(7, sinks::Progress::default())] }),
+        Intent::AnnounceExposures(announced::ExposureDelta {
+            began: Vec::new(),
+            ended: vec![(1, vec![2])],
+        }),
+        Intent::Alerts(Alerts {
+            raise: vec![Alert::new(
+                AlertKey::new("a", None, "b"),
+                Severity::High,
+                "c".into(),
+                Timestamp::EPOCH,
+            )],
+            clear: vec![AlertKey::new("d", "a".parse().ok(), "")],
+        }),
+        Intent::Triage(Triage {
+            findings: vec![Default::default()],
+            note: Some("seen".into()),
+            ..Triage::default()
+        }),
+        Intent::StartSearch(NewSearch { options: Default::default(), list: "192.0.2.0/24".into() }),
+        Intent::ReportSearch(SearchReport { hunt: 7, events: 9, ..SearchReport::default() }),
+        Intent::StopWatch(7),
+        Intent::RecordShipped(crate::state::shipped::Span {
+            first: 3,
+            last: 7,
+            events: 9,
+            ..Default::default()
+        }),
+        Intent::ExpireShipped(7),
+        Intent::Categorise(CategoryLabel { label, category }),
+        Intent::ChangeNetworks(NetworkChange {
+            set: vec![Network {
+                site: "a".parse().unwrap(),
+                prefix: "10.2.0.0/23".parse().unwrap(),
+                name: "ICU".into(),
+                vlan: Some(120),
+                zone: "clinical".into(),
+                shared: true,
+            }],
+            remove: vec![("b".parse().unwrap(), "fd00::/64".parse().unwrap())],
+        }),
+        Intent::BindAddresses(AddressTable {
+            site: "a".parse().unwrap(),
+            entries: vec![([10, 2, 0, 5].into(), "00:03:b1:00:00:01".parse().unwrap())],
+        }),
+    ];
+    intents
+        .into_iter()
+        .chain(crate::state::segmentation::tests::intents())
+        .chain(training())
+        .map(decide)
+        .collect()
+}
+
+fn publication() -> Publication {
+    let cves = vec!["CVE-2099-0001".to_owned()];
+    let product = AdvisedProduct {
+        vendor: "Example Medical".into(),
+        name: "Aerolo".into(),
+        versions: "<3.0.0".into(),
+        understood: true,
+    };
+    let vector = "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H".into();
+    let details = Details {
+        tracking_id: "EX-10".into(),
+        publisher: "Example Medical".into(),
+        namespace: "https://example.com".into(),
+        revision: "1".into(),
+        released_at: Some(crate::state::testkit::at(0)),
+        vulnerabilities: cves.clone(),
+        scores: vec![Score { vulnerability: 0, base: 98, vector }],
+        remediations: vec![Remediation {
+            category: "vendor_fix".into(),
+            details: "Install service kit 12.".into(),
+            url: None,
+        }],
+        products: vec![ProductDetails {
+            vulnerabilities: vec![0],
+            scores: vec![0],
+            remediations: vec![0],
+            ..ProductDetails::default()
+        }],
+        ..Details::default()
+    };
+    let (id, title) = ("EX-10".into(), "Example advisory".into());
+    Publication { notice: Notice { id, title, cves, products: vec![product] }, details }
+}
+
+fn training() -> [Intent; 4] {
+    use crate::state::contacts::{Contact, Team};
+    use crate::state::drills::{DrillAnswer, DrillStart};
+    use crate::state::risk_history::RiskTally;
+
+    let desk =
+        Contact { team: Team::Network, name: "desk".into(), phone: Some("1".into()), email: None };
+    let tally = RiskTally { levels: vec![0, 2, 0, 0, 0], score_sum: 9, max_score: 5 };
+    [
+        Intent::SetContacts(("a".parse().unwrap(), vec![desk])),
+        Intent::RecordRisk(vec![("a".parse().ok(), tally)]),
+        Intent::StartDrill(DrillStart { exercise: "ransomware".into(), sites: Vec::new() }),
+        Intent::AnswerDrill(DrillAnswer { drill: 7, step: 1, choice: 2 }),
+    ]
+}
+
+#[test]
+fn version_2_commands_match_their_fixture() {
+    let encode = |action| Command::new(Timestamp::from_nanos(77), action).encode().unwrap();
+    let encoded: Vec<_> = version_2().into_iter().map(encode).collect();
+    let samples: Vec<_> = encoded.iter().map(|bytes| ("command", bytes.as_ref())).collect();
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/command-v2.hex");
+    wardmesh_common::golden::check(&path, &samples);
+}
+
+#[test]
+fn commands_round_trip() {
+    for action in all().into_iter().chain(version_2()) {
+        let command = Command::new(Timestamp::from_nanos(77), action);
+        assert_eq!(Command::decode(command.encode().unwrap()), Ok(command));
+    }
+}
+
+#[test]
+fn refuses_every_truncation_and_any_trailing_byte() {
+    for action in all().into_iter().chain(version_2()) {
+        let bytes = Command::new(Timestamp::EPOCH, action).encode().unwrap();
+        for length in 0..bytes.len() {
+            assert!(Command::decode(bytes.slice(..length)).is_err(), "{length}");
+        }
+        let mut longer = bytes.to_vec();
+        longer.push(0);
+        assert!(Command::decode(longer.into()).is_err());
+    }
+}
+
+#[test]
+fn names_the_version_that_is_missing() {
+    let newer = Command { apply_version: 99, at: Timestamp::EPOCH, action: Action::Tick };
+    assert_eq!(Command::decode(newer.encode().unwrap()), Err(NotACommand::Newer(99)));
+}

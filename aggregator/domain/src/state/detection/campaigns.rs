@@ -1,0 +1,192 @@
+//! Campaigns and the findings that they consist of.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::ops::Bound::{Included, Unbounded};
+
+use wardmesh_common::id::{FindingId, SiteId, TenantId};
+
+use super::context::Context;
+use super::findings::{Cause, Finding, Status};
+use super::incidents::join_spells;
+use crate::correlate::{
+    CAMPAIGN, CAMPAIGN_SITES_MIN, INDICATOR_SEEN, Incident, NOTICED, REFERENCES_MAX, Spell,
+    Subject, noticed_at,
+};
+use crate::state::storage::record::record;
+use crate::state::storage::table::{Entity, Removable};
+use crate::state::{Entry, State};
+
+/// The findings of one rule that are read for each command. Beyond this, its campaign is evaluated once a tick.
+const PROMPT_MAX: usize = 128;
+
+/// A rule whose campaign is evaluated at the next tick.
+#[derive(Clone, Debug)]
+pub(in crate::state) struct DueCampaign {
+    tenant: TenantId,
+    rule: String,
+}
+
+record!(DueCampaign { tenant, rule });
+
+impl Entity for DueCampaign {
+    type Key = (TenantId, String);
+    const KIND: u8 = 106;
+
+    fn key(&self) -> Self::Key {
+        (self.tenant.clone(), self.rule.clone())
+    }
+}
+
+impl Removable for DueCampaign {}
+
+/// A finding at one site, and its intervals of activity.
+pub(super) type Activity<'a> = (Cow<'a, Finding>, &'a [Spell]);
+
+fn cause(tenant: &TenantId, kind: &str, subject: &str) -> Cause {
+    Cause { tenant: tenant.clone(), kind: kind.to_owned(), subject: subject.to_owned() }
+}
+
+fn was_active_in(intervals: &[Spell], campaign: &Finding) -> bool {
+    intervals.iter().any(|one| one.from <= campaign.last_seen && one.to >= campaign.first_seen)
+}
+
+impl State {
+    /// The contexts of a rule's findings at all sites.
+    fn contexts_of_rule(&self, tenant: &TenantId, name: &str) -> impl Iterator<Item = &Context> {
+        let first = cause(tenant, NOTICED, &format!("{name} at "));
+        let contexts = self.tables.finding_contexts.range((Included(first.clone()), Unbounded));
+        contexts.take_while(move |Context { cause, .. }| {
+            cause.tenant == first.tenant
+                && cause.kind == first.kind
+                && cause.subject.starts_with(&first.subject)
+        })
+    }
+
+    /// The unsuppressed activity of a rule or an indicator.
+    fn activity(&self, tenant: &TenantId, name: &str) -> Vec<Activity<'_>> {
+        let sources = self.contexts_of_rule(tenant, name).filter_map(|context| {
+            Some((
+                Cow::Borrowed(self.finding_by_cause(&context.cause)?),
+                context.intervals.as_slice(),
+            ))
+        });
+        let mut all: Vec<_> = sources.collect();
+        if let Some(finding) = self.finding_by_cause(&cause(tenant, INDICATOR_SEEN, name)) {
+            for (site, share) in self.context_of(finding).into_iter().flat_map(|one| &one.shares) {
+                let part = self.finding_within(finding, std::slice::from_ref(site));
+                all.extend(part.map(|part| (part, std::slice::from_ref(&share.period))));
+            }
+        }
+        all.retain(|(finding, intervals)| !intervals.is_empty() && !self.is_excused(finding));
+        all
+    }
+
+    /// Whether a finding is suppressed, or would be if it were pending.
+    fn is_excused(&self, finding: &Finding) -> bool {
+        finding.status == Status::Suppressed || self.covering_suppression(finding).is_some()
+    }
+
+    /// Evaluates a rule's campaign after an alert, or at the next tick, so that an outbreak cannot slow ingest.
+    pub(super) fn review_campaign(&mut self, entry: &mut Entry, tenant: TenantId, rule: &str) {
+        let due = DueCampaign { tenant, rule: rule.to_owned() };
+        if self.tables.due_campaigns.get(&due.key()).is_some() {
+            return;
+        }
+        if self.contexts_of_rule(&due.tenant, rule).nth(PROMPT_MAX).is_some() {
+            self.tables.due_campaigns.insert(due);
+        } else {
+            self.evaluate_campaign(entry, &due.tenant, rule);
+        }
+    }
+
+    pub(in crate::state) fn evaluate_due_campaigns(&mut self, entry: &mut Entry) {
+        let due: Vec<_> = self.tables.due_campaigns.keys().cloned().collect();
+        self.tables.due_campaigns.remove(due.clone());
+        for (tenant, rule) in due {
+            self.evaluate_campaign(entry, &tenant, &rule);
+        }
+    }
+
+    /// Raises or updates the campaign of a rule or an indicator, if it is active at enough sites.
+    pub(super) fn evaluate_campaign(&mut self, entry: &mut Entry, tenant: &TenantId, name: &str) {
+        if self.tables.sites.len() < CAMPAIGN_SITES_MIN {
+            return;
+        }
+        let activity = self.activity(tenant, name);
+        let mut by_site = BTreeMap::<&SiteId, Vec<Spell>>::new();
+        for (finding, intervals) in &activity {
+            finding
+                .sites
+                .iter()
+                .for_each(|site| by_site.entry(site).or_default().extend(*intervals));
+        }
+        by_site.values_mut().for_each(join_spells);
+        let hit = by_site.iter().filter_map(|(site, spells)| {
+            let (first, last) = (spells.first()?, spells.last()?);
+            Some(Incident {
+                name,
+                site,
+                first_seen: first.from,
+                last_seen: last.to,
+                count: spells.len() as u64,
+                spells,
+                devices: &[],
+                evidence: first.evidence,
+                latest: "",
+            })
+        });
+        let spread = Subject::Spread(self.spread_of(tenant, hit));
+        let Some((cause, verdict)) = self.judged(tenant, &spread).pop() else { return };
+        let mut campaign = Finding::of(cause, verdict, entry.at);
+        let parts = activity.iter().filter(|(_, intervals)| was_active_in(intervals, &campaign));
+        campaign.devices = parts.flat_map(|(part, _)| part.devices.iter().copied()).collect();
+        campaign.devices.sort_unstable();
+        campaign.devices.dedup();
+        campaign.devices.truncate(REFERENCES_MAX);
+        self.put_finding(entry, campaign, false);
+    }
+
+    /// The findings behind a campaign, limited to its sites. Empty for any other finding.
+    #[doc(hidden)]
+    pub fn campaign_parts(&self, campaign: &Finding) -> Vec<Cow<'_, Finding>> {
+        if campaign.rule != CAMPAIGN {
+            return Vec::new();
+        }
+        let linked = self.linked(campaign).into_iter();
+        let linked = linked.filter_map(|id| self.finding(&campaign.cause.tenant, id));
+        linked.filter_map(|part| self.finding_within(part, &campaign.sites)).collect()
+    }
+
+    /// The findings of a campaign, or the campaign that a finding is a part of.
+    #[must_use]
+    pub fn linked(&self, finding: &Finding) -> Vec<FindingId> {
+        let (tenant, about) = (&finding.cause.tenant, &finding.cause.subject);
+        let find = |kind, subject: &str| self.finding_by_cause(&cause(tenant, kind, subject));
+        if finding.rule != CAMPAIGN {
+            let campaigns =
+                [&finding.rule, about].into_iter().filter_map(|name| find(CAMPAIGN, name));
+            return campaigns
+                .filter(|one| self.is_part_of(finding, one))
+                .map(|one| one.id)
+                .collect();
+        }
+        if let Some(indicator) = find(INDICATOR_SEEN, about) {
+            return vec![indicator.id];
+        }
+        if self.is_v1() {
+            let parts =
+                finding.sites.iter().filter_map(|site| find(NOTICED, &noticed_at(about, site)));
+            return parts.map(|part| part.id).collect();
+        }
+        let parts = self.activity(tenant, about).into_iter();
+        parts.filter(|(part, _)| self.is_part_of(part, finding)).map(|(part, _)| part.id).collect()
+    }
+
+    fn is_part_of(&self, part: &Finding, campaign: &Finding) -> bool {
+        let context = self.context_of(part).filter(|_| part.cause.kind == NOTICED);
+        campaign.sites.iter().any(|site| part.sites.contains(site))
+            && context
+                .is_none_or(|one| was_active_in(&one.intervals, campaign) && !self.is_excused(part))
+    }
+}

@@ -1,0 +1,165 @@
+//! Hits of hunts, and the `indicator-seen` finding that all hunts for one indicator share.
+
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::indicator::Indicator;
+
+use super::context::Share;
+use super::findings::{Cause, Finding, Severity};
+use super::hunts::{self, Hit};
+use super::members::Member;
+use crate::correlate::{INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
+use crate::state::storage::record::record;
+use crate::state::{Entry, State};
+
+/// Devices listed for one hit. Its finding has all of them.
+const DEVICES_MAX: usize = 256;
+
+/// The matches of one indicator at one site.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IndicatorHit {
+    pub indicator: String,
+    pub site: SiteId,
+    pub count: u64,
+    pub period: Spell,
+    /// Sorted.
+    pub devices: Vec<DeviceId>,
+    pub has_more_devices: bool,
+}
+
+record!(IndicatorHit { indicator, site, count, period, devices, has_more_devices });
+
+/// The period that covers two, with the earlier event.
+pub fn spanning(one: Spell, other: Spell) -> Spell {
+    Spell {
+        from: one.from.min(other.from),
+        to: one.to.max(other.to),
+        evidence: one.evidence.min(other.evidence),
+    }
+}
+
+impl IndicatorHit {
+    pub(super) fn of_v1(hit: &Hit) -> Self {
+        Self {
+            indicator: hit.indicator.to_string(),
+            site: hit.site.clone(),
+            count: hit.count,
+            period: hit.spell(),
+            devices: hit.devices.clone(),
+            has_more_devices: hit.devices.len() >= hunts::DEVICES_MAX,
+        }
+    }
+
+    pub fn to_v1(&self) -> Option<Hit> {
+        Some(Hit {
+            indicator: self.indicator.parse().ok()?,
+            site: self.site.clone(),
+            count: self.count,
+            first_seen: self.period.from,
+            last_seen: self.period.to,
+            devices: self.devices.iter().copied().take(hunts::DEVICES_MAX).collect(),
+            evidence: self.period.evidence,
+        })
+    }
+
+    /// `address`, `network`, `domain`, `client` or `certificate`.
+    pub fn kind(&self) -> &'static str {
+        self.indicator.parse::<Indicator>().map_or("network", |indicator| indicator.kind())
+    }
+
+    /// Adds the earlier matches and applies the limit of devices.
+    pub(super) fn continue_from(&mut self, earlier: Option<&Self>) {
+        if let Some(earlier) = earlier {
+            self.count = self.count.saturating_add(earlier.count);
+            self.period = spanning(self.period, earlier.period);
+            self.has_more_devices |= earlier.has_more_devices;
+            self.devices.extend(&earlier.devices);
+            self.devices.sort_unstable();
+            self.devices.dedup();
+        }
+        self.has_more_devices |= self.devices.len() > DEVICES_MAX;
+        self.devices.truncate(DEVICES_MAX);
+    }
+}
+
+impl State {
+    /// Raises or updates a finding for each indicator. A hit's count is its hunt's total so far.
+    pub(super) fn raise_indicators(
+        &mut self,
+        entry: &mut Entry,
+        tenant: &TenantId,
+        mut hits: Vec<IndicatorHit>,
+    ) {
+        hits.sort_by(|one, other| one.indicator.cmp(&other.indicator));
+        for of_one in hits.chunk_by(|one, other| one.indicator == other.indicator) {
+            self.raise_indicator(entry, tenant, of_one);
+        }
+    }
+
+    fn raise_indicator(&mut self, entry: &mut Entry, tenant: &TenantId, hits: &[IndicatorHit]) {
+        let Some(first) = hits.first() else { return };
+        let cause = Cause {
+            tenant: tenant.clone(),
+            kind: INDICATOR_SEEN.to_owned(),
+            subject: first.indicator.clone(),
+        };
+        let mut context = self.draft_context(&cause);
+        let known = self.finding_by_cause(&cause).cloned();
+        if let Some(released) = known.as_ref().filter(|_| context.shares.is_empty()) {
+            context.device_count = released.devices.len() as u32;
+            self.adopt_devices(released);
+        }
+        let devices: Vec<_> = hits.iter().flat_map(|hit| hit.devices.iter().copied()).collect();
+        let newcomers = self.newcomers(known.as_ref(), &devices);
+        context.device_count = context.device_count.saturating_add(newcomers.len() as u32);
+        let mut next = known.unwrap_or_else(|| {
+            Finding::blank(cause, INDICATOR_SEEN, Severity::High, first.period.from, entry.at)
+        });
+        let is_later = hits.iter().any(|hit| hit.period.to > next.last_seen);
+        for hit in hits {
+            // Hunts overlap, so their counts are not added up.
+            let share = context
+                .shares
+                .entry(hit.site.clone())
+                .or_insert(Share { count: 0, period: hit.period });
+            share.count = hit.count.max(share.count + u64::from(hit.period.to > share.period.to));
+            share.period = spanning(share.period, hit.period);
+            next.first_seen = next.first_seen.min(hit.period.from);
+            next.last_seen = next.last_seen.max(hit.period.to);
+            next.sites.push(hit.site.clone());
+            next.evidence.push(share.period.evidence);
+        }
+        next.sites.sort_unstable();
+        next.sites.dedup();
+        next.evidence.sort_unstable();
+        next.evidence.dedup();
+        next.evidence.truncate(REFERENCES_MAX);
+        next.count = context
+            .shares
+            .values()
+            .map(|share| share.count)
+            .sum::<u64>()
+            .max(next.count + u64::from(is_later));
+        next.name_devices(&newcomers);
+        next.title =
+            titles::indicator(&first.indicator, context.device_count as usize, &next.sites);
+        next.detail.insert("kind".to_owned(), first.kind().to_owned());
+
+        let template = Member::of(&next, DeviceId::default());
+        let Some(finding) = self.put_finding(entry, next, !newcomers.is_empty()) else { return };
+        self.tables.finding_contexts.insert(context);
+        for hit in hits {
+            let (first_seen, last_seen) = (hit.period.from, hit.period.to);
+            for &device in &hit.devices {
+                self.add_member(Member {
+                    finding,
+                    device,
+                    site: Some(hit.site.clone()),
+                    first_seen,
+                    last_seen,
+                    ..template.clone()
+                });
+            }
+        }
+        self.evaluate_campaign(entry, tenant, &first.indicator);
+    }
+}

@@ -1,0 +1,250 @@
+//! Detection settings: learning periods and authorised hosts, for one site or for all.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use ipnet::IpNet;
+use wardmesh_common::id::{SiteId, TenantId};
+
+use super::news::LEARNING;
+use crate::state::State;
+use crate::state::actor::{Actor, Handler, Scope, Scoped};
+use crate::state::receipt::Receipt;
+use crate::state::storage::record::{record, words};
+use crate::state::storage::table::Entity;
+use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
+
+/// Authorised hosts of one site, and the same number for all sites together.
+const HOSTS_MAX: usize = 256;
+
+/// The job that a host is authorised to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum HostRole {
+    /// A vulnerability or discovery scanner.
+    Scanner,
+    /// A server that polls many hosts.
+    Monitoring,
+    /// A web proxy.
+    Proxy,
+    /// A DHCP server.
+    DhcpServer,
+    /// A resolver that DHCP or router advertisements may name.
+    DnsServer,
+    /// A gateway or IPv6 router.
+    Router,
+    /// A server of infusion pumps.
+    PumpServer,
+}
+
+words!(HostRole {
+    Scanner => "scanner",
+    Monitoring => "monitoring",
+    Proxy => "proxy",
+    DhcpServer => "dhcp-server",
+    DnsServer => "dns-server",
+    Router => "router",
+    PumpServer => "pump-server",
+});
+
+/// A role for some addresses.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Authorisation {
+    /// `None` means every site.
+    #[doc(hidden)]
+    pub site: Option<SiteId>,
+    #[doc(hidden)]
+    pub role: HostRole,
+    #[doc(hidden)]
+    pub prefix: IpNet,
+}
+
+record!(Authorisation { site, role, prefix });
+
+impl Authorisation {
+    fn summary(&self) -> String {
+        format!("{} at {}", self.role, name(self.site.as_ref()))
+    }
+}
+
+/// A change of the learning period.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LearningPeriod {
+    /// `None` means every site without a period of its own.
+    #[doc(hidden)]
+    pub site: Option<SiteId>,
+    /// `None` restores the default.
+    #[doc(hidden)]
+    pub seconds: Option<u64>,
+}
+
+record!(LearningPeriod { site, seconds });
+
+#[derive(Clone, Debug)]
+#[doc(hidden)]
+pub struct AuthorisedHost {
+    pub role: HostRole,
+    pub prefix: IpNet,
+    pub by: String,
+    pub reason: String,
+}
+
+record!(AuthorisedHost { role, prefix, by, reason });
+
+/// The settings of one site, or of all.
+#[derive(Clone, Debug)]
+#[doc(hidden)]
+pub struct DetectionSettings {
+    tenant: TenantId,
+    pub site: Option<SiteId>,
+    learning_seconds: Option<u64>,
+    /// Sorted by role and prefix.
+    pub hosts: Vec<AuthorisedHost>,
+}
+
+record!(DetectionSettings { tenant, site, learning_seconds, hosts });
+
+impl Entity for DetectionSettings {
+    type Key = (TenantId, Option<SiteId>);
+    const KIND: u8 = 110;
+
+    fn key(&self) -> Self::Key {
+        (self.tenant.clone(), self.site.clone())
+    }
+}
+
+impl Scoped for DetectionSettings {
+    fn tenant(&self) -> &TenantId {
+        &self.tenant
+    }
+
+    fn sites(&self) -> &[SiteId] {
+        self.site.as_slice()
+    }
+}
+
+impl DetectionSettings {
+    fn find(&self, wanted: &Authorisation) -> Result<usize, usize> {
+        self.hosts
+            .binary_search_by_key(&(wanted.role, wanted.prefix), |host| (host.role, host.prefix))
+    }
+
+    fn authorise(&mut self, actor: &Actor<'_>, new: &Authorisation) -> Receipt {
+        let (by, reason) =
+            (clipped(actor.by).to_owned(), clipped_to(actor.reason, REASON_LENGTH_MAX).to_owned());
+        let place = match self.find(new) {
+            Ok(at) => at..at + 1,
+            Err(at) if self.hosts.len() < HOSTS_MAX => at..at,
+            Err(_) => {
+                return Receipt::Refused(format!(
+                    "the limit of {HOSTS_MAX} authorised hosts is reached: combine them into prefixes"
+                ));
+            }
+        };
+        self.hosts
+            .splice(place, [AuthorisedHost { role: new.role, prefix: new.prefix, by, reason }]);
+        Receipt::Accepted
+    }
+}
+
+fn name(site: Option<&SiteId>) -> &str {
+    site.map_or("all sites", SiteId::as_str)
+}
+
+pub(in crate::state) const SET_LEARNING: Handler<LearningPeriod> = Handler {
+    apply: |state, call, period| {
+        state.change_settings(call.actor.tenant, period.site.as_ref(), |settings| {
+            settings.learning_seconds = period.seconds;
+            Receipt::Accepted
+        })
+    },
+    audit: Some(|period| {
+        let value = period.seconds.map_or("default".to_owned(), |seconds| format!("{seconds}s"));
+        ("learning-period", name(period.site.as_ref()).to_owned(), value)
+    }),
+    scope: |period| Scope::Sites(period.site.as_slice().to_vec()),
+};
+
+pub(in crate::state) const AUTHORISE: Handler<Authorisation> = Handler {
+    apply: |state, call, host| {
+        state.change_settings(call.actor.tenant, host.site.as_ref(), |settings| {
+            settings.authorise(&call.actor, host)
+        })
+    },
+    audit: Some(|host| ("authorise-host", host.prefix.to_string(), host.summary())),
+    scope: |host| Scope::Sites(host.site.as_slice().to_vec()),
+};
+
+pub(in crate::state) const REVOKE: Handler<Authorisation> = Handler {
+    apply: |state, call, host| {
+        state.change_settings(call.actor.tenant, host.site.as_ref(), |settings| {
+            let Ok(at) = settings.find(host) else { return Receipt::NotFound };
+            settings.hosts.remove(at);
+            Receipt::Accepted
+        })
+    },
+    audit: Some(|host| ("revoke-host", host.prefix.to_string(), host.summary())),
+    scope: AUTHORISE.scope,
+};
+
+impl State {
+    fn change_settings(
+        &mut self,
+        tenant: &TenantId,
+        site: Option<&SiteId>,
+        change: impl FnOnce(&mut DetectionSettings) -> Receipt,
+    ) -> Receipt {
+        if site.is_some_and(|site| self.site(tenant, site).is_none()) {
+            return Receipt::NotFound;
+        }
+        let key = (tenant.clone(), site.cloned());
+        let row = self.tables.detection_settings.entry(&key, |(tenant, site)| DetectionSettings {
+            tenant: tenant.clone(),
+            site: site.clone(),
+            learning_seconds: None,
+            hosts: Vec::new(),
+        });
+        row.map_or(Receipt::NotFound, change)
+    }
+
+    /// A site's own settings, then those for all sites.
+    fn settings_at(
+        &self,
+        tenant: &TenantId,
+        site: &SiteId,
+    ) -> impl Iterator<Item = &DetectionSettings> {
+        let table = &self.tables.detection_settings;
+        let scopes = [Some(site), None].into_iter().filter(|_| table.len() > 0);
+        scopes.filter_map(|site| table.get(&(tenant.clone(), site.cloned())))
+    }
+
+    /// The time for which a site, and each device at it, is observed before deviations are reported.
+    #[doc(hidden)]
+    pub fn learning_period(&self, tenant: &TenantId, site: &SiteId) -> Duration {
+        let seconds = self.settings_at(tenant, site).find_map(|settings| settings.learning_seconds);
+        seconds.map_or(LEARNING, Duration::from_secs)
+    }
+
+    /// The addresses that have one of these roles at a site.
+    pub(in crate::state) fn authorised(
+        &self,
+        tenant: &TenantId,
+        site: &SiteId,
+        roles: &[HostRole],
+    ) -> Authorised {
+        let hosts = self.settings_at(tenant, site).flat_map(|settings| &settings.hosts);
+        Authorised(
+            hosts.filter(|host| roles.contains(&host.role)).map(|host| host.prefix).collect(),
+        )
+    }
+}
+
+/// A set of authorised addresses.
+#[derive(Debug, Default)]
+pub(in crate::state) struct Authorised(Vec<IpNet>);
+
+impl Authorised {
+    pub(in crate::state) fn contains(&self, ip: Option<IpAddr>) -> bool {
+        self.0.iter().any(|prefix| ip.is_some_and(|ip| prefix.contains(&ip)))
+    }
+}

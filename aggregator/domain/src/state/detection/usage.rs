@@ -1,0 +1,113 @@
+//! Raises `capacity-low` for each bounded table that is nearly full.
+
+use wardmesh_common::id::TenantId;
+
+use super::alerts::{Alert, AlertKey};
+use super::capacity::INFORMATIONAL_MAX;
+use super::findings::{FINDINGS_MAX, Severity, Status};
+use super::firsts::FIRSTS_MAX;
+use super::kinds::KINDS_MAX;
+use super::suppressions::SUPPRESSIONS_MAX;
+use crate::state::fleet::registry::{SENSORS_MAX, SITES_MAX};
+use crate::state::inventory::assets::ASSETS_MAX;
+use crate::state::inventory::bindings::BINDINGS_MAX;
+use crate::state::inventory::networks::NETWORKS_MAX;
+use crate::state::inventory::specimens::SPECIMENS_MAX;
+use crate::state::resources::credentials::CREDENTIALS_MAX;
+use crate::state::resources::policies::POLICIES_MAX;
+use crate::state::vulnerabilities::advisories::ADVISORIES_MAX;
+use crate::state::vulnerabilities::dispositions::DISPOSITIONS_MAX;
+use crate::state::vulnerabilities::recalls::RECALLS_MAX;
+use crate::state::vulnerabilities::sboms::SBOMS_MAX;
+use crate::state::vulnerabilities::treatments::TREATMENTS_MAX;
+use crate::state::{NAMELESS_MAX, State};
+
+const RULE: &str = "capacity-low";
+
+/// The percentages at which the finding is raised and resolved.
+const RAISED_AT: usize = 90;
+const CLEARED_BELOW: usize = 85;
+
+/// The fill of one bounded table.
+#[derive(Clone, Copy, Debug)]
+pub struct Usage {
+    pub name: &'static str,
+    pub used: usize,
+    pub limit: usize,
+}
+
+impl Usage {
+    const fn percent(&self) -> usize {
+        self.used * 100 / self.limit
+    }
+
+    pub const fn is_low(&self) -> bool {
+        self.percent() >= RAISED_AT
+    }
+}
+
+/// The largest number of rows that one tenant has.
+fn largest_share<'a>(rows: impl Iterator<Item = &'a TenantId>) -> usize {
+    let mut tenants: Vec<_> = rows.collect();
+    tenants.sort_unstable();
+    tenants.chunk_by(|one, other| one == other).map(<[_]>::len).max().unwrap_or(0)
+}
+
+impl State {
+    /// The fill of every table whose limit can stop detection or refuse input. Rows that make room by themselves do not count.
+    #[doc(hidden)]
+    pub fn usage(&self) -> Vec<Usage> {
+        let (tables, now) = (&self.tables, self.core.at);
+        let (findings, informational) = match self.is_v1() {
+            true => (tables.findings.len(), tables.findings.len().min(INFORMATIONAL_MAX)),
+            false => (self.pending_findings.total(), self.pending_findings.below(Severity::Low)),
+        };
+        let suppressions = tables.suppressions.in_row_order().filter(|row| row.what.until > now);
+        let credentials = tables.credentials.in_row_order().filter(|row| row.grant.until > now);
+        let all = [
+            ("findings", findings, FINDINGS_MAX),
+            ("informational findings", informational, INFORMATIONAL_MAX),
+            ("devices", tables.devices.len(), NAMELESS_MAX),
+            ("address bindings", tables.bindings.len(), BINDINGS_MAX),
+            ("serial numbers", tables.specimens.len(), SPECIMENS_MAX),
+            ("first-seen rows", tables.firsts.len(), FIRSTS_MAX),
+            ("peer groups", tables.kinds.len(), KINDS_MAX),
+            ("sites", tables.sites.len(), SITES_MAX),
+            ("sensors", tables.sensors.len(), SENSORS_MAX),
+            ("networks", tables.networks.len(), NETWORKS_MAX),
+            ("listed equipment", tables.assets.len().max(tables.list_entries.len()), ASSETS_MAX),
+            ("advisories", tables.advisories.len(), ADVISORIES_MAX),
+            ("dispositions", tables.treatments.len(), TREATMENTS_MAX),
+            ("shared dispositions", tables.dispositions.len(), DISPOSITIONS_MAX),
+            ("SBOMs", tables.sboms.len(), SBOMS_MAX),
+            ("recalls", tables.recalls.len(), RECALLS_MAX),
+            ("policies", self.policy_count(), POLICIES_MAX),
+            (
+                "suppressions",
+                largest_share(suppressions.map(|row| &row.tenant)),
+                SUPPRESSIONS_MAX / 4,
+            ),
+            ("API tokens", largest_share(credentials.map(|row| &row.tenant)), CREDENTIALS_MAX / 4),
+        ];
+        all.into_iter().map(|(name, used, limit)| Usage { name, used, limit }).collect()
+    }
+
+    pub(in crate::state) fn watch_capacity(&mut self) {
+        let tenant = TenantId::default_tenant();
+        for usage in self.usage() {
+            let Usage { name, used, limit } = usage;
+            let key = AlertKey::new(RULE, None, name);
+            let known = self.finding_of(&tenant, &key).filter(|one| one.status != Status::Resolved);
+            if usage.is_low() {
+                let title =
+                    format!("Capacity for {name} is {}% used (limit {limit})", usage.percent());
+                if known.is_none_or(|known| known.title != title) {
+                    let severity = if used < limit { Severity::Medium } else { Severity::High };
+                    self.alert(&tenant, Alert::new(key, severity, title, self.core.at));
+                }
+            } else if known.is_some() && usage.percent() < CLEARED_BELOW {
+                self.clear_alert(&tenant, key);
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Data that apply version 2 adds to a device.
+//!
+//! It lives in the device's row and not in a table beside it, because merging, site scoping, eviction and every reader
+//! work on one `&Device`. A row without it has the released bytes.
+
+use std::net::IpAddr;
+use std::sync::LazyLock;
+
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::time::Timestamp;
+
+use super::devices::{Device, Story};
+use super::profile::Profile;
+use crate::state::storage::record::{Record, record};
+
+/// Announces an extension. It stands where a released row has the length of a list of at most eight entries.
+const MARKER: [u8; 4] = [0xff; 4];
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::state) struct Extension {
+    /// The row's address is outside every network of the tenant.
+    pub(in crate::state) external: bool,
+    /// The TTL of its packets showed that it is behind a router.
+    pub(in crate::state) routed: bool,
+    /// The device answers ARP requests for other hosts.
+    pub(in crate::state) proxies_arp: bool,
+    /// The address that made the device count as a router, for as long as it forwards no other.
+    pub(in crate::state) sole_guest: Option<IpAddr>,
+    /// The device forwards HL7 messages of other devices unchanged.
+    pub(in crate::state) relays_hl7: bool,
+    /// The equipment row that the device's HL7 messages describe as their sender.
+    pub(in crate::state) own_unit: Option<DeviceId>,
+    /// The time of the upgrade from version 1, which recorded fewer of the services that a device offers.
+    pub(in crate::state) upgraded_at: Timestamp,
+    pub(in crate::state) services_dropped: u32,
+    pub(in crate::state) sites_dropped: u32,
+    pub(in crate::state) profile: Profile,
+}
+
+record!(Extension {
+    profile,
+    external,
+    routed,
+    proxies_arp,
+    sole_guest,
+    relays_hl7,
+    own_unit,
+    upgraded_at,
+    services_dropped,
+    sites_dropped
+});
+
+impl Record for Story {
+    fn write(&self, out: &mut Vec<u8>) {
+        if self.extension != Extension::default() {
+            MARKER.write(out);
+            self.extension.write(out);
+        }
+        self.news.write(out);
+        self.labels.write(out);
+    }
+
+    fn read(from: &mut &[u8]) -> Option<Self> {
+        let extension = match from.strip_prefix(&MARKER) {
+            Some(rest) => {
+                *from = rest;
+                Extension::read(from)?
+            }
+            None => Extension::default(),
+        };
+        Some(Self { news: Record::read(from)?, labels: Record::read(from)?, extension })
+    }
+}
+
+impl Device {
+    pub(in crate::state) fn extension(&self) -> Option<&Extension> {
+        self.story.as_ref().map(|story| &story.extension)
+    }
+
+    pub(in crate::state) fn extension_mut(&mut self) -> &mut Extension {
+        &mut self.story.get_or_insert_default().extension
+    }
+
+    #[doc(hidden)]
+    pub fn profile(&self) -> &Profile {
+        static EMPTY: LazyLock<Profile> = LazyLock::new(Profile::default);
+        self.extension().map_or_else(|| &*EMPTY, |extension| &extension.profile)
+    }
+
+    pub(in crate::state) fn profile_mut(&mut self) -> &mut Profile {
+        &mut self.extension_mut().profile
+    }
+
+    #[doc(hidden)]
+    pub fn is_hl7_relay(&self) -> bool {
+        self.extension().is_some_and(|extension| extension.relays_hl7)
+    }
+
+    pub(in crate::state) fn is_routed(&self) -> bool {
+        self.extension().is_some_and(|extension| extension.routed)
+    }
+
+    pub(in crate::state) fn sole_guest(&self) -> Option<IpAddr> {
+        self.extension()?.sole_guest
+    }
+
+    /// Whether the row is that of a host outside the tenant's networks. Such a row counts in no total.
+    #[must_use]
+    pub fn is_external(&self) -> bool {
+        self.extension().is_some_and(|extension| extension.external)
+    }
+
+    /// The number of services that made room for more recent ones.
+    #[must_use]
+    pub fn services_dropped(&self) -> u32 {
+        self.extension().map_or(0, |extension| extension.services_dropped)
+    }
+
+    /// The number of sites that made room for more recent ones.
+    #[must_use]
+    pub fn sites_dropped(&self) -> u32 {
+        self.extension().map_or(0, |extension| extension.sites_dropped)
+    }
+}

@@ -1,0 +1,211 @@
+//! The flows of the commands just applied, for the traffic rollups. They are no part of the replicated state.
+//!
+//! `apply` has already validated the batch, found the sender and merged what two sensors saw, so recording a flow is one
+//! copy into a reused buffer.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::ops::Range;
+use std::time::Duration;
+
+use wardmesh_common::event::{EventKind, Party};
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::net::{MacAddress, Transport};
+use wardmesh_common::time::Timestamp;
+use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
+
+use super::merge::Window;
+use super::observe::{sameness, stations_only};
+use crate::state::State;
+use crate::state::effects::AppliedBatch;
+use crate::state::inventory::plan::Realm;
+use crate::state::inventory::track::Place;
+
+/// The counters of a flow event, in the order of [`Flow::counters`].
+pub const COUNTERS: [&str; 6] =
+    ["packets", "bytes", "peer_packets", "peer_bytes", "duration_ms", "times"];
+
+/// A smaller clock offset is transit time. Correcting for it would move flows between hours at random.
+const OFFSET_MIN: Duration = Duration::from_secs(2);
+
+/// Sensors omit the unspecified address, which a host uses until it has its own.
+pub const fn source_of(party: Party, target: IpAddr) -> IpAddr {
+    match (party.ip, target) {
+        (Some(ip), _) => ip,
+        (None, IpAddr::V4(_)) => IpAddr::V4(Ipv4Addr::UNSPECIFIED),
+        (None, IpAddr::V6(_)) => IpAddr::V6(Ipv6Addr::UNSPECIFIED),
+    }
+}
+
+/// One flow event.
+#[derive(Clone, Debug)]
+pub struct Flow {
+    pub at: Timestamp,
+    pub initiator: Option<DeviceId>,
+    pub source: IpAddr,
+    pub target: IpAddr,
+    target_mac: Option<MacAddress>,
+    pub vlan: Option<u16>,
+    pub transport: Transport,
+    pub port: Option<u16>,
+    /// For [`Flows::text`]; empty if unknown.
+    pub protocol: Range<usize>,
+    pub peer_name: Range<usize>,
+    pub counters: [u64; 6],
+}
+
+/// Flows by batch.
+#[derive(Debug, Default)]
+pub struct Flows {
+    is_recording: bool,
+    /// Each with the position of its first flow.
+    batches: Vec<(TenantId, SiteId, usize)>,
+    flows: Vec<Flow>,
+    text: String,
+    /// For each name of the current batch, its position in [`COUNTERS`].
+    counters: Vec<Option<u8>>,
+}
+
+impl Flows {
+    fn restart(&mut self) {
+        self.is_recording = true;
+        self.batches.clear();
+        self.flows.clear();
+        self.text.clear();
+    }
+
+    pub(super) fn begin(&mut self, tenant: &TenantId, site: &SiteId, batch: Batched<'_>) {
+        if self.is_recording {
+            self.batches.push((tenant.clone(), site.clone(), self.flows.len()));
+            let position = |name: &str| COUNTERS.iter().position(|counter| *counter == name);
+            self.counters.clear();
+            self.counters.extend(batch.names.iter().map(|name| position(name).map(|at| at as u8)));
+        }
+    }
+
+    /// Records a flow event of the current batch.
+    pub(super) fn push(
+        &mut self,
+        batch: Batched<'_>,
+        event: &ArchivedEvent,
+        at: Timestamp,
+        initiator: Option<DeviceId>,
+    ) {
+        if !self.is_recording {
+            return;
+        }
+        let (party, peer) = (event.party(), event.peer().unwrap_or_default());
+        let (Some(target), Some(service)) = (peer.ip, event.service.as_ref()) else {
+            return;
+        };
+        let mut counters = [0; 6];
+        for counter in event.counters.iter() {
+            if let Some(Some(at)) = self.counters.get(usize::from(counter.key.to_native())) {
+                counters[usize::from(*at)] = counter.value.to_native();
+            }
+        }
+        let named =
+            event.attributes.iter().find(|one| batch.name(one.key.to_native()) == "peer.name");
+        let peer_name = self.keep(named.and_then(|named| Some(named.values.first()?.as_str())));
+        let protocol = self.keep(batch.protocol(event));
+        let observed = event.observed_at();
+        self.flows.push(Flow {
+            at: if observed.as_nanos().abs_diff(at.as_nanos()) < OFFSET_MIN.as_nanos() as u64 {
+                observed
+            } else {
+                at
+            },
+            initiator,
+            source: source_of(party, target),
+            target,
+            target_mac: peer.mac,
+            vlan: party.vlan,
+            transport: service.transport(),
+            port: service.port.as_ref().map(|port| port.to_native()),
+            protocol,
+            peer_name,
+            counters,
+        });
+    }
+
+    fn keep(&mut self, text: Option<&str>) -> Range<usize> {
+        /// The longest DNS name.
+        const LENGTH_MAX: usize = 255;
+        let Some(text) = text.filter(|text| text.len() <= LENGTH_MAX) else { return 0..0 };
+        self.text.push_str(text);
+        self.text.len() - text.len()..self.text.len()
+    }
+
+    pub fn text(&self, range: &Range<usize>) -> &str {
+        self.text.get(range.clone()).unwrap_or_default()
+    }
+
+    pub fn batches(&self) -> impl Iterator<Item = (&TenantId, &SiteId, &[Flow])> {
+        let ends = self.batches.iter().skip(1).map(|batch| batch.2).chain([self.flows.len()]);
+        let batches = self.batches.iter().zip(ends).filter(|(batch, end)| batch.2 < *end);
+        batches.map(|((tenant, site, first), end)| (tenant, site, &self.flows[*first..end]))
+    }
+}
+
+/// Reads the flows of archived batches, in log order, as `apply` would have recorded them.
+#[derive(Debug, Default)]
+pub struct Replay {
+    flows: Flows,
+    windows: BTreeMap<(TenantId, SiteId), Window>,
+}
+
+impl Replay {
+    pub fn read(
+        &mut self,
+        state: &State,
+        row: &AppliedBatch,
+        (clock_offset, sealed_at): (i64, Timestamp),
+        batch: Batched<'_>,
+    ) -> &Flows {
+        let (tenant, site, sensor) = (&row.tenant, &row.site, row.sensor);
+        let place = Place { at: row.received_at, tenant, site, sensor, clock_offset, sealed_at };
+        let is_shared = state.site(tenant, site).is_some_and(|site| site.sensors > 1);
+        let window = self.windows.entry((tenant.clone(), site.clone())).or_default();
+        let (key, mut bytes) = (state.hash_key(), Vec::new());
+        self.flows.restart();
+        self.flows.begin(tenant, site, batch);
+        for event in batch.events.iter().filter(|event| event.kind() == EventKind::Flow) {
+            let (at, _) = place.event_time(event.observed_at());
+            if !(is_shared && window.merges(key, sameness(key, event, &mut bytes), at, sensor)) {
+                self.flows.push(
+                    batch,
+                    event,
+                    at,
+                    state.device_of(sensor, batch.interface(event), event),
+                );
+            }
+        }
+        &self.flows
+    }
+}
+
+impl State {
+    /// Forgets the recorded flows, and records those of the next commands.
+    #[doc(hidden)]
+    pub fn record_flows(&mut self) {
+        self.scratch.flows.restart();
+    }
+
+    #[doc(hidden)]
+    pub const fn recorded_flows(&self) -> &Flows {
+        &self.scratch.flows
+    }
+
+    /// The row that held a flow's target address at its time.
+    #[doc(hidden)]
+    pub fn responder_of(&self, tenant: &TenantId, site: &SiteId, flow: &Flow) -> Option<DeviceId> {
+        let realm = Realm { tenant, site };
+        let peer =
+            stations_only(Party { mac: flow.target_mac, ip: Some(flow.target), vlan: flow.vlan });
+        let ip = peer.ip?;
+        let station = peer.mac.and_then(|mac| self.station(realm, mac, peer.vlan));
+        // At version 1 a router's row lists the addresses behind it.
+        let station = station.filter(|(_, row)| !(self.is_v1() && row.router));
+        self.owner_of(realm, station, ip, flow.at).map(|(_, row)| row.id)
+    }
+}

@@ -1,0 +1,34 @@
+//! Segmentation policies of apply version 2: their revisions, and their rollout at each site.
+//!
+//! `apply` stores them and guards the order simulate, approve, confirm. `analysis::segmentation` evaluates them.
+
+#[allow(missing_docs)]
+mod change;
+#[allow(missing_docs)]
+mod definition;
+mod exempt;
+#[allow(missing_docs)]
+mod revisions;
+#[allow(missing_docs)]
+mod rollout;
+#[allow(missing_docs)]
+mod terms;
+#[cfg(test)]
+pub(in crate::state) mod tests;
+
+pub use change::PolicyChange;
+#[doc(hidden)]
+pub use change::Step;
+pub(in crate::state) use change::{CHANGE, DRIFT};
+#[doc(hidden)]
+pub use definition::{Definition, ENTRIES_MAX, Entry, Role, Support};
+pub(in crate::state) use exempt::EXEMPT;
+pub(crate) use exempt::ExemptHosts;
+pub use exempt::Exemption;
+#[doc(hidden)]
+pub use revisions::{Draft, Revision, Target};
+pub use rollout::Drift;
+#[doc(hidden)]
+pub use rollout::{Approval, Approve, Confirm, Deployment, Resolution, Rollout, Simulation};
+#[doc(hidden)]
+pub use terms::{Direction, Family, Peer, Ports, Prefix, Protocol, Verdict};

@@ -1,0 +1,215 @@
+//! All tables of the state, in the order of snapshots: what is done with one is done with each.
+//!
+//! A snapshot holds a table only from the apply version that introduced it, and an empty table adds nothing to the digest.
+//! A cluster that has not been upgraded therefore writes the released bytes. New tables go last.
+
+use std::io::{Read, Write};
+use std::ops::Bound;
+
+use wardmesh_common::map::HashKey;
+
+use super::State;
+use super::audit::Deed;
+use super::detection::announced::Announced;
+use super::detection::baseline::{Candidate, Familiar};
+use super::detection::campaigns::DueCampaign;
+use super::detection::changes::Change;
+use super::detection::context::Context;
+use super::detection::findings::Finding;
+use super::detection::firsts::First;
+use super::detection::hunts::Hunt;
+use super::detection::incidents::Incident;
+use super::detection::kinds::Kind;
+use super::detection::members::Member;
+use super::detection::notes::Thread;
+use super::detection::retired::RetiredNode;
+use super::detection::searches::{Search, SearchHit, SearchList};
+use super::detection::settings::DetectionSettings;
+use super::detection::sinks::Sink;
+use super::detection::suppressions::Suppression;
+use super::fleet::dedup::PastStart;
+use super::fleet::enrolment::Token;
+use super::fleet::retirement::SiteEnd;
+use super::fleet::sensors::Sensor;
+use super::fleet::sites::Site;
+use super::inventory::aliases::Alias;
+use super::inventory::assets::Asset;
+use super::inventory::bindings::Binding;
+use super::inventory::devices::Device;
+use super::inventory::lists::{List, ListEntry, ListedDevice};
+use super::inventory::makers::Blocks;
+use super::inventory::networks::SiteNetwork;
+use super::inventory::parts::Whole;
+use super::inventory::specimens::Specimen;
+use super::resources::contacts::SiteContacts;
+use super::resources::credentials::Credential;
+use super::resources::drills::Drill;
+use super::resources::packs::StoredPack;
+use super::resources::policies::PolicySet;
+use super::resources::risk_history::RiskHistory;
+use super::resources::segmentation::{ExemptHosts, Revision, Rollout};
+use super::resources::weights::RiskWeights;
+use super::storage::section::{SnapshotError, read_table, write_table};
+use super::storage::table::{Entity, Table};
+use super::vulnerabilities::advisories::Advisory;
+use super::vulnerabilities::dispositions::Disposition;
+use super::vulnerabilities::exploited::Exploited;
+use super::vulnerabilities::feeds::FeedPosition;
+use super::vulnerabilities::publications::AdvisoryDetails;
+use super::vulnerabilities::recalls::StoredRecall;
+use super::vulnerabilities::sboms::StoredSbom;
+use super::vulnerabilities::scores::ScoredYear;
+use super::vulnerabilities::treatments::Treatment;
+
+/// A row type that has a table.
+pub trait Stored: 'static {
+    /// The rows of all tenants in key order.
+    fn all(state: &State) -> impl DoubleEndedIterator<Item = &Self>;
+}
+
+macro_rules! tables {
+    ($($(#[$about:meta])* $name:ident: $entity:ty, $title:literal, since $since:literal;)*) => {
+        /// The rows of all that is replicated.
+        #[derive(Clone, Debug)]
+        pub(super) struct Tables { $($(#[$about])* pub(super) $name: Table<$entity>,)* }
+
+        impl Tables {
+            pub(super) fn new(key: HashKey) -> Self {
+                Self { $($name: Table::new(key),)* }
+            }
+
+            /// A command is over.
+            pub(super) fn close_command(&mut self) {
+                $(self.$name.close_command();)*
+            }
+
+            /// Hashes changed rows: of each table, as many as `most` gives for its kind.
+            pub(super) fn settle(&mut self, most: impl Fn(u8) -> usize, row: &mut Vec<u8>) {
+                $(self.$name.settle(most(<$entity as Entity>::KIND), row);)*
+            }
+
+            /// The wrapping sum of the keyed hashes of all rows as they were hashed last.
+            pub(super) fn settled_sum(&self) -> u64 {
+                0_u64$(.wrapping_add(self.$name.settled_sum()))*
+            }
+
+            /// The same of all rows as they are.
+            pub(super) fn sum(&self) -> u64 {
+                0_u64$(.wrapping_add(self.$name.sum()))*
+            }
+
+            /// The same sum, computed from nothing but the rows.
+            #[cfg(test)]
+            pub(super) fn sum_from_scratch(&self) -> u64 {
+                0_u64$(.wrapping_add(self.$name.sum_from_scratch()))*
+            }
+
+            pub(super) fn write(&self, version: u16, to: &mut dyn Write, row: &mut Vec<u8>) -> std::io::Result<()> {
+                $(if version >= $since {
+                    write_table(to, &self.$name, row)?;
+                })*
+                Ok(())
+            }
+
+            pub(super) fn read(
+                version: u16,
+                from: &mut dyn Read,
+                key: HashKey,
+                row: &mut Vec<u8>,
+            ) -> Result<Self, SnapshotError> {
+                Ok(Self { $($name: match version >= $since {
+                    true => read_table(from, key, $title, row)?,
+                    false => Table::new(key),
+                },)* })
+            }
+        }
+
+        $(impl Stored for $entity {
+            fn all(state: &State) -> impl DoubleEndedIterator<Item = &Self> {
+                state.tables.$name.range((Bound::Unbounded, Bound::Unbounded))
+            }
+        })*
+    };
+}
+
+tables! {
+    sites: Site, "sites", since 1;
+    sensors: Sensor, "sensors", since 1;
+    devices: Device, "devices", since 1;
+    findings: Finding, "findings", since 1;
+    /// Nodes whose ids are never used again.
+    retired: RetiredNode, "retired nodes", since 1;
+    /// Starts of sensors that ended long ago.
+    past: PastStart, "past starts", since 1;
+    /// What was published about the security of products.
+    advisories: Advisory, "advisories", since 1;
+    /// Which vulnerabilities are used in attacks, a row for each tenant.
+    exploited: Exploited, "exploited vulnerabilities", since 1;
+    /// What the sensors noticed.
+    incidents: Incident, "incidents", since 1;
+    /// Who changed what.
+    deeds: Deed, "changes by people", since 1;
+    /// Devices that have parts.
+    wholes: Whole, "devices with parts", since 1;
+    /// What people did about exposures.
+    treatments: Treatment, "decisions about exposures", since 1;
+    /// Devices of one maker, model and firmware, as they are counted in this round.
+    kinds: Kind, "kinds of devices", since 1;
+    /// Whom and what devices of one purpose met first.
+    firsts: First, "first times", since 1;
+    /// What people do not want to see.
+    suppressions: Suppression, "suppressions", since 1;
+    /// What devices may do.
+    policies: PolicySet, "policies", since 1;
+    /// Searches for signs of attacks.
+    hunts: Hunt, "hunts", since 1;
+    /// Equipment that hospitals list.
+    assets: Asset, "listed equipment", since 1;
+    /// How likely vulnerabilities are to be used in attacks.
+    scored: ScoredYear, "scores of vulnerabilities", since 1;
+    /// Whose blocks of addresses are, by newer registries.
+    makers: Blocks, "blocks of addresses", since 1;
+    /// Serial numbers, and who says them.
+    specimens: Specimen, "serial numbers", since 1;
+    /// What admits sensors.
+    tokens: Token, "enrolment tokens", since 1;
+    /// Who may ask the API.
+    credentials: Credential, "credentials", since 1;
+    networks: SiteNetwork, "site networks", since 2;
+    bindings: Binding, "address bindings", since 2;
+    aliases: Alias, "aliases", since 2;
+    detection_settings: DetectionSettings, "detection settings", since 2;
+    baseline: Familiar, "baseline", since 2;
+    candidates: Candidate, "baseline candidates", since 2;
+    site_ends: SiteEnd, "site ends", since 2;
+    sessions: super::sessions::Session, "sessions", since 2;
+    policy_revisions: Revision, "policy revisions", since 2;
+    rollouts: Rollout, "policy rollouts", since 2;
+    exempt_hosts: ExemptHosts, "do-not-block lists", since 2;
+    changes: Change, "change feed", since 2;
+    announced: Announced, "announced exposures", since 2;
+    sinks: Sink, "sinks", since 2;
+    shipped: super::shipped::Span, "shipped spans", since 2;
+    finding_contexts: Context, "finding contexts", since 2;
+    finding_members: Member, "devices of findings", since 2;
+    finding_threads: Thread, "finding notes", since 2;
+    advisory_details: AdvisoryDetails, "advisory details", since 2;
+    sboms: StoredSbom, "SBOMs", since 2;
+    recalls: StoredRecall, "recalls", since 2;
+    dispositions: Disposition, "shared dispositions", since 2;
+    searches: Search, "searches", since 2;
+    search_lists: SearchList, "indicator lists", since 2;
+    search_hits: SearchHit, "indicator hits", since 2;
+    /// Imported fingerprint packs.
+    packs: StoredPack, "packs", since 2;
+    lists: List, "equipment lists", since 2;
+    list_entries: ListEntry, "equipment list entries", since 2;
+    listed_devices: ListedDevice, "listed devices", since 2;
+    feeds: FeedPosition, "feed positions", since 2;
+    vendor_approvals: super::remote_access::VendorApproval, "vendor approvals", since 2;
+    weights: RiskWeights, "risk weights", since 2;
+    contacts: SiteContacts, "site contacts", since 2;
+    risk_history: RiskHistory, "risk history", since 2;
+    drills: Drill, "drills", since 2;
+    due_campaigns: DueCampaign, "due campaigns", since 2;
+}

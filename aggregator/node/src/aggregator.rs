@@ -1,0 +1,361 @@
+//! The composition root: opens what is on disk, starts consensus, binds every port, and takes it all
+//! down in order.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use anyhow::Context;
+use quinn::{Endpoint, VarInt};
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use wardmesh_api::access::oidc::Oidc;
+use wardmesh_api::access::tls::TlsFiles;
+use wardmesh_api::access::{AdminToken, SignInSettings};
+use wardmesh_api::metrics::Metrics;
+use wardmesh_api::{http, waiting};
+use wardmesh_common::id::NodeId;
+use wardmesh_common::space::Space;
+use wardmesh_connectors::export::Environment;
+use wardmesh_connectors::history::History;
+use wardmesh_raft::consensus::{Compaction, Consensus, Settings, Timing};
+use wardmesh_raft::snapshot::Snapshots;
+use wardmesh_raft::types::Member;
+use wardmesh_store::Store;
+use wardmesh_store::rollups::{DAY, Retention, Rollups};
+
+use crate::backend::NodeBackend;
+use crate::classifier::Classifier;
+use crate::config::{Config, DeliveryConfig, Extras, HttpConfig, RollupsConfig};
+use crate::dispatcher::Dispatcher;
+use crate::identities::Identities;
+use crate::ingest::enrolment::Registrar;
+use crate::ingest::{Ingest, Live};
+use crate::policy_monitor::PolicyMonitor;
+use crate::replica::Replica;
+use crate::shipper::Shipper;
+use crate::watcher::Watcher;
+use crate::{backfill, backup, divergence, housekeeping, listener};
+
+/// How long sensors' connections may linger so that they learn of the end.
+const GOODBYE_PATIENCE: Duration = Duration::from_millis(500);
+
+/// A running node.
+pub struct Aggregator {
+    consensus: Arc<Consensus>,
+    backend: Arc<dyn http::Backend>,
+    ingest: Endpoint,
+    tasks: Vec<JoinHandle<()>>,
+    stop: watch::Sender<bool>,
+    housekeeping: Arc<AtomicBool>,
+    keeper: Option<std::thread::JoinHandle<()>>,
+}
+
+impl Aggregator {
+    /// Starts a node; returns when every port is bound.
+    ///
+    /// # Errors
+    /// Where a file, an identity or a port cannot be used; the message names it.
+    pub async fn start(config: Config) -> anyhow::Result<Self> {
+        Self::start_with(config, Extras::default()).await
+    }
+
+    /// The same with the configuration's further sections.
+    ///
+    /// # Errors
+    /// As for [`start`](Self::start).
+    pub async fn start_with(config: Config, extras: Extras) -> anyhow::Result<Self> {
+        let history = extras.history.clickhouse.map(History::new).transpose();
+        let history =
+            history.map_err(anyhow::Error::msg).context("history.clickhouse")?.map(Arc::new);
+        let identities = Identities::open(&config)?;
+        // Ports first: a node that cannot be reached should not open its volume.
+        let ingest_endpoint = listener::bind(config.ingest.listen, &identities.ingest)?;
+        let api = bind(config.http.listen, "http.listen").await?;
+        let probes = bind(config.metrics.listen, "metrics.listen").await?;
+        let space = Arc::new(Space::new(config.node.data.clone(), config.disk.into()));
+        let tls = config.http.tls.as_ref().map(TlsFiles::load).transpose();
+        let tls = tls.map_err(anyhow::Error::msg).context("http.tls")?.map(Arc::new);
+        let (api, probes) = waiting::for_room(&space, (api, tls.clone()), probes).await?;
+        let member = member(&config, &api)?;
+        let environment = environment(&config, extras.delivery, &extras.sign_in, &member);
+        let store =
+            open_store(&config, extras.rollups, (identities.node, member.clone()), &space).await?;
+        let replica = Arc::new(Replica::new(Arc::clone(&store)));
+        let settings =
+            settings(&config, &identities, member, (Arc::clone(&store), Arc::clone(&space)));
+        let machine = Arc::clone(&replica);
+        let consensus = Consensus::start(settings, machine).await.context("consensus")?;
+        consensus.serve_history(Arc::clone(&replica) as _);
+        let metrics = Arc::new(Metrics::new());
+        let backend = NodeBackend::new(
+            Arc::clone(&replica),
+            Arc::clone(&consensus),
+            Arc::clone(&metrics),
+            Arc::clone(&space),
+            Arc::clone(&identities.ingest),
+        );
+        let backend = backend.delivering(environment.clone()).with_history(history.clone());
+        let backend: Arc<dyn http::Backend> =
+            Arc::new(guarded(backend, &config.http, extras.sign_in, &metrics)?);
+        let (stop, stopping) = watch::channel(false);
+        let ingest = Ingest {
+            consensus: Arc::clone(&consensus),
+            registry: Arc::clone(&replica) as _,
+            metrics: Arc::clone(&metrics),
+            cluster: identities.cluster.clone(),
+            live: Live::default(),
+        };
+        let registrar = Registrar::new(ingest, Arc::clone(&identities.ingest));
+        let (node, served) = (identities.node, (ingest_endpoint.clone(), Arc::clone(&consensus)));
+        let serve = |listener, tls, router| {
+            let mut stopping = stopping.clone();
+            tokio::spawn(http::serve(listener, tls, router, async move {
+                // The sender lives as long as the node: an error is an end too.
+                let _ = stopping.wait_for(|stop| *stop).await;
+            }))
+        };
+        let backfill = backfill::Backfill {
+            replica: Arc::clone(&replica),
+            consensus: Arc::clone(&consensus),
+            archive_bytes: config.retention.archive_bytes,
+            space: Arc::clone(&space),
+        };
+        let dispatcher = Dispatcher {
+            replica: Arc::clone(&replica),
+            consensus: Arc::clone(&consensus),
+            environment,
+        };
+        let shipper = history.map(|history| Shipper {
+            replica: Arc::clone(&replica),
+            consensus: Arc::clone(&consensus),
+            history,
+            metrics: Arc::clone(&metrics),
+            archive_bytes: config.retention.archive_bytes,
+        });
+        let watcher = Watcher { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) };
+        let classifier =
+            Classifier { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) };
+        let mut tasks = vec![
+            tokio::spawn(classifier.run(stopping.clone())),
+            tokio::spawn(crate::joiner::run(
+                Arc::clone(&replica),
+                Arc::clone(&consensus),
+                stopping.clone(),
+            )),
+            tokio::spawn(dispatcher.run(stopping.clone())),
+            tokio::spawn(backfill.run(stopping.clone())),
+            tokio::spawn(PolicyMonitor::run(
+                Arc::clone(&replica),
+                Arc::clone(&consensus),
+                stopping.clone(),
+            )),
+            tokio::spawn(http::risk_recorder::run(Arc::clone(&backend), stopping.clone())),
+            tokio::spawn(watcher.run(stopping.clone())),
+            tokio::spawn(divergence::monitor(
+                Arc::clone(&replica),
+                Arc::clone(&consensus),
+                Arc::clone(&metrics),
+                stopping.clone(),
+            )),
+            tokio::spawn(identities.keep(served, Arc::clone(&metrics), stopping.clone())),
+            tokio::spawn(listener::accept(ingest_endpoint.clone(), registrar.into(), metrics)),
+            serve(api, tls, http::router(Arc::clone(&backend))),
+            serve(probes.end().await?, None, http::metrics_router(Arc::clone(&backend))),
+        ];
+        tasks.extend(shipper.map(|shipper| tokio::spawn(shipper.run(stopping.clone()))));
+        if let Some(rollups) = store.rollups().cloned() {
+            let retention = Retention {
+                age: DAY * extras.rollups.days.into(),
+                bytes: extras.rollups.max_bytes,
+            };
+            let rules = crate::traffic_rules::run(
+                Arc::clone(&replica),
+                Arc::clone(&consensus),
+                stopping.clone(),
+            );
+            tasks.push(tokio::spawn(rules));
+            let (replica, consensus) = (Arc::clone(&replica), Arc::clone(&consensus));
+            let keeper = backfill::RollupKeeper { replica, consensus, rollups, retention };
+            tasks.push(tokio::spawn(keeper.run(stopping.clone())));
+        }
+        let housekeeping = Arc::new(AtomicBool::new(false));
+        let stop_keeping = Arc::clone(&housekeeping);
+        let keeper = keep_house(&replica, &consensus, &config, (space, stop_keeping))?;
+        tracing::info!(
+            node,
+            ingest = %config.ingest.listen,
+            raft = %config.raft.listen,
+            http = %config.http.listen,
+            "started"
+        );
+        let keeper = Some(keeper);
+        Ok(Self { consensus, backend, ingest: ingest_endpoint, tasks, stop, housekeeping, keeper })
+    }
+
+    /// The node's API for callers in this process.
+    ///
+    /// # Panics
+    /// Outside a Tokio runtime.
+    #[must_use]
+    pub fn api(&self) -> http::LocalApi {
+        http::LocalApi::new(Arc::clone(&self.backend))
+    }
+
+    /// Whether the node's data directory has been admitted to a cluster.
+    #[must_use]
+    pub fn is_admitted(&self) -> bool {
+        self.consensus.cluster().is_some()
+    }
+
+    /// Resolves where the node cannot go on by itself, with the reason.
+    pub async fn failed(&self) -> String {
+        self.consensus.stopped().await
+    }
+
+    /// Hands leadership over, lets sensors and readers finish, and stops.
+    pub async fn shutdown(mut self) {
+        // Sensors first wait for a successor here, which takes less time than to go elsewhere.
+        self.consensus.yield_leadership().await;
+        self.ingest.close(VarInt::from_u32(0), b"draining");
+        self.consensus.shutdown().await;
+        // Every receiver may have gone already.
+        let _ = self.stop.send(true);
+        let _ = tokio::time::timeout(GOODBYE_PATIENCE, self.ingest.wait_idle()).await;
+        for task in self.tasks {
+            // A task that panicked has said so; the node stops all the same.
+            let _ = task.await;
+        }
+        self.housekeeping.store(true, Ordering::Release);
+        if let Some(keeper) = self.keeper.take() {
+            let _ = tokio::task::spawn_blocking(move || keeper.join()).await;
+        }
+    }
+}
+
+/// The same node, which knows whom to let in beside those that the cluster knows.
+fn guarded(
+    backend: NodeBackend,
+    http: &HttpConfig,
+    sign_in: SignInSettings,
+    metrics: &Metrics,
+) -> anyhow::Result<NodeBackend> {
+    if sign_in.trusts_loopback(http.admin_token.is_some()) {
+        metrics.trusts_loopback();
+        tracing::warn!(
+            "http.trust_loopback is on: requests from this host, including those through a local \
+             reverse proxy, are administrators without a token; set http.trust_loopback = false"
+        );
+    }
+    let oidc =
+        http.oidc.as_ref().map(|oidc| Oidc::load_with(oidc, sign_in.oidc.clone())).transpose();
+    let oidc = oidc.map_err(anyhow::Error::msg).context("http.oidc")?;
+    let token = http.admin_token.as_deref().map(AdminToken::load).transpose();
+    let token = token.map_err(anyhow::Error::msg).context("http.admin_token")?;
+    Ok(backend.founded_by(token).trusting(oidc).with_sign_in(sign_in))
+}
+
+async fn bind(address: std::net::SocketAddr, key: &str) -> anyhow::Result<TcpListener> {
+    TcpListener::bind(address)
+        .await
+        .with_context(|| format!("{key} {address}; is another process using the port?"))
+}
+
+async fn open_store(
+    config: &Config,
+    rollups: RollupsConfig,
+    node: (NodeId, Member),
+    space: &Arc<Space>,
+) -> anyhow::Result<Arc<Store>> {
+    let (data, space) = (config.node.data.clone(), Arc::clone(space));
+    let open = move || {
+        backup::take_up(&data, node).context("a restored backup")?;
+        let snapshots = Snapshots::open(&data.join("raft/snapshots"))?;
+        let applied = snapshots.current().and_then(|snapshot| snapshot.meta.last_log_id);
+        let next = applied.map_or(0, |last| last.index + 1);
+        let store = Store::open(&data.join("store"), next)?;
+        if rollups.days > 0 {
+            let folder = data.join(Rollups::FOLDER);
+            let opened = Rollups::open(&folder, Some(Arc::clone(&space)));
+            store.keep_rollups(Arc::new(opened.with_context(|| folder.display().to_string())?));
+        }
+        store.watch(space);
+        Ok(Arc::new(store))
+    };
+    tokio::task::spawn_blocking(open).await?
+}
+
+/// How others reach this node.
+fn member(config: &Config, api: &TcpListener) -> anyhow::Result<Member> {
+    let http_address = match config.http.advertise.as_str() {
+        "" => api.local_addr()?.to_string(),
+        advertise => advertise.to_owned(),
+    };
+    Ok(Member {
+        name: config.node.name.clone(),
+        raft_address: config.raft.advertise.clone(),
+        ingest_address: config.ingest.advertise.clone(),
+        http_address,
+    })
+}
+
+fn environment(
+    config: &Config,
+    delivery: DeliveryConfig,
+    sign_in: &SignInSettings,
+    member: &Member,
+) -> Environment {
+    let scheme = if config.http.tls.is_some() { "https" } else { "http" };
+    let link_url = delivery
+        .link_url
+        .or_else(|| sign_in.public_url.clone())
+        .unwrap_or_else(|| format!("{scheme}://{}", member.http_address));
+    Environment {
+        node: config.node.name.clone(),
+        link_url: link_url.trim_end_matches('/').to_owned(),
+        secrets: delivery.secrets.or_else(|| Some(config.node.data.join(DeliveryConfig::SECRETS))),
+    }
+}
+
+fn settings(
+    config: &Config,
+    identities: &Identities,
+    member: Member,
+    (store, space): (Arc<Store>, Arc<Space>),
+) -> Settings {
+    let unarchived = Arc::clone(&store);
+    Settings {
+        node_id: identities.node,
+        member,
+        data: config.node.data.clone(),
+        raft_listen: config.raft.listen,
+        identity: identities.raft.identity(),
+        timing: Timing::of(Duration::from_millis(config.raft.election_timeout_ms)),
+        lease_reads: config.raft.lease_reads,
+        compaction: Compaction {
+            laggard_bytes: config.retention.laggard_bytes,
+            ..Compaction::every(config.retention.snapshot_entries)
+        },
+        archived_through: Arc::new(move || store.archived_through().unwrap_or(0)),
+        unarchived_bytes: Arc::new(move || unarchived.unarchived_bytes()),
+        space,
+    }
+}
+
+fn keep_house(
+    replica: &Arc<Replica>,
+    consensus: &Arc<Consensus>,
+    config: &Config,
+    (space, stop): (Arc<Space>, Arc<AtomicBool>),
+) -> anyhow::Result<std::thread::JoinHandle<()>> {
+    let (replica, consensus) = (Arc::clone(replica), Arc::clone(consensus));
+    let keeping = housekeeping::Keeping {
+        archive_bytes: config.retention.archive_bytes,
+        unarchived_entries: config.retention.snapshot_entries,
+    };
+    std::thread::Builder::new()
+        .name("housekeeping".to_owned())
+        .spawn(move || housekeeping::run(&replica, &consensus, keeping, (&space, &stop)))
+        .context("the housekeeping thread")
+}

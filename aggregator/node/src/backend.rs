@@ -1,0 +1,357 @@
+//! The node as the HTTP routes see it: each method is one call into consensus, state or store.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use wardmesh_analysis::facets::Facets;
+use wardmesh_api::access::oidc::Oidc;
+use wardmesh_api::access::{AdminToken, SignInSettings};
+use wardmesh_api::http::backend::{
+    Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, Consistency, EventsError,
+    Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
+    ProposeError, ReadError, Reading,
+};
+use wardmesh_api::metrics::Metrics;
+use wardmesh_common::id::TenantId;
+use wardmesh_common::link::receive_buffer_errors;
+use wardmesh_common::space::{Level, Space};
+use wardmesh_common::tls::keeper::Keeper;
+use wardmesh_common::tls::key::Fingerprint;
+use wardmesh_connectors::export::Environment;
+use wardmesh_connectors::history::History;
+use wardmesh_domain::profiling::Library;
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_raft::consensus::{self, Consensus, Status};
+use wardmesh_raft::proposer::Unavailable;
+use wardmesh_store::rollups::Rollups;
+use wardmesh_store::{EventPage, EventQuery, EventRef, Store, StoreError, StoredEvent};
+
+use crate::replica::Replica;
+
+mod founding;
+mod members;
+
+use founding::{Founding, Running};
+
+/// What the routes need of this node.
+pub struct NodeBackend {
+    replica: Arc<Replica>,
+    consensus: Arc<Consensus>,
+    metrics: Arc<Metrics>,
+    space: Arc<Space>,
+    /// Whether this node has once applied all that it knew to be committed.
+    caught_up: AtomicBool,
+    founding: Founding,
+    history: Option<Arc<History>>,
+    keeper: Arc<Keeper>,
+    sign_in: SignInSettings,
+    oidc: Option<Oidc>,
+    delivery: Environment,
+}
+
+impl NodeBackend {
+    /// A view of a running node.
+    #[must_use]
+    pub fn new(
+        replica: Arc<Replica>,
+        consensus: Arc<Consensus>,
+        metrics: Arc<Metrics>,
+        space: Arc<Space>,
+        keeper: Arc<Keeper>,
+    ) -> Self {
+        let (caught_up, founding) = (AtomicBool::new(false), Founding::default());
+        Self {
+            replica,
+            consensus,
+            metrics,
+            space,
+            caught_up,
+            founding,
+            history: None,
+            keeper,
+            sign_in: SignInSettings::default(),
+            oidc: None,
+            delivery: Environment::default(),
+        }
+    }
+
+    pub(crate) fn with_history(self, history: Option<Arc<History>>) -> Self {
+        Self { history, ..self }
+    }
+
+    pub(crate) fn delivering(self, delivery: Environment) -> Self {
+        Self { delivery, ..self }
+    }
+
+    /// The same for a node that takes an identity provider's tokens.
+    #[must_use]
+    pub fn trusting(self, oidc: Option<Oidc>) -> Self {
+        Self { oidc, ..self }
+    }
+
+    pub(crate) fn with_sign_in(self, sign_in: SignInSettings) -> Self {
+        Self { sign_in, ..self }
+    }
+
+    /// The same for a node that was given the token of who may found its cluster from elsewhere.
+    #[must_use]
+    pub fn founded_by(self, token: Option<AdminToken>) -> Self {
+        Self { founding: Founding::by(token), ..self }
+    }
+
+    /// Whether the volume has room for what the others agree on.
+    fn disk(&self) -> Check {
+        let (level, free) = (self.space.level(), self.space.room().free);
+        let detail = match level {
+            Level::Ample => String::new(),
+            level => {
+                let (folder, level) = (self.space.folder().display(), level.as_str());
+                format!("{folder} has {free} bytes left ({level}): free space or enlarge it")
+            }
+        };
+        Check { name: "disk", ok: level >= Level::Low, detail }
+    }
+}
+
+impl NodeBackend {
+    /// Reads the store, which waits for disks.
+    async fn scan<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Store, &Replica) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, EventsError> {
+        let replica = Arc::clone(&self.replica);
+        let scan = move || read(replica.store(), &replica);
+        let unavailable = |reason: String| EventsError::Unavailable { reason };
+        let scanned = tokio::task::spawn_blocking(scan).await;
+        let read = scanned.map_err(|cause| unavailable(cause.to_string()))?;
+        read.map_err(|cause| {
+            // Other nodes have it whole: this one must not go on as if nothing were.
+            if cause.is_damage() {
+                self.consensus.stop(cause.to_string());
+            }
+            unavailable(cause.to_string())
+        })
+    }
+}
+
+impl Backend for NodeBackend {
+    fn ready_to_read(&self, wanted: Consistency) -> BoxFuture<'_, Result<Freshness, ReadError>> {
+        Box::pin(async move {
+            let wanted = match wanted {
+                Consistency::Local => consensus::Consistency::Local,
+                Consistency::Leader => consensus::Consistency::Leader,
+                Consistency::Linearizable => consensus::Consistency::Linearizable,
+            };
+            let read = self.consensus.read_index(wanted).await;
+            let status = self.consensus.status();
+            let last_contact = status.last_leader_contact;
+            match read {
+                Ok(_) => Ok(Freshness { leader: status.leader.map(|(id, _)| id), last_contact }),
+                Err(consensus::ReadError::Behind { .. }) => Err(ReadError::TimedOut),
+                Err(_) => Err(ReadError::NoLeader { last_contact }),
+            }
+        })
+    }
+
+    fn state(&self) -> Reading<'_> {
+        Box::new(self.replica.state())
+    }
+
+    fn library(&self) -> Arc<Library> {
+        Arc::clone(self.replica.library())
+    }
+
+    fn facets(&self) -> Option<&Facets> {
+        Some(self.replica.facets())
+    }
+
+    fn rollups(&self) -> Option<&Rollups> {
+        self.replica.store().rollups().map(Arc::as_ref)
+    }
+
+    fn store(&self) -> Option<&Store> {
+        Some(self.replica.store())
+    }
+
+    fn history(&self) -> Option<&History> {
+        self.history.as_deref()
+    }
+
+    fn events(&self, query: EventQuery) -> BoxFuture<'_, Result<EventPage, EventsError>> {
+        let log = self.consensus.log();
+        Box::pin(self.scan(move |store, replica| store.events(&query, &log, replica)))
+    }
+
+    fn event(
+        &self,
+        tenant: TenantId,
+        at: EventRef,
+    ) -> BoxFuture<'_, Result<Option<StoredEvent>, EventsError>> {
+        let log = self.consensus.log();
+        Box::pin(self.scan(move |store, replica| store.event(&tenant, at, &log, replica)))
+    }
+
+    fn propose(&self, action: Action) -> BoxFuture<'_, Result<(Receipt, u64), ProposeError>> {
+        Box::pin(async move { self.consensus.propose(action).await.map_err(not_agreed) })
+    }
+
+    fn status(&self) -> ClusterStatus {
+        let Status { node_id, leader, term, committed, applied, voters, members, .. } =
+            self.consensus.status();
+        let members = members.into_iter().map(|(id, of)| member(id, of, voters.contains(&id)));
+        let leader = leader.map(|(id, _)| id);
+        ClusterStatus { node_id, leader, term, committed, applied, members: members.collect() }
+    }
+
+    fn members(&self) -> BoxFuture<'_, Vec<MemberStatus>> {
+        Box::pin(async move {
+            let leader = self.consensus.status().leader.map(|(id, _)| id);
+            let members = self.consensus.members().await;
+            let view = |asked: consensus::MemberStatus| {
+                let said = asked.status.ok();
+                MemberStatus {
+                    leads: leader == Some(asked.node_id),
+                    matched: said.as_ref().map(|status| status.applied),
+                    last_contact: said.as_ref().map(|_| Duration::ZERO),
+                    clock_offset: said.as_ref().map(|_| asked.clock_offset),
+                    version: said.map(|status| status.version),
+                    member: member(asked.node_id, asked.member, asked.voter),
+                }
+            };
+            members.into_iter().map(view).collect()
+        })
+    }
+
+    fn certifies(&self) -> Option<Fingerprint> {
+        Some(self.keeper.authority()?.fingerprint())
+    }
+
+    fn sign_in(&self) -> SignInSettings {
+        self.sign_in.clone()
+    }
+
+    fn oidc(&self) -> Option<&Oidc> {
+        self.oidc.as_ref()
+    }
+
+    fn founder(&self) -> Option<[u8; 32]> {
+        self.founding.founder()
+    }
+
+    fn initialise(&self, request: InitRequest) -> BoxFuture<'_, Result<Founded, InitError>> {
+        Box::pin(async move {
+            let node = Running { consensus: &self.consensus, replica: &self.replica };
+            self.founding.ask(&node, &request).await
+        })
+    }
+
+    fn change_members(
+        &self,
+        change: MemberChange,
+    ) -> BoxFuture<'_, Result<MemberChanged, ChangeFailure>> {
+        Box::pin(members::change(&self.consensus, change))
+    }
+
+    fn snapshot(&self) -> BoxFuture<'_, Result<u64, ProposeError>> {
+        Box::pin(async move {
+            self.consensus.snapshot_and_purge().await.map_err(not_agreed)?;
+            Ok(self.consensus.status().snapshot)
+        })
+    }
+
+    fn backup(&self, index: u64) -> BoxFuture<'_, Result<Backup, ProposeError>> {
+        let newest = move || {
+            let newest = self.consensus.newest_snapshot()?;
+            let reached = newest.meta.last_log_id.map_or(0, |last| last.index);
+            let (length, file) = (newest.snapshot.length(), newest.snapshot);
+            let file = Arc::new(move |buffer: &mut [u8], offset| file.read_at(buffer, offset));
+            (reached >= index).then_some(Backup { index: reached, length, file })
+        };
+        Box::pin(async move {
+            if let Some(backup) = newest() {
+                return Ok(backup);
+            }
+            self.consensus.snapshot_and_purge().await.map_err(not_agreed)?;
+            newest().ok_or(ProposeError::TimedOut)
+        })
+    }
+
+    fn delivery(&self) -> Environment {
+        self.delivery.clone()
+    }
+
+    fn render_metrics(&self) -> String {
+        let (status, counts) = (self.consensus.status(), self.consensus.counts());
+        let gauges = &self.metrics.raft;
+        let leader = status.leader.as_ref().map(|(id, _)| *id);
+        gauges.has_leader.set(i64::from(leader.is_some()));
+        gauges.is_leader.set(i64::from(leader == Some(status.node_id)));
+        gauges.term.set(status.term);
+        gauges.commit_index.set(status.committed);
+        gauges.applied_index.set(status.applied);
+        gauges.queued_bytes.set(counts.queued_bytes as u64);
+        gauges.volume.set(&self.space.room());
+        gauges.udp_errors.set(receive_buffer_errors().unwrap_or_default());
+        gauges.store_bytes.set(self.replica.store().archive().bytes());
+        let state = self.replica.state();
+        gauges.devices.set(state.device_count() as u64);
+        let (untaken, open) = state.open_findings();
+        gauges.findings_open.set(open);
+        self.metrics.findings(&untaken);
+        gauges.refused.set(state.devices_refused() + state.findings_refused());
+        drop(state);
+        self.metrics.render()
+    }
+
+    fn answered(&self, answer: &Answered<'_>) {
+        let Answered { route, method, status, elapsed, .. } = *answer;
+        self.metrics.requested(route, method, status, elapsed);
+    }
+
+    fn readiness(&self) -> Vec<Check> {
+        let status = self.consensus.status();
+        let founded = self.replica.state().cluster().is_some();
+        let leader = status.leader.is_some();
+        let detail = match (founded, leader) {
+            (false, _) => {
+                "no cluster yet: create one with 'wardmesh cluster init', or join one by running \
+                 'wardmesh cluster add' or 'wardmesh cluster replace' on an existing member"
+            }
+            (true, false) => "no known leader",
+            (true, true) => "",
+        };
+        // Latched: a node that falls behind for a moment still serves what it has.
+        let behind = status.committed.saturating_sub(status.applied);
+        if leader && status.committed > 0 && behind == 0 {
+            self.caught_up.store(true, Ordering::Release);
+        }
+        let fault = self.consensus.fault();
+        let caught_up = self.caught_up.load(Ordering::Acquire);
+        let lag = if caught_up { String::new() } else { format!("{behind} entries to apply") };
+        vec![
+            Check { name: "cluster", ok: founded, detail: detail.to_owned() },
+            Check { name: "raft", ok: leader, detail: detail.to_owned() },
+            Check { name: "volume", ok: fault.is_none(), detail: fault.unwrap_or_default() },
+            Check { name: "caught-up", ok: caught_up, detail: lag },
+            self.disk(),
+        ]
+    }
+}
+
+fn member(id: u64, member: wardmesh_raft::types::Member, voter: bool) -> Member {
+    let wardmesh_raft::types::Member { name, raft_address, ingest_address, http_address } = member;
+    Member { id, name, raft_address, ingest_address, http_address, voter }
+}
+
+fn not_agreed(cause: Unavailable) -> ProposeError {
+    match cause {
+        Unavailable::Overloaded { retry_after } => ProposeError::Overloaded { retry_after },
+        Unavailable::DiskFull { why, retry_after } => ProposeError::DiskFull { why, retry_after },
+        Unavailable::NoLeader { .. } | Unavailable::Stopped(_) => ProposeError::NoLeader,
+        Unavailable::TooLong { .. } => ProposeError::TooLong(cause.to_string()),
+        Unavailable::Unknown(_) => ProposeError::TimedOut,
+    }
+}

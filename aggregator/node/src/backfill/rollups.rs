@@ -1,0 +1,145 @@
+//! The task that keeps a node's rollups complete and compact. Missing traffic comes from a peer, or else from the archive.
+
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+use wardmesh_common::id::NodeId;
+use wardmesh_domain::state::flows::Replay;
+use wardmesh_raft::consensus::Consensus;
+use wardmesh_raft::rpc::{HISTORY_BYTES_MAX, HistoryName};
+use wardmesh_store::rollups::{Manifest, Retention, Rollups};
+
+use super::{BYTES_PER_SECOND_MAX, blocking, open};
+use crate::replica::{ROLLUP_FILES, Replica};
+
+const PERIOD: Duration = Duration::from_millis(500);
+
+/// The pause after a failure, such as a full disk.
+const RETRY: Duration = Duration::from_secs(10);
+
+/// Peers that had nothing to give are asked less and less often, down to this.
+const ASK_PERIOD_MAX: Duration = Duration::from_mins(10);
+
+#[derive(Clone)]
+pub(crate) struct RollupKeeper {
+    pub(crate) replica: Arc<Replica>,
+    pub(crate) consensus: Arc<Consensus>,
+    pub(crate) rollups: Arc<Rollups>,
+    pub(crate) retention: Retention,
+}
+
+impl RollupKeeper {
+    /// Works until `stop` turns true. Copying and rebuilding take turns, so they never add the same entry.
+    pub(crate) async fn run(self, mut stop: watch::Receiver<bool>) {
+        let (mut replay, mut ask_at, mut ask_period) = (Replay::default(), Instant::now(), PERIOD);
+        loop {
+            if !self.rollups.needs_peer(self.replica.store().history_from()) {
+                ask_period = PERIOD;
+            } else if Instant::now() >= ask_at {
+                tokio::select! {
+                    _ = stop.wait_for(|stop| *stop) => return,
+                    () = self.ask_peers() => {}
+                }
+                ask_period = ASK_PERIOD_MAX.min(ask_period * 2);
+                ask_at = Instant::now() + ask_period;
+            }
+            let (keeper, began) = (self.clone(), Instant::now());
+            let Ok((done, kept)) = blocking(move || (keeper.step(&mut replay), replay)).await
+            else {
+                return;
+            };
+            let pause;
+            (pause, replay) = match done {
+                // Half a core at most.
+                Ok(true) => (began.elapsed(), kept),
+                Ok(false) => (PERIOD, Replay::default()),
+                Err(cause) => {
+                    tracing::warn!(%cause, "the traffic rollups cannot be updated now");
+                    (RETRY, Replay::default())
+                }
+            };
+            tokio::select! {
+                _ = stop.wait_for(|stop| *stop) => return,
+                () = sleep(pause) => {}
+            }
+        }
+    }
+
+    /// Returns whether there is more to do.
+    fn step(&self, replay: &mut Replay) -> io::Result<bool> {
+        let now = self.replica.state().at();
+        let merged = self.rollups.maintain(now, self.retention)?;
+        Ok(self.replica.store().rebuild_rollups(
+            &self.consensus.log(),
+            || self.replica.state(),
+            replay,
+        )? || merged)
+    }
+
+    async fn ask_peers(&self) {
+        let (status, from) = (self.consensus.status(), self.replica.store().history_from());
+        let mut is_settled = true;
+        for peer in status.members.into_keys().filter(|id| *id != status.node_id) {
+            // A node of an earlier release has no such file.
+            let Ok(manifest) = self.manifest(peer).await else { continue };
+            if self.rollups.gains_from(&manifest, from) {
+                match self.copy(peer, manifest).await {
+                    Ok(true) => return tracing::info!(peer, "copied the traffic rollups"),
+                    Ok(false) => {}
+                    Err(cause) => {
+                        is_settled = false;
+                        tracing::warn!(peer, %cause, "the traffic rollups cannot be copied now");
+                    }
+                }
+            }
+        }
+        let rollups = Arc::clone(&self.rollups);
+        if is_settled && let Ok(Err(cause)) = blocking(move || rollups.settle(from)).await {
+            tracing::warn!(%cause, "the rollup manifest cannot be written");
+        }
+    }
+
+    async fn read(&self, peer: NodeId, id: u64, offset: u64) -> io::Result<Bytes> {
+        let name = HistoryName { first: ROLLUP_FILES, through: id };
+        self.consensus.history_bytes(peer, name, offset).await.map_err(io::Error::other)
+    }
+
+    async fn manifest(&self, peer: NodeId) -> io::Result<Manifest> {
+        let mut bytes = Vec::new();
+        loop {
+            let part = self.read(peer, Rollups::MANIFEST, bytes.len() as u64).await?;
+            bytes.extend_from_slice(&part);
+            if part.len() < HISTORY_BYTES_MAX || bytes.len() > Manifest::BYTES_MAX {
+                return Manifest::decode(&bytes);
+            }
+        }
+    }
+
+    /// Downloads resume where an earlier attempt ended. The newest files come first, because the peer merges them soonest.
+    async fn copy(&self, peer: NodeId, manifest: Manifest) -> io::Result<bool> {
+        for (id, bytes) in manifest.files.iter().rev().copied() {
+            let rollups = Arc::clone(&self.rollups);
+            let opening =
+                move || rollups.fetched_path(id, bytes)?.map(|path| open(&path, bytes)).transpose();
+            let Some((mut out, mut offset)) = blocking(opening).await?? else { continue };
+            while offset < bytes {
+                let part = self.read(peer, id, offset).await?;
+                if part.is_empty() {
+                    return Err(io::ErrorKind::UnexpectedEof.into());
+                }
+                offset += part.len() as u64;
+                sleep(Duration::from_secs_f64(part.len() as f64 / BYTES_PER_SECOND_MAX as f64))
+                    .await;
+                out = blocking(move || out.write_all(&part).map(|()| out)).await??;
+            }
+            blocking(move || out.sync_all()).await??;
+        }
+        let keeper = self.clone();
+        blocking(move || keeper.rollups.adopt(manifest, || keeper.replica.store().history_from()))
+            .await?
+    }
+}

@@ -1,0 +1,434 @@
+//! Backups: a snapshot that was carried away is read, checked, and made the beginning of a new cluster.
+//!
+//! Only a node knows its id and its addresses. So [`restore`] merely lays the file on the volume, and the
+//! node's next start takes it up; until then nothing has changed, and a try that is cut short is begun anew.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use serde::Serialize;
+use wardmesh_common::id::{ClusterId, NodeId};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::effects::AppliedBatch;
+use wardmesh_domain::state::snapshot::Picture;
+use wardmesh_raft::refound;
+use wardmesh_raft::salvage::salvage;
+use wardmesh_raft::snapshot::SnapshotFile;
+use wardmesh_raft::state_machine::Frozen;
+use wardmesh_raft::types::{Member, Snapshot, SnapshotMeta};
+use wardmesh_store::StoreError;
+use wardmesh_store::archive::ArchiveBackup;
+use wardmesh_store::rollups::{Bundle, Rollups};
+
+use crate::replica::{Replica, Rows};
+
+/// What the name of a restored backup begins with on a volume; the new cluster's id follows.
+const RESTORED: &str = "restored-";
+
+/// What it ends with.
+const ENDING: &str = ".snapshot";
+
+/// Log indexes that are left out after a backup. The old cluster gave those that followed to events that are
+/// lost now: whoever reads on from one of them must not wait until its number comes again. At a thousand
+/// entries a second it takes eleven days to give so many.
+const LEAP: u64 = 1_000_000_000;
+
+/// What a backup holds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Contents {
+    /// The UUID of the cluster that it is of.
+    pub cluster: String,
+    /// The last log index in it.
+    pub index: u64,
+    /// The term of that entry.
+    pub term: u64,
+    /// The time that the cluster had agreed on by then, RFC 3339.
+    pub taken_at: String,
+    /// The state's digest, computed anew from all that it holds: 16 hexadecimal digits.
+    pub digest: String,
+    /// Which rules hold in it.
+    pub apply_version: u16,
+    /// The members by then: id, name and Raft address.
+    pub members: Vec<String>,
+    /// Facilities.
+    pub sites: usize,
+    /// Capture agents.
+    pub sensors: usize,
+    /// Devices.
+    pub devices: usize,
+    /// Findings that are neither resolved nor suppressed.
+    pub findings_open: usize,
+    /// Bytes of the file.
+    pub bytes: u64,
+}
+
+/// Reads all bytes of a backup and holds them against its checksums, in little memory; its last log index.
+/// Blocking.
+///
+/// # Errors
+/// The disk's; `InvalidData` with file and offset where it is damaged; `Unsupported` where a newer build
+/// wrote it.
+pub fn check(file: &Path) -> io::Result<u64> {
+    let Snapshot { meta, snapshot } = SnapshotFile::open(file)?;
+    io::copy(&mut snapshot.state()?, &mut io::sink())?;
+    Ok(last_index(&meta))
+}
+
+/// Reads a backup as a node would that starts with it, in as much memory, and says what is in it. Blocking.
+///
+/// # Errors
+/// Those of [`check`], and where the state in it is not the one that was written.
+pub fn examine(file: &Path) -> io::Result<Contents> {
+    let (meta, state) = read(file)?;
+    let members = meta.last_membership.nodes().map(|(id, member)| format!("{id} {member}"));
+    Ok(Contents {
+        cluster: state.cluster().unwrap_or_default().to_string(),
+        index: state.applied(),
+        term: meta.last_log_id.map_or(0, |last| last.leader_id.term),
+        taken_at: state.at().to_rfc3339_millis(),
+        digest: format!("{:016x}", state.whole_digest()),
+        apply_version: state.apply_version(),
+        members: members.collect(),
+        sites: state.site_count(),
+        sensors: state.sensor_count(),
+        devices: state.device_count(),
+        findings_open: state.pending_finding_count(),
+        bytes: fs::metadata(file)?.len(),
+    })
+}
+
+/// The file beside a backup that holds its traffic rollups, if they were saved.
+#[must_use]
+pub fn rollups_path(file: &Path) -> PathBuf {
+    beside(file, ".rollups")
+}
+
+/// Checks every byte of a file of rollups, and returns the cluster that it is of. Blocking.
+///
+/// # Errors
+/// The disk's; `InvalidData` if it is damaged.
+pub fn check_rollups(file: &Path) -> io::Result<ClusterId> {
+    Bundle::check(file)
+}
+
+/// Whether a backup has rollups beside it. Blocking.
+///
+/// # Errors
+/// They are damaged, or of another cluster.
+pub fn has_rollups(file: &Path, contents: &Contents) -> io::Result<bool> {
+    let path = rollups_path(file);
+    let fault = match check_rollups(&path) {
+        Ok(cluster) if cluster.to_string() == contents.cluster => return Ok(true),
+        Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(false),
+        Ok(cluster) => format!("the rollups are of another cluster, {cluster}"),
+        Err(cause) => cause.to_string(),
+    };
+    Err(io::Error::new(
+        io::ErrorKind::InvalidData,
+        format!("{fault}; move {} away to go on without traffic history", path.display()),
+    ))
+}
+
+fn read(file: &Path) -> io::Result<(SnapshotMeta, State)> {
+    let Snapshot { meta, snapshot } = SnapshotFile::open(file)?;
+    let named =
+        |cause: io::Error| io::Error::new(cause.kind(), format!("{}: {cause}", file.display()));
+    let state = State::read_to_end(&mut snapshot.state()?).map_err(named)?;
+    if state.applied() != last_index(&meta) || state.cluster().is_none() {
+        let what = "it holds no state of a cluster as of its last entry";
+        return Err(named(io::Error::new(io::ErrorKind::InvalidData, what)));
+    }
+    Ok((meta, state))
+}
+
+fn last_index(meta: &SnapshotMeta) -> u64 {
+    meta.last_log_id.map_or(0, |last| last.index)
+}
+
+/// Makes a backup of what a stopped node's volume holds, where a majority of the nodes is lost for good; what is in it.
+///
+/// # Errors
+/// The disk's, `WouldBlock` where the node runs, and whatever is damaged on its volume; then `file` is as it was.
+pub fn recover(data: &Path, file: &Path) -> io::Result<Contents> {
+    let drafts = beside(file, ".drafts");
+    let replica = Arc::new(Replica::new(Arc::new(Unkept)));
+    let recovered = salvage(data, &drafts, replica).and_then(|salvaged| {
+        let contents = examine(salvaged.path())?;
+        copy_private(salvaged.path(), file)?;
+        Ok(contents)
+    });
+    let removed = fs::remove_dir_all(&drafts);
+    recovered.and_then(|contents| removed.map(|()| contents))
+}
+
+fn beside(file: &Path, ending: &str) -> PathBuf {
+    let mut name = file.as_os_str().to_owned();
+    name.push(ending);
+    name.into()
+}
+
+/// Single events are not in a backup.
+struct Unkept;
+
+impl Rows for Unkept {
+    fn commit(&self, _: u64, _: Vec<AppliedBatch>) {}
+}
+
+/// Copies a file that has the hashes of credentials in it, whole or not at all. Blocking.
+fn copy_private(from: &Path, to: &Path) -> io::Result<()> {
+    let draft = beside(to, ".draft");
+    match fs::remove_file(&draft) {
+        Err(cause) if cause.kind() != io::ErrorKind::NotFound => return Err(cause),
+        _ => {}
+    }
+    let mut copy = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&draft)?;
+    io::copy(&mut File::open(from)?, &mut copy)?;
+    copy.sync_all()?;
+    fs::rename(&draft, to)
+}
+
+/// Lays a backup on a volume that belongs to no cluster, for the node that starts there next; what is in it,
+/// and the id of the cluster that will begin with it. Blocking.
+///
+/// # Errors
+/// Those of [`examine`]; the volume's, also where it is not empty: then nothing has changed.
+pub fn restore(file: &Path, data: &Path) -> io::Result<(Contents, ClusterId)> {
+    restore_with_archive(file, data, None)
+}
+
+/// Like [`restore`], with the events from a folder of archive backups. Blocking.
+///
+/// # Errors
+/// Also those of [`open_archive`], and damage in any file that is needed.
+pub fn restore_with_archive(
+    file: &Path,
+    data: &Path,
+    archive: Option<&Path>,
+) -> io::Result<(Contents, ClusterId)> {
+    let contents = examine(file)?;
+    let archive = archive.map(|root| open_archive(root, &contents)).transpose()?;
+    let with_rollups = has_rollups(file, &contents)?;
+    fs::create_dir_all(data)?;
+    refound::check_vacant(data)?;
+    if let Some((earlier, _)) = restored(data)? {
+        let what = format!("{} is there already: start the node, or remove it", earlier.display());
+        return Err(io::Error::new(io::ErrorKind::AlreadyExists, what));
+    }
+    if let Some(archive) = archive {
+        restore_archive(&archive, contents.index, &data.join("store"))?;
+    }
+    if with_rollups {
+        Bundle::unpack(
+            &rollups_path(file),
+            &data.join(Rollups::FOLDER),
+            contents.index.saturating_add(LEAP),
+        )?;
+    }
+    let mut drawn = [0; 16];
+    let drawing = getrandom::fill(&mut drawn);
+    drawing.map_err(|cause| io::Error::other(cause.to_string()))?;
+    let cluster = ClusterId::from_random(drawn);
+    copy_private(file, &data.join(format!("{RESTORED}{cluster}{ENDING}")))?;
+    File::open(data)?.sync_all()?;
+    Ok((contents, cluster))
+}
+
+/// Opens the archive backup that belongs to a snapshot. Blocking.
+///
+/// # Errors
+/// If `root` holds no events of the snapshot's cluster from before the snapshot.
+pub fn open_archive(root: &Path, contents: &Contents) -> io::Result<ArchiveBackup> {
+    let Contents { cluster, index, .. } = contents;
+    match ArchiveBackup::open(root, cluster.parse().map_err(io::Error::other)?) {
+        Ok(backup) if backup.files().iter().any(|file| file.first <= *index) => Ok(backup),
+        Err(cause) if !cause.is_not_found() => Err(archive_error(cause)),
+        _ => Err(io::Error::other(format!(
+            "{} holds no archive of cluster {cluster} up to log index {index}: name the folder \
+             that 'snapshot save --archive' wrote",
+            root.display()
+        ))),
+    }
+}
+
+/// Words an error for a backup: the store's own advice is about a node's volume.
+#[must_use]
+pub fn archive_error(cause: StoreError) -> io::Error {
+    let StoreError::Corrupt { path, offset, what } = cause else { return cause.into() };
+    let advice = "remove the file; the next backup fetches it again if the cluster still has it";
+    io::Error::new(
+        io::ErrorKind::InvalidData,
+        format!("{} is damaged at byte {offset}: {what}; {advice}", path.display()),
+    )
+}
+
+/// The archive appears whole or not at all.
+fn restore_archive(backup: &ArchiveBackup, index: u64, store: &Path) -> io::Result<()> {
+    let (draft, folder) =
+        (std::path::absolute(store.join("archive.draft"))?, store.join("archive"));
+    if fs::read_dir(&folder).is_ok_and(|mut files| files.next().is_some()) {
+        let what = format!("{} is not empty: restore onto an empty volume", folder.display());
+        return Err(io::Error::new(io::ErrorKind::AlreadyExists, what));
+    }
+    if draft.exists() {
+        fs::remove_dir_all(&draft)?;
+    }
+    let resumed = (index.saturating_add(LEAP), wardmesh_common::clock::now());
+    if let Err(cause) = backup.restore(&draft, index, resumed) {
+        // The next attempt removes whatever is left.
+        let _ = fs::remove_dir_all(&draft);
+        return Err(archive_error(cause));
+    }
+    fs::rename(draft, folder)?;
+    File::open(store)?.sync_all()
+}
+
+/// The backup that was laid on a volume, and the id of the cluster that is to begin with it.
+fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
+    let entries = match fs::read_dir(data) {
+        Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(None),
+        entries => entries?,
+    };
+    for entry in entries {
+        let path = entry?.path();
+        let name = path.file_name().and_then(|name| name.to_str());
+        let cluster = name.and_then(|name| name.strip_prefix(RESTORED)?.strip_suffix(ENDING));
+        if let Some(cluster) = cluster.and_then(|id| id.parse().ok()) {
+            return Ok(Some((path, cluster)));
+        }
+    }
+    Ok(None)
+}
+
+/// Makes a node that starts the only member of a new cluster, where a backup was restored on its volume.
+/// Blocking.
+///
+/// # Errors
+/// The disk's, and whatever is wrong with the backup or in its way; the next start tries again.
+pub fn take_up(data: &Path, (node, member): (NodeId, Member)) -> io::Result<()> {
+    let Some((path, cluster)) = restored(data)? else { return Ok(()) };
+    let (meta, state) = read(&path)?;
+    if state.retired(node).is_some() {
+        let what = format!(
+            "node {node} was removed from the cluster that {} is of: give this node another id",
+            path.display()
+        );
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, what));
+    }
+    let (from, index) = (state.applied(), state.applied().saturating_add(LEAP));
+    let state = Whole(state.refounded(cluster, index).picture());
+    refound::begin(data, (node, member), cluster, (&meta, index), &state)?;
+    // From here on the node has it: what it promises next must not be thrown away for it again.
+    fs::remove_file(&path)?;
+    File::open(data)?.sync_all()?;
+    tracing::info!(%cluster, from, index, "a new cluster begins with a backup: others join it empty");
+    Ok(())
+}
+
+/// A state that is to be written down.
+struct Whole(Picture);
+
+impl Frozen for Whole {
+    fn apply_version(&self) -> u16 {
+        self.0.apply_version()
+    }
+
+    fn write(&self, out: &mut dyn Write) -> io::Result<()> {
+        self.0.write(out).map_err(io::Error::other)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+
+    use std::collections::BTreeMap;
+
+    use tempfile::TempDir;
+    use wardmesh_domain::state::testkit::{Fleet, sighting};
+    use wardmesh_raft::snapshot::Snapshots;
+    use wardmesh_raft::types::{LeaderId, LogId, Membership, StoredMembership};
+
+    use super::*;
+
+    fn member(name: &str) -> Member {
+        Member { name: name.to_owned(), ..Member::default() }
+    }
+
+    /// A snapshot of a fleet with one device, by a cluster of two nodes.
+    fn backup(folder: &TempDir) -> (PathBuf, Fleet) {
+        let mut fleet = Fleet::at(&["east"]);
+        let mut feed = fleet.feed(1);
+        fleet.hear(&mut feed, &[sighting("00:03:b1:00:00:01", 1)]);
+        let members = BTreeMap::from([(1, member("agg-1")), (2, member("agg-2"))]);
+        let membership = Membership::new(vec![[1, 2].into()], members).unwrap();
+        let last = LogId::new(LeaderId { term: 7, node_id: 2 }, fleet.state.applied());
+        let last_membership = StoredMembership::new(Some(last), membership);
+        let meta = SnapshotMeta { last_log_id: Some(last), last_membership };
+        let snapshots = Snapshots::open(&folder.path().join("old")).unwrap();
+        let written = snapshots.write(&meta, &Whole(fleet.state.picture())).unwrap();
+        (written.snapshot.path().to_owned(), fleet)
+    }
+
+    #[test]
+    fn a_backup_says_what_is_in_it_and_no_changed_byte_gets_through() {
+        let folder = tempfile::tempdir().unwrap();
+        let (file, fleet) = backup(&folder);
+        let contents = examine(&file).unwrap();
+        assert_eq!((contents.term, contents.index), (7, fleet.state.applied()));
+        assert_eq!((contents.sites, contents.sensors, contents.devices), (1, 1, 1));
+        assert_eq!(contents.digest, format!("{:016x}", fleet.state.whole_digest()));
+        assert_eq!(check(&file).unwrap(), contents.index);
+        let whole = fs::read(&file).unwrap();
+        for at in (0..whole.len()).step_by(97) {
+            let mut bytes = whole.clone();
+            bytes[at] ^= 1;
+            fs::write(&file, &bytes).unwrap();
+            assert!(check(&file).is_err() && examine(&file).is_err(), "byte {at}");
+        }
+        fs::write(&file, &whole[..whole.len() / 2]).unwrap();
+        assert!(restore(&file, &folder.path().join("new")).is_err());
+        assert!(!folder.path().join("new").exists(), "nothing was begun");
+    }
+
+    #[test]
+    fn one_node_goes_on_with_a_backup_under_another_clusters_id() {
+        let folder = tempfile::tempdir().unwrap();
+        let (file, fleet) = backup(&folder);
+        let data = folder.path().join("new");
+        let (contents, cluster) = restore(&file, &data).unwrap();
+        assert_ne!(contents.cluster, cluster.to_string());
+        let again = restore(&file, &data).unwrap_err().to_string();
+        assert!(again.contains("is there already"), "{again}");
+        take_up(&data, (1, member("new"))).unwrap();
+        take_up(&data, (1, member("new"))).unwrap();
+        let begun = Snapshots::open(&data.join("raft/snapshots")).unwrap().current().unwrap();
+        let nodes = begun.meta.last_membership.nodes().map(|(id, node)| (*id, node.name.as_str()));
+        assert_eq!(nodes.collect::<Vec<_>>(), [(1, "new")]);
+        let (_, state) = read(begun.snapshot.path()).unwrap();
+        assert_eq!((state.cluster(), state.applied()), (Some(cluster), contents.index + LEAP));
+        assert_eq!(format!("{:016x}", state.digest().value), contents.digest);
+        assert_eq!(state.device_count(), fleet.state.device_count());
+        let taken = restore(&file, &data).unwrap_err().to_string();
+        assert!(taken.contains(&format!("belongs to cluster {cluster}")), "{taken}");
+    }
+
+    #[test]
+    fn who_left_the_old_cluster_does_not_begin_the_new_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let (file, mut fleet) = backup(&folder);
+        let Snapshot { mut meta, .. } = SnapshotFile::open(&file).unwrap();
+        let index = fleet.state.applied() + 1;
+        fleet.state.reconfigure(index, &[3]);
+        meta.last_log_id = Some(LogId::new(LeaderId { term: 7, node_id: 2 }, index));
+        let snapshots = Snapshots::open(&folder.path().join("later")).unwrap();
+        let later = snapshots.write(&meta, &Whole(fleet.state.picture())).unwrap();
+        let data = folder.path().join("new");
+        restore(later.snapshot.path(), &data).unwrap();
+        let refused = take_up(&data, (3, member("back"))).unwrap_err().to_string();
+        assert!(refused.contains("give this node another id"), "{refused}");
+        take_up(&data, (4, member("fresh"))).unwrap();
+    }
+}

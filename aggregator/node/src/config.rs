@@ -1,0 +1,289 @@
+//! The node's configuration: the sum of its parts' structs.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+use wardmesh_common::config::{ConfigError, Layers, check_address};
+use wardmesh_common::id::NodeId;
+use wardmesh_common::space::Limits;
+use wardmesh_common::telemetry::LogConfig;
+
+mod delivery;
+mod endpoint;
+mod file;
+mod history;
+mod http;
+
+pub use delivery::DeliveryConfig;
+pub use endpoint::{EndpointConfig, RaftConfig};
+pub use file::{Extras, RollupsConfig};
+
+use wardmesh_api::access::AdminToken;
+use wardmesh_api::access::oidc::{Oidc, OidcConfig};
+use wardmesh_api::access::tls::TlsFiles;
+
+/// Everything that can be configured, except the [`Extras`].
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(from = "file::File")]
+pub struct Config {
+    /// Who this node is.
+    pub node: NodeConfig,
+    /// Where sensors come in.
+    pub ingest: EndpointConfig,
+    /// Where the other nodes come in; its own port and its own authority.
+    pub raft: RaftConfig,
+    /// Where people and programs ask.
+    pub http: HttpConfig,
+    /// Where Prometheus and probes ask.
+    pub metrics: MetricsConfig,
+    /// How much of the past is kept.
+    pub retention: RetentionConfig,
+    /// How much room the volume must keep.
+    pub disk: DiskConfig,
+    /// How to log.
+    pub log: LogConfig,
+}
+
+/// The key of a value that cannot be used, and why.
+type Fault = (String, String);
+
+impl Config {
+    /// Reads the layers and refuses what could not run, so that `config check` and `run` agree.
+    ///
+    /// # Errors
+    /// [`ConfigError`], which names the key and the layer.
+    pub fn load(layers: &Layers) -> Result<Self, ConfigError> {
+        let config: Self = layers.load()?;
+        config.check().map_err(|(key, fault)| layers.refuse(&key, fault))?;
+        Extras::load(layers)?;
+        Ok(config)
+    }
+
+    fn check(&self) -> Result<(), Fault> {
+        self.ingest.check("ingest", &self.node)?;
+        self.raft.endpoint().check("raft", &self.node)?;
+        self.raft.check_times()?;
+        self.http.check().map_err(|(key, fault)| (format!("http.{key}"), fault))?;
+        if self.disk.low_bytes < self.disk.reserve_bytes {
+            let DiskConfig { low_bytes, reserve_bytes } = self.disk;
+            let fault = format!("{low_bytes} is below disk.reserve_bytes, {reserve_bytes}");
+            return Err(("disk.low_bytes".to_owned(), fault));
+        }
+        self.log.check().map_err(|cause| ("log.filter".to_owned(), cause.to_string()))
+    }
+}
+
+/// Who this node is.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct NodeConfig {
+    /// Its id; written to the volume at the first start and never used again after its removal. Where it is
+    /// left out it is the certificate's, or drawn at the first start on an empty volume.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<NodeId>,
+    /// Its name for people.
+    pub name: String,
+    /// The folder that holds its log, snapshots, archive and indexes.
+    pub data: PathBuf,
+    /// The cluster's name, the same on all nodes: where they sign their own certificates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<String>,
+}
+
+/// The HTTP API.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct HttpConfig {
+    /// The address to bind.
+    pub listen: SocketAddr,
+    /// `host:port` under which others reach it; the bound address where it is empty.
+    pub advertise: String,
+    /// The certificate that it shows; plain HTTP where there is none. Read again when the files change.
+    pub tls: Option<TlsFiles>,
+    /// A file with the token of whoever may found the cluster from elsewhere, and is its administrator then.
+    pub admin_token: Option<PathBuf>,
+    /// An identity provider whose tokens count too.
+    pub oidc: Option<OidcConfig>,
+}
+
+impl Default for HttpConfig {
+    fn default() -> Self {
+        let (advertise, tls, admin_token, oidc) = (String::new(), None, None, None);
+        Self { listen: ([127, 0, 0, 1], 8443).into(), advertise, tls, admin_token, oidc }
+    }
+}
+
+impl HttpConfig {
+    fn check(&self) -> Result<(), Fault> {
+        let of = |key: &str| {
+            let key = key.to_owned();
+            move |fault| (key, fault)
+        };
+        if !self.advertise.is_empty() {
+            check_address(&self.advertise).map_err(of("advertise"))?;
+        }
+        self.tls.as_ref().map(TlsFiles::load).transpose().map_err(of("tls"))?;
+        self.oidc.as_ref().map(Oidc::load).transpose().map_err(of("oidc"))?;
+        let token = self.admin_token.as_deref().map(AdminToken::load);
+        token.transpose().map_err(of("admin_token")).map(drop)
+    }
+}
+
+/// Metrics and probes.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct MetricsConfig {
+    /// The address to bind.
+    pub listen: SocketAddr,
+}
+
+impl Default for MetricsConfig {
+    fn default() -> Self {
+        Self { listen: ([127, 0, 0, 1], 9464).into() }
+    }
+}
+
+/// How much of the past is kept.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct RetentionConfig {
+    /// Bytes of archived events on this node; whole files go, oldest first.
+    pub archive_bytes: u64,
+    /// Log entries after which a snapshot is made and the log may be purged.
+    pub snapshot_entries: u64,
+    /// Bytes of log that are kept for a follower that is behind, such as one whose volume is full;
+    /// further back it gets a snapshot. The default is as much as grows between two snapshots and
+    /// again: it is read within two seconds at a start.
+    pub laggard_bytes: u64,
+}
+
+impl Default for RetentionConfig {
+    fn default() -> Self {
+        Self {
+            archive_bytes: 64 * 1024 * 1024 * 1024,
+            snapshot_entries: 20_000,
+            laggard_bytes: 2 * 1024 * 1024 * 1024,
+        }
+    }
+}
+
+/// How much room the volume of the data folder must keep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct DiskConfig {
+    /// Below so many free bytes the node takes no new commands and hands leadership to one that has
+    /// room; as a follower it goes on. The default is the reserve, what the log grows by before it is
+    /// archived (256 MiB), and an archive file, with some room for a snapshot.
+    pub low_bytes: u64,
+    /// Below so many free bytes a follower takes no more entries either, and a start waits. The
+    /// default is what is under way at most, two log files and the queue of writes, 32 MiB each, and
+    /// as much again to spare.
+    pub reserve_bytes: u64,
+}
+
+impl Default for DiskConfig {
+    fn default() -> Self {
+        Self { low_bytes: 512 * 1024 * 1024, reserve_bytes: 128 * 1024 * 1024 }
+    }
+}
+
+impl From<DiskConfig> for Limits {
+    fn from(DiskConfig { low_bytes, reserve_bytes }: DiskConfig) -> Self {
+        Self { low: low_bytes, reserve: reserve_bytes }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::path::Path;
+
+    use wardmesh_common::id::{SensorId, TenantId};
+    use wardmesh_common::tls::Principal;
+    use wardmesh_common::tls::authority::{Authority, to_pem};
+
+    use super::*;
+
+    fn write_identity(folder: &Path, principal: &Principal) {
+        let issued = Authority::new("test").unwrap().issue(principal).unwrap();
+        std::fs::write(folder.join("certificate.pem"), issued.certificate).unwrap();
+        std::fs::write(folder.join("key.pem"), issued.key).unwrap();
+        std::fs::write(folder.join("authority.pem"), issued.authority).unwrap();
+    }
+
+    /// Loads a configuration in which one text is replaced.
+    fn load(folder: &Path, (from, to): (&str, &str)) -> Result<Config, String> {
+        let at = |name: &str| folder.join(name).display().to_string();
+        let endpoint = |name: &str| {
+            format!(
+                "[{name}]\nlisten = '127.0.0.1:0'\nadvertise = '{name}:4433'\n\
+                identity = {{ certificate = '{}', key = '{}', authority = '{}' }}\n",
+                at("certificate.pem"),
+                at("key.pem"),
+                at("authority.pem"),
+            )
+        };
+        let node = "[node]\nid = 1\nname = 'n'\ndata = '/data'\n[http]\nadvertise = 'h:1'\n";
+        let toml =
+            format!("{node}{}{}[log]\nfilter = 'info'", endpoint("ingest"), endpoint("raft"));
+        let file = folder.join("aggregator.toml");
+        std::fs::write(&file, toml.replace(from, to)).unwrap();
+        let layers = Layers { file: Some(file), ..Layers::default() };
+        Config::load(&layers).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn what_could_not_run_is_refused_with_its_key() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = "c".to_owned();
+        write_identity(folder.path(), &Principal::Node { cluster: cluster.clone(), node: 1 });
+        assert!(load(folder.path(), ("", "")).is_ok());
+        for (change, key) in [
+            (("id = 1", "id = 2"), "node.id"),
+            (("ingest:4433", "ingest"), "ingest.advertise"),
+            (("raft:4433", "raft:port"), "raft.advertise"),
+            (("h:1", "h"), "http.advertise"),
+            (
+                ("[http]", "[http]\ntls = { certificate = 'none.pem', key = 'none.key' }"),
+                "http.tls",
+            ),
+            (("[http]", "[http]\nadmin_token = 'none'"), "http.admin_token"),
+            (("/key.pem", "/none.pem"), "ingest.identity"),
+            (("[log]", "[disk]\nlow_bytes = 1\n[log]"), "disk.low_bytes"),
+            (("'info'", "'a=b=c'"), "log.filter"),
+        ] {
+            let error = load(folder.path(), change).unwrap_err();
+            assert!(error.contains(&format!("aggregator.toml: key '{key}': ")), "{error}");
+        }
+        let (tenant, sensor) = (TenantId::default_tenant(), SensorId::from_random([7; 16]));
+        write_identity(folder.path(), &Principal::Sensor { cluster, tenant, sensor });
+        let error = load(folder.path(), ("", "")).unwrap_err();
+        assert!(error.contains("key 'ingest.identity.certificate': "), "{error}");
+    }
+    #[test]
+    fn a_node_may_sign_for_itself() {
+        let folder = tempfile::tempdir().unwrap();
+        write_identity(folder.path(), &Principal::Node { cluster: "c".into(), node: 1 });
+        let (authority, key) = Authority::draw("ours").unwrap();
+        std::fs::write(folder.path().join("ca.pem"), to_pem(&authority.accepted())).unwrap();
+        std::fs::write(folder.path().join("ca.key"), key).unwrap();
+        let at = |name: &str| folder.path().join(name).display().to_string();
+        let (certificate, key) = (at("ca.pem"), at("ca.key"));
+        let authority =
+            format!("[ingest.authority]\ncertificate = '{certificate}'\nkey = '{key}'\n[log]");
+        let error = load(folder.path(), ("[log]", &authority)).unwrap_err();
+        assert!(error.contains("key 'ingest.authority': "), "{error}");
+        let identity = format!(
+            "ingest:4433'\nidentity = {{ certificate = '{}', key = '{}', authority = '{}' }}",
+            at("certificate.pem"),
+            at("key.pem"),
+            at("authority.pem"),
+        );
+        let own =
+            format!("ingest:4433'\nauthority = {{ certificate = '{certificate}', key = '{key}' }}");
+        let error = load(folder.path(), (&identity, &own)).unwrap_err();
+        assert!(error.contains("key 'node.cluster': "), "{error}");
+    }
+}

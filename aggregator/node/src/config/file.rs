@@ -1,0 +1,105 @@
+//! The whole configuration file. [`Config`] is a released struct, so newer sections are carried beside it in [`Extras`].
+
+use serde::Deserialize;
+use wardmesh_api::access::SignInSettings;
+use wardmesh_common::config::{ConfigError, Layers};
+use wardmesh_common::telemetry::LogConfig;
+
+use super::history::HistoryConfig;
+use super::http::HttpSection;
+use super::{
+    Config, DeliveryConfig, DiskConfig, EndpointConfig, MetricsConfig, NodeConfig, RaftConfig,
+    RetentionConfig,
+};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct File {
+    node: NodeConfig,
+    ingest: EndpointConfig,
+    raft: RaftConfig,
+    #[serde(default)]
+    http: HttpSection,
+    #[serde(default)]
+    metrics: MetricsConfig,
+    #[serde(default)]
+    retention: RetentionConfig,
+    #[serde(default)]
+    disk: DiskConfig,
+    #[serde(default)]
+    log: LogConfig,
+    #[serde(default)]
+    rollups: RollupsConfig,
+    #[serde(default)]
+    delivery: DeliveryConfig,
+    #[serde(default)]
+    history: HistoryConfig,
+}
+
+impl From<File> for Config {
+    fn from(File { node, ingest, raft, http, metrics, retention, disk, log, .. }: File) -> Self {
+        Self { node, ingest, raft, http: http.into(), metrics, retention, disk, log }
+    }
+}
+
+/// The sections that [`Config`] does not hold.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Extras {
+    pub(crate) sign_in: SignInSettings,
+    /// Traffic rollups.
+    pub rollups: RollupsConfig,
+    /// Notifications.
+    pub delivery: DeliveryConfig,
+    pub(crate) history: HistoryConfig,
+}
+
+impl Extras {
+    /// Reads the layers.
+    ///
+    /// # Errors
+    /// [`ConfigError`], which names the key and the layer.
+    pub fn load(layers: &Layers) -> Result<Self, ConfigError> {
+        let File { http, rollups, delivery, history, .. } = layers.load()?;
+        let sign_in = http.sign_in().map_err(|(key, fault)| layers.refuse(&key, fault))?;
+        if rollups.max_bytes == 0 {
+            return Err(layers.refuse(
+                "rollups.max_bytes",
+                "must be above 0; set rollups.days = 0 to turn rollups off",
+            ));
+        }
+        if !delivery.has_valid_link() {
+            return Err(layers.refuse(
+                "delivery.link_url",
+                "expected a URL such as https://wardmesh.example.org",
+            ));
+        }
+        if history.clickhouse.as_ref().is_some_and(|server| {
+            server.cluster.is_none()
+                && (server.replicated == Some(true) || !server.fallback_urls.is_empty())
+        }) {
+            return Err(layers.refuse(
+                "history.clickhouse.cluster",
+                "is required with replicated or fallback_urls, so that every server has the tables",
+            ));
+        }
+        Ok(Self { sign_in, rollups, delivery, history })
+    }
+}
+
+/// Retention of traffic rollups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct RollupsConfig {
+    /// Days for which traffic is kept after it arrived; 0 turns rollups off.
+    pub days: u16,
+    /// Bytes on this node, above which the oldest days are removed early.
+    pub max_bytes: u64,
+}
+
+impl Default for RollupsConfig {
+    fn default() -> Self {
+        Self { days: 90, max_bytes: 16 << 30 }
+    }
+}

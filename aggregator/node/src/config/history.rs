@@ -1,0 +1,11 @@
+//! The `[history]` section.
+
+use serde::Deserialize;
+use wardmesh_connectors::history::ClickHouseConfig;
+
+/// Event history beyond the archive.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct HistoryConfig {
+    pub(crate) clickhouse: Option<ClickHouseConfig>,
+}

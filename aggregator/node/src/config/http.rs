@@ -1,0 +1,187 @@
+//! The `[http]` section as written, which divides into the released [`HttpConfig`] and the [`SignInSettings`].
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::Deserialize;
+use url::Url;
+use wardmesh_api::access::SignInSettings;
+use wardmesh_api::access::oidc::{self, Client, OidcConfig, OidcOptions};
+use wardmesh_api::access::tls::TlsFiles;
+use wardmesh_common::time::span;
+use wardmesh_connectors::outbound::Trust;
+use wardmesh_domain::state::credentials::Role;
+
+use super::{Fault, HttpConfig};
+
+/// The roles of an OIDC session are those of its sign-in, so it must not last long.
+const SESSION_LIFETIME_MAX: Duration = Duration::from_hours(30 * 24);
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct HttpSection {
+    listen: Option<SocketAddr>,
+    advertise: String,
+    tls: Option<TlsFiles>,
+    admin_token: Option<PathBuf>,
+    oidc: Option<OidcSection>,
+    trust_loopback: Option<bool>,
+    public_url: Option<String>,
+    session_lifetime: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OidcSection {
+    issuer: String,
+    audience: String,
+    #[serde(default)]
+    jwks: PathBuf,
+    #[serde(default = "oidc::roles")]
+    role_claim: String,
+    site_claim: Option<String>,
+    #[serde(default = "oidc::subject")]
+    name_claim: String,
+    roles: Option<BTreeMap<String, List>>,
+    ca_file: Option<PathBuf>,
+    client_id: Option<String>,
+    client_secret_file: Option<PathBuf>,
+    scopes: Option<List>,
+}
+
+#[derive(Deserialize)]
+#[serde(transparent)]
+struct List(#[serde(deserialize_with = "wardmesh_common::config::list")] Vec<String>);
+
+impl From<HttpSection> for HttpConfig {
+    fn from(HttpSection { listen, advertise, tls, admin_token, oidc, .. }: HttpSection) -> Self {
+        let oidc = oidc.map(
+            |OidcSection { issuer, audience, jwks, role_claim, site_claim, name_claim, .. }| {
+                OidcConfig { issuer, audience, jwks, role_claim, site_claim, name_claim }
+            },
+        );
+        Self { listen: listen.unwrap_or(Self::default().listen), advertise, tls, admin_token, oidc }
+    }
+}
+
+fn fault(key: &str, text: impl Into<String>) -> Fault {
+    (format!("http.{key}"), text.into())
+}
+
+impl HttpSection {
+    pub(super) fn sign_in(self) -> Result<SignInSettings, Fault> {
+        let oidc = self.oidc.map(OidcSection::options).transpose()?.unwrap_or_default();
+        if self.trust_loopback == Some(true) && oidc.client.is_some() {
+            return Err(fault("trust_loopback", "must be false if http.oidc.client_id is set"));
+        }
+        let session_lifetime = match self.session_lifetime {
+            None => SignInSettings::default().session_lifetime,
+            Some(text) => span(&text)
+                .filter(|span| (Duration::from_secs(1)..=SESSION_LIFETIME_MAX).contains(span))
+                .ok_or_else(|| {
+                    fault("session_lifetime", format!("'{text}' is not a duration from 1s to 30d"))
+                })?,
+        };
+        let public_url = self.public_url.as_deref().map(origin).transpose()?;
+        let is_https =
+            public_url.as_ref().map_or(self.tls.is_some(), |url| url.starts_with("https:"));
+        Ok(SignInSettings {
+            trust_loopback: self.trust_loopback,
+            public_url,
+            session_lifetime,
+            is_https,
+            oidc,
+        })
+    }
+}
+
+fn origin(text: &str) -> Result<String, Fault> {
+    let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    let origin = url.and_then(|url| {
+        let origin = url.origin().ascii_serialization();
+        (url.as_str() == format!("{origin}/")).then_some(origin)
+    });
+    origin.ok_or_else(|| {
+        fault("public_url", "expected a URL without a path, such as https://wardmesh.example.org")
+    })
+}
+
+impl OidcSection {
+    fn options(self) -> Result<OidcOptions, Fault> {
+        let client = match self.client_id {
+            Some(id) if !id.is_empty() => {
+                oidc::endpoint(&self.issuer).map_err(|cause| fault("oidc.issuer", cause))?;
+                let client = Client {
+                    id,
+                    secret_file: self.client_secret_file,
+                    scopes: self.scopes.map(|list| list.0),
+                };
+                client.secret().map_err(|cause| fault("oidc.client_secret_file", cause))?;
+                Some(client)
+            }
+            None if self.client_secret_file.is_none() && self.scopes.is_none() => None,
+            _ => return Err(fault("oidc.client_id", "a value is required for browser sign-in")),
+        };
+        Ok(OidcOptions {
+            roles: self.roles.map(|roles| roles.into_iter().map(mapping).collect()).transpose()?,
+            trust: Trust::load(self.ca_file.as_deref())
+                .map_err(|cause| fault("oidc.ca_file", cause))?,
+            client,
+        })
+    }
+}
+
+fn mapping((name, List(values)): (String, List)) -> Result<(Role, Vec<String>), Fault> {
+    // The name of an environment variable has no hyphen.
+    let role = Role::ALL.iter().find(|role| role.as_str() == name.replace('_', "-"));
+    role.map(|role| (*role, values)).ok_or_else(|| {
+        let known: Vec<_> = Role::ALL.iter().map(|role| role.as_str()).collect();
+        fault(&format!("oidc.roles.{name}"), format!("unknown role; expected {}", known.join(", ")))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    fn load(text: &str) -> Result<SignInSettings, Fault> {
+        let text =
+            text.replace("[oidc]", "[oidc]\nissuer = 'https://login.example'\naudience = 'w'");
+        toml::from_str::<HttpSection>(&text).unwrap().sign_in()
+    }
+
+    #[test]
+    fn loopback_is_trusted_as_released_unless_sign_in_is_configured() {
+        for (text, has_admin_token, expected) in [
+            ("", false, true),
+            ("[oidc]", false, true),
+            ("", true, false),
+            ("trust_loopback = true", true, true),
+            ("trust_loopback = false", false, false),
+            ("[oidc]\nclient_id = 'c'", false, false),
+        ] {
+            assert_eq!(load(text).unwrap().trusts_loopback(has_admin_token), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn invalid_values_are_refused_with_their_key() {
+        for (text, key) in [
+            ("trust_loopback = true\n[oidc]\nclient_id = 'c'", "trust_loopback"),
+            ("session_lifetime = '0s'", "session_lifetime"),
+            ("session_lifetime = '31d'", "session_lifetime"),
+            ("public_url = 'wardmesh.example'", "public_url"),
+            ("public_url = 'https://example.org/wardmesh'", "public_url"),
+            ("[oidc]\nroles = { root = ['x'] }", "oidc.roles.root"),
+            ("[oidc]\nscopes = ['groups']", "oidc.client_id"),
+            ("[oidc]\nclient_id = 'c'\nclient_secret_file = 'missing'", "oidc.client_secret_file"),
+            ("[oidc]\nca_file = 'missing'", "oidc.ca_file"),
+        ] {
+            assert_eq!(load(text).unwrap_err().0, format!("http.{key}"));
+        }
+    }
+}

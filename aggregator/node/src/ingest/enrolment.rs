@@ -1,0 +1,298 @@
+//! Certificates for sensors: who has a token, or the key of the certificate before, gets one.
+//!
+//! One request and one answer a connection. Who asks is a stranger: nothing is believed before both keys have signed this
+//! very session, and who is refused waits, so that nobody tries tokens in quick succession.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+use wardmesh_api::refusals::{Refusals, Refused};
+use wardmesh_common::id::{SensorId, TenantId};
+use wardmesh_common::link::{Connection, Sender, Stream};
+use wardmesh_common::quota::Shares;
+use wardmesh_common::tls::authority::{Authority, LIFE};
+use wardmesh_common::tls::keeper::Keeper;
+use wardmesh_common::tls::key::PublicKey;
+use wardmesh_common::tls::token::{is_proven, statement};
+use wardmesh_common::tls::{Principal, Validity};
+use wardmesh_common::wire::Lane;
+use wardmesh_common::wire::enrolment::{
+    CertificateRequest, Certified, KeyProof, Right, TokenProof,
+};
+use wardmesh_common::wire::message::{Message, NotAMessage, Reason, Refusal};
+use wardmesh_common::{link, random};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::enrolment::{Redeem, Rekey};
+use wardmesh_domain::state::receipt::{Admitted, Receipt};
+use wardmesh_raft::consensus::Consistency;
+
+use super::Ingest;
+use super::greeting::{refusal, refuse, transmit};
+
+/// Strangers that are served at once: each costs two signatures to check and an entry in the log.
+const STRANGERS_MAX: usize = 16;
+
+/// Of one host, or of all that have its address in common: the next of them wait.
+const OF_ONE_MAX: usize = 4;
+
+/// Strangers of one host that wait or are served, and of all: who is beyond them is to come again.
+const WAITING_OF_ONE_MAX: usize = 64;
+const WAITING_MAX: usize = 512;
+
+/// How long it may say nothing in its place: a few round trips over a bad line.
+const SILENT_FOR: Duration = Duration::from_secs(4);
+
+/// How long a stranger has.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+/// How long who is refused holds its place: at most as many guesses a second as there are places.
+const REFUSED_FOR: Duration = Duration::from_secs(1);
+
+/// Bytes of a machine's name.
+const NAME_LENGTH_MAX: usize = 128;
+
+/// A certificate counts from so long before it was signed: a node's clock may be behind.
+const EARLY: Duration = Duration::from_hours(24);
+
+/// Certifies sensors.
+pub struct Registrar {
+    ingest: Arc<Ingest>,
+    keeper: Arc<Keeper>,
+    places: Semaphore,
+    shares: Arc<Shares>,
+    waiting: (Semaphore, Arc<Shares>),
+    refusals: Arc<Refusals>,
+}
+
+/// Who asks, and for which key.
+struct Asked {
+    tenant: TenantId,
+    key: PublicKey,
+    by: String,
+    intent: Intent,
+}
+
+impl Registrar {
+    /// Certifies by the authority of this identity, where the node has one.
+    #[must_use]
+    pub fn new(ingest: Ingest, keeper: Arc<Keeper>) -> Self {
+        let (places, shares) = (Semaphore::new(STRANGERS_MAX), Shares::of(OF_ONE_MAX));
+        let waiting = (Semaphore::new(WAITING_MAX), Shares::of(WAITING_OF_ONE_MAX));
+        let ingest = Arc::new(ingest);
+        let telling = Arc::clone(&ingest);
+        let refusals = Refusals::told_by(move |action| {
+            let ingest = Arc::clone(&telling);
+            Box::pin(async move {
+                let agreed = ingest.consensus.propose(action).await;
+                agreed.map(drop).map_err(|cause| cause.to_string())
+            })
+        });
+        Self { ingest, keeper, places, shares, waiting, refusals }
+    }
+
+    /// Where those go who have a certificate.
+    #[must_use]
+    pub fn ingest(&self) -> Arc<Ingest> {
+        Arc::clone(&self.ingest)
+    }
+
+    /// Serves one stranger.
+    pub async fn serve(&self, connection: quinn::Connection) {
+        self.enrol(&connection, connection.remote_address()).await;
+    }
+
+    /// The node's identity towards sensors.
+    pub(crate) fn keeper(&self) -> &Keeper {
+        &self.keeper
+    }
+
+    /// Answers one enrolment or renewal request, over either transport.
+    pub(crate) async fn enrol(&self, connection: &dyn Connection, remote: SocketAddr) {
+        let busy = || connection.close(3, "others are being enrolled: try again");
+        let (all, of_one) = &self.waiting;
+        let (Ok(_one), Some(_more)) = (all.try_acquire(), of_one.take(remote.ip())) else {
+            return busy();
+        };
+        let place = async { (self.shares.wait(remote.ip()).await, self.places.acquire().await) };
+        let Ok(_place) = tokio::time::timeout(PATIENCE, place).await else {
+            return busy();
+        };
+        if tokio::time::timeout(PATIENCE, self.answer(connection, remote)).await.is_err() {
+            tracing::warn!(%remote, "gave up on a stranger who asked for a certificate");
+        }
+        connection.close(0, "");
+    }
+
+    async fn answer(&self, connection: &dyn Connection, remote: SocketAddr) {
+        let Ok(Some((mut send, request))) =
+            tokio::time::timeout(SILENT_FOR, asked(connection)).await
+        else {
+            return;
+        };
+        let certified = match request {
+            Ok(Message::CertificateRequest(request)) => {
+                self.certify(connection, remote, request).await
+            }
+            Ok(_) => Err(refusal(Reason::OutOfTurn, &"a request for a certificate was due")),
+            Err(cause) => Err(refusal(Reason::Malformed, &cause)),
+        };
+        match certified {
+            Ok(certified) => {
+                let sensor = SensorId(certified.sensor);
+                tracing::info!(%sensor, %remote, "certified");
+                deliver(&mut send, certified).await;
+            }
+            Err(refused) => {
+                self.ingest.metrics.rejected(refused.reason);
+                let Refusal { reason, detail } = &refused;
+                tracing::warn!(%remote, %reason, detail, "no certificate is given");
+                if *reason != Reason::NotReady {
+                    self.refusals.note(Refused {
+                        tenant: TenantId::default_tenant(),
+                        what: "unauthorized",
+                        by: String::new(),
+                        from: remote.ip().to_string(),
+                        about: format!("enrol: {reason}"),
+                    });
+                }
+                tokio::time::sleep(REFUSED_FOR).await;
+                refuse(&mut send, &refused).await;
+            }
+        }
+    }
+
+    async fn certify(
+        &self,
+        connection: &dyn Connection,
+        remote: SocketAddr,
+        request: CertificateRequest,
+    ) -> Result<Certified, Refusal> {
+        let authority = self.keeper.authority().ok_or_else(|| {
+            let detail =
+                "this cluster's certificates come from elsewhere: ask whoever runs it for one";
+            refusal(Reason::NotReady, &detail)
+        })?;
+        let session = connection.channel_binding();
+        let session = session
+            .ok_or_else(|| refusal(Reason::NotReady, &"the session has no secret to sign"))?;
+        let asked = self.check(&session, request).await?;
+        let action = Action::Decide(Decision {
+            tenant: asked.tenant,
+            by: format!("{} from {}", asked.by, remote.ip()),
+            reason: String::new(),
+            intent: asked.intent,
+        });
+        let agreed = self.ingest.consensus.propose(action).await;
+        match agreed.map_err(|cause| refusal(Reason::NotReady, &cause))? {
+            (Receipt::Admitted(admitted), _) => self.sign(&authority, admitted, &asked.key),
+            (Receipt::Refused(detail), _) => Err(refusal(Reason::NotInvited, &detail)),
+            (other, _) => Err(refusal(Reason::NotReady, &format!("unexpected answer {other:?}"))),
+        }
+    }
+
+    /// Whether both keys signed this session.
+    async fn check(
+        &self,
+        session: &[u8; 32],
+        request: CertificateRequest,
+    ) -> Result<Asked, Refusal> {
+        let CertificateRequest { key, possession, right, name, .. } = request;
+        let malformed = |what: &'static str| refusal(Reason::Malformed, &what);
+        let key = PublicKey::read(&key).ok_or_else(|| malformed("the key is no point of P-256"))?;
+        let statement = statement(session, &key);
+        if name.len() > NAME_LENGTH_MAX || !key.signed(&statement, &possession) {
+            return Err(malformed("the key did not sign this session"));
+        }
+        match right {
+            Right::Token(TokenProof { number, proof }) => {
+                let unknown =
+                    || refusal(Reason::NotInvited, &"the token is not known: make another one");
+                let (tenant, known) = self.token(number).await.ok_or_else(unknown)?;
+                if !is_proven(&known, &statement, &proof) {
+                    return Err(unknown());
+                }
+                let sensor = SensorId::from_random(drawn());
+                let redeem = Redeem { token: number, key: key.fingerprint(), sensor, name };
+                Ok(Asked {
+                    tenant,
+                    key,
+                    by: format!("token {number}"),
+                    intent: Intent::Redeem(redeem),
+                })
+            }
+            Right::Key(KeyProof { sensor, key: from, proof }) => {
+                let sensor = SensorId(sensor);
+                let from = PublicKey::read(&from).filter(|from| from.signed(&statement, &proof));
+                let from =
+                    from.ok_or_else(|| malformed("the key before did not sign this session"))?;
+                let unknown =
+                    || refusal(Reason::NotEnrolled, &format!("sensor {sensor} is not enrolled"));
+                let tenant = self.ingest.registry.tenant(sensor).ok_or_else(unknown)?;
+                let rekey = Rekey { sensor, from: from.fingerprint(), to: key.fingerprint() };
+                Ok(Asked {
+                    tenant,
+                    key,
+                    by: format!("sensor {sensor}"),
+                    intent: Intent::Rekey(rekey),
+                })
+            }
+        }
+    }
+
+    /// A token's key, and whose sensors it admits. One that was made a moment ago may not be here yet.
+    async fn token(&self, number: u64) -> Option<(TenantId, [u8; 32])> {
+        let registry = &self.ingest.registry;
+        if let Some(known) = registry.token(number) {
+            return Some(known);
+        }
+        let read = self.ingest.consensus.read_index(Consistency::Leader).await;
+        read.ok().and_then(|_| registry.token(number))
+    }
+
+    fn sign(
+        &self,
+        authority: &Authority,
+        Admitted { sensor, tenant, site, since }: Admitted,
+        key: &PublicKey,
+    ) -> Result<Certified, Refusal> {
+        let principal = Principal::Sensor { cluster: self.ingest.cluster.clone(), tenant, sensor };
+        let validity = Validity { from: since.minus(EARLY), until: since.plus(LIFE) };
+        let chain = authority.certify(&principal, key, Some(validity));
+        let chain = chain.map_err(|cause| refusal(Reason::NotReady, &cause))?;
+        let members = self.ingest.consensus.status().members.into_values();
+        // A load balancer before them is the address of all.
+        let nodes: BTreeSet<_> = members.map(|member| member.ingest_address).collect();
+        Ok(Certified {
+            sensor: sensor.0,
+            site: site.to_string(),
+            certificate: chain.iter().map(|der| der.to_vec()).collect(),
+            authorities: authority.accepted().iter().map(|der| der.to_vec()).collect(),
+            nodes: nodes.into_iter().collect(),
+        })
+    }
+}
+
+/// What a stranger asks, and where the answer goes; `None` where the connection ends before.
+async fn asked(connection: &dyn Connection) -> Option<(Sender, Result<Message, NotAMessage>)> {
+    let Stream { send, mut receive } = connection.accept().await.ok()?;
+    let (_, bytes) = link::receive(&mut receive).await.ok()??;
+    Some((send, Message::open(&bytes)))
+}
+
+/// 16 bytes that differ from all others; nothing that must stay secret.
+fn drawn() -> [u8; 16] {
+    let mut bytes = [0; 16];
+    bytes[..8].copy_from_slice(&random::u64().to_le_bytes());
+    bytes[8..].copy_from_slice(&random::u64().to_le_bytes());
+    bytes
+}
+
+async fn deliver(send: &mut Sender, certified: Certified) {
+    // Where the answer is lost, the same question has the same answer.
+    let _ = transmit(send, Lane::Urgent, Message::Certified(certified)).await;
+    send.finish().await;
+}

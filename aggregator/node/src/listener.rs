@@ -1,0 +1,169 @@
+//! Where sensors come in: the QUIC endpoint, TCP at the same port, and their limits.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use quinn::crypto::rustls::{HandshakeData, QuicServerConfig};
+use quinn::{Endpoint, IdleTimeout, Incoming, ServerConfig, TransportConfig, VarInt};
+use wardmesh_api::metrics::{Handshake, Metrics};
+use wardmesh_common::link;
+use wardmesh_common::tls::keeper::Keeper;
+use wardmesh_common::tls::{ENROL_ALPN, TlsError};
+
+use crate::ingest::enrolment::Registrar;
+use crate::ingest::session;
+
+mod tcp;
+mod turnstile;
+
+use turnstile::Turnstile;
+
+/// Without a word for so long, a connection is given up; sensors send a sign of life every 2 s.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A handshake that takes longer is abandoned.
+const HANDSHAKE_PATIENCE: Duration = Duration::from_secs(10);
+
+/// Sensors that are served at once; far above a fleet's sites, far below what exhausts a node.
+const CONNECTIONS_MAX: usize = 10_000;
+
+/// Open connections, handshakes included, from which on addresses must first prove that they are theirs (RFC 9000,
+/// section 8.1.2): an attacker who spoofs addresses then costs a packet each.
+const UNVALIDATED_MAX: usize = 64;
+
+/// Handshakes that wait for their turn.
+const INCOMING_MAX: usize = 1_024;
+
+/// Bytes that a sensor may have on the way to us on a lane: a window of full batches.
+const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
+
+/// Why sensors cannot come in.
+#[derive(Debug, thiserror::Error)]
+pub enum ListenError {
+    /// The address cannot be bound.
+    #[error("ingest.listen {address}: {cause}; is another process using the port?")]
+    Bind {
+        /// The address.
+        address: SocketAddr,
+        /// Why not.
+        cause: std::io::Error,
+    },
+    /// The identity cannot serve.
+    #[error("ingest.identity: {0}")]
+    Identity(#[from] TlsError),
+}
+
+/// Binds the endpoint; connections are served from [`accept`] on.
+///
+/// # Errors
+/// [`ListenError`].
+pub fn bind(address: SocketAddr, keeper: &Keeper) -> Result<Endpoint, ListenError> {
+    let listening = link::quic::listen(settings(keeper)?, address);
+    listening.map_err(|cause| ListenError::Bind { address, cause })
+}
+
+/// What the endpoint is set to under the latest identity. Where the node can certify sensors, those who have no
+/// certificate yet get as far as to ask for one, and no further.
+///
+/// # Errors
+/// [`TlsError`] where the identity cannot serve.
+pub fn settings(keeper: &Keeper) -> Result<ServerConfig, TlsError> {
+    let crypto = QuicServerConfig::try_from(tls(keeper)?);
+    let crypto = crypto.map_err(|cause| TlsError::Unfit(cause.to_string()))?;
+    let mut config = ServerConfig::with_crypto(Arc::new(crypto));
+    let mut transport = TransportConfig::default();
+    transport
+        .max_idle_timeout(IdleTimeout::try_from(IDLE_TIMEOUT).ok())
+        .max_concurrent_bidi_streams(VarInt::from_u32(2))
+        .max_concurrent_uni_streams(VarInt::from_u32(0))
+        .stream_receive_window(VarInt::from_u32(STREAM_WINDOW))
+        .receive_window(VarInt::from_u32(2 * STREAM_WINDOW))
+        .datagram_receive_buffer_size(None);
+    config.transport_config(Arc::new(transport));
+    config.max_incoming(INCOMING_MAX);
+    Ok(config)
+}
+
+fn tls(keeper: &Keeper) -> Result<rustls::ServerConfig, TlsError> {
+    keeper.identity().ingest_server(keeper.authority().is_some())
+}
+
+/// Serves sensors until the endpoint is closed, also over TCP if the same port is free there.
+/// Bind the node's other TCP listeners first, since one may be configured with that port.
+pub async fn accept(endpoint: Endpoint, registrar: Arc<Registrar>, metrics: Arc<Metrics>) {
+    let turnstile = Arc::new(Turnstile::default());
+    let _tcp = tcp::listen(&endpoint, &turnstile, &registrar, &metrics).await;
+    while let Some(incoming) = endpoint.accept().await {
+        if endpoint.open_connections() >= CONNECTIONS_MAX {
+            metrics.shook_hands(Handshake::Refused);
+            incoming.refuse();
+            continue;
+        }
+        let crowded = endpoint.open_connections() >= UNVALIDATED_MAX;
+        if crowded && !incoming.remote_address_validated() {
+            // It may have been validated since: then it is served at its next packet.
+            let _ = incoming.retry();
+            metrics.shook_hands(Handshake::Retried);
+            continue;
+        }
+        let (turnstile, registrar) = (Arc::clone(&turnstile), Arc::clone(&registrar));
+        tokio::spawn(handshake(incoming, turnstile, registrar, Arc::clone(&metrics)));
+    }
+}
+
+async fn handshake(
+    incoming: Incoming,
+    turnstile: Arc<Turnstile>,
+    registrar: Arc<Registrar>,
+    metrics: Arc<Metrics>,
+) {
+    let remote = incoming.remote_address();
+    let Some(place) = turnstile.enter(remote.ip()).await else {
+        metrics.shook_hands(Handshake::Postponed);
+        return incoming.ignore();
+    };
+    let connecting = match incoming.accept() {
+        Ok(connecting) => connecting,
+        Err(cause) => {
+            metrics.shook_hands(Handshake::Failed);
+            return tracing::debug!(%remote, %cause, "handshake refused");
+        }
+    };
+    let Some(connection) = complete(turnstile.pass(place, connecting), remote, &metrics).await
+    else {
+        return;
+    };
+    match asks_for_a_certificate(&connection) {
+        true => registrar.serve(connection).await,
+        false => session::serve(registrar.ingest(), Arc::new(connection)).await,
+    }
+}
+
+/// Waits for a handshake and counts its outcome.
+async fn complete<T>(
+    handshake: impl Future<Output = Result<T, impl std::fmt::Display>>,
+    remote: SocketAddr,
+    metrics: &Metrics,
+) -> Option<T> {
+    match tokio::time::timeout(HANDSHAKE_PATIENCE, handshake).await {
+        Ok(Ok(connection)) => {
+            metrics.shook_hands(Handshake::Completed);
+            return Some(connection);
+        }
+        Ok(Err(cause)) => {
+            metrics.shook_hands(Handshake::Failed);
+            tracing::warn!(%remote, %cause, "handshake failed");
+        }
+        Err(_) => {
+            metrics.shook_hands(Handshake::Abandoned);
+            tracing::warn!(%remote, "handshake abandoned");
+        }
+    }
+    None
+}
+
+fn asks_for_a_certificate(connection: &quinn::Connection) -> bool {
+    let data = connection.handshake_data().and_then(|data| data.downcast::<HandshakeData>().ok());
+    data.is_some_and(|data| data.protocol.as_deref() == Some(ENROL_ALPN))
+}

@@ -1,0 +1,227 @@
+//! Runs the state machine in memory, without Raft, a network or a disk. The caller supplies the time.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::{Mutex, RwLock};
+use wardmesh_analysis::cmms::join;
+use wardmesh_api::http::LocalApi;
+use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
+use wardmesh_common::map::HashKey;
+use wardmesh_common::time::Timestamp;
+use wardmesh_common::wire::frame::{Frame, Schema, Seal, seal};
+use wardmesh_common::wire::{Lane, v1};
+use wardmesh_domain::profiling::Profiler;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
+use wardmesh_domain::state::news::LATENESS;
+use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
+use wardmesh_store::rollups::{Retention, Rollups};
+
+use crate::policy_monitor::PolicyMonitor;
+use crate::traffic_rules;
+
+mod backend;
+mod networks;
+mod unlisted;
+
+/// An offline cluster never meets another, so its ID need not be unique.
+const CLUSTER: ClusterId = ClusterId([9; 16]);
+
+/// Offline sensors never restart.
+const EPOCH: u64 = 1;
+
+/// One sweep merges devices, the next evaluates the merged devices, the last compares peer groups.
+const SWEEPS: usize = 3;
+
+/// A tick sweeps at least this many devices.
+const DEVICES_PER_TICK: usize = 1_000;
+
+/// A single-node cluster in memory.
+pub struct Offline {
+    machine: Arc<Machine>,
+    now: Timestamp,
+    sensors: BTreeMap<SiteId, SensorId>,
+    /// The last sequence number and chain hash of each lane.
+    tails: BTreeMap<(SensorId, Lane), (u64, u64)>,
+    clues: unlisted::Clues,
+}
+
+/// The state, its classifier and its traffic, shared with the API.
+#[derive(Default)]
+struct Machine {
+    state: RwLock<State>,
+    profiler: Mutex<Profiler>,
+    rollups: Rollups,
+}
+
+impl Machine {
+    /// Applies the next command, from the driver or the API. Returns its receipt and log index.
+    fn apply(&self, at: Timestamp, action: Action) -> (Receipt, u64) {
+        let mut state = self.state.write();
+        let index = state.applied() + 1;
+        let apply =
+            |state: &mut State| self.profiler.lock().apply(state, &Command::new(at, action));
+        (self.rollups.record(&mut state, apply).receipt, index)
+    }
+}
+
+impl Offline {
+    /// Bootstraps an empty cluster at the newest apply version.
+    #[must_use]
+    pub fn new(key: HashKey, now: Timestamp) -> Self {
+        Self::bootstrap(Arc::default(), key, now)
+    }
+
+    /// The same with its traffic rollups in an empty folder, for more history than fits in memory.
+    ///
+    /// # Errors
+    /// The folder cannot be written.
+    pub fn on_disk(key: HashKey, now: Timestamp, folder: &Path) -> std::io::Result<Self> {
+        let machine = Machine { rollups: Rollups::open(folder, None)?, ..Machine::default() };
+        Ok(Self::bootstrap(Arc::new(machine), key, now))
+    }
+
+    fn bootstrap(machine: Arc<Machine>, key: HashKey, now: Timestamp) -> Self {
+        let (sensors, tails, clues) = Default::default();
+        let mut cluster = Self { machine, now, sensors, tails, clues };
+        cluster.apply(Action::Found { cluster: CLUSTER, key, admin_token: [0; 32] });
+        cluster
+    }
+
+    /// Moves the clock forward to `now`. An earlier time is ignored.
+    pub fn advance(&mut self, now: Timestamp) {
+        self.now = self.now.max(now);
+    }
+
+    /// Applies a command at the current time.
+    pub fn apply(&mut self, action: Action) -> Receipt {
+        self.machine.apply(self.now, action).0
+    }
+
+    /// Returns the site's first sensor. The first call defines the site and enrols the sensor.
+    ///
+    /// # Errors
+    /// The limit on sites is reached.
+    pub fn sensor(&mut self, site: &SiteId) -> anyhow::Result<SensorId> {
+        self.sensors.get(site).copied().map_or_else(|| self.add_sensor(site), Ok)
+    }
+
+    /// Enrols a further sensor at a site, which is defined if it is new.
+    ///
+    /// # Errors
+    /// The limit on sites or sensors is reached.
+    pub fn add_sensor(&mut self, site: &SiteId) -> anyhow::Result<SensorId> {
+        let tenant = TenantId::default_tenant();
+        let number = self.state().sensors(&tenant).count() as u128 + 1;
+        let sensor = SensorId(number.to_be_bytes());
+        let is_new = !self.sensors.contains_key(site);
+        let name = if is_new { site.to_string() } else { format!("{site}-{number}") };
+        let define = DefineSite { tenant: tenant.clone(), site: site.clone(), title: name.clone() };
+        let enrol = Enrol { sensor, tenant: tenant.clone(), site: site.clone(), name };
+        let open = OpenEpoch {
+            sensor,
+            tenant,
+            epoch: EPOCH,
+            held: Vec::new(),
+            lane: Lane::Bulk,
+            tails: Vec::new(),
+            remote: String::new(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+        };
+        let define = is_new.then_some(Action::DefineSite(define));
+        for action in define.into_iter().chain([Action::Enrol(enrol), Action::OpenEpoch(open)]) {
+            if let Receipt::Refused(reason) = self.apply(action) {
+                anyhow::bail!("cannot add site '{site}': {reason}");
+            }
+        }
+        self.sensors.entry(site.clone()).or_insert(sensor);
+        Ok(sensor)
+    }
+
+    /// Applies an encoded batch of `events` events as the next one of a sensor's lane.
+    ///
+    /// # Errors
+    /// The batch is malformed or belongs to another sensor.
+    pub fn ingest(
+        &mut self,
+        sensor: SensorId,
+        lane: Lane,
+        batch: &[u8],
+        events: u32,
+    ) -> anyhow::Result<()> {
+        let (last, previous_chain) = self.tails.get(&(sensor, lane)).copied().unwrap_or_default();
+        let (schema, seq, sealed_at) = (Schema::Batch, last + 1, self.now);
+        let header = Seal { schema, lane, events, epoch: EPOCH, seq, sealed_at, previous_chain };
+        let frame = seal(&header, batch, false);
+        let chain = Frame::open(&frame)?.header.chain;
+        let submission = Submission { sensor, clock_offset: 0, frame };
+        let receipt = self.apply(Action::Ingest(vec![submission]));
+        let applied = receipt == Receipt::Ingested(vec![BatchReceipt::Applied]);
+        anyhow::ensure!(applied, "batch {seq} of sensor {sensor} was rejected: {receipt:?}");
+        self.tails.insert((sensor, lane), (seq, chain));
+        while self
+            .machine
+            .rollups
+            .maintain(self.now, Retention { age: Duration::MAX, bytes: u64::MAX })?
+        {}
+        self.clues.collect(&self.machine.state.read(), sensor, v1::open(batch, events)?);
+        Ok(())
+    }
+
+    /// Runs the periodic rules over every device.
+    ///
+    /// The clock jumps before each sweep. The state machine treats a jump as its own downtime, so it
+    /// reports no sensor as silent.
+    pub fn settle(&mut self) {
+        for action in join::actions(|| self.state()) {
+            self.apply(action);
+        }
+        let ticks = self.state().device_rows().div_ceil(DEVICES_PER_TICK).max(1);
+        for _ in 0..SWEEPS {
+            self.now = self.now.plus(LATENESS);
+            for _ in 0..ticks {
+                self.apply(Action::Tick);
+            }
+        }
+        let actions = traffic_rules::evaluate(&self.machine.rollups, || self.state(), 0);
+        for action in actions
+            .inspect_err(|cause| tracing::error!(%cause, "the traffic rules failed"))
+            .unwrap_or_default()
+        {
+            self.apply(action);
+        }
+    }
+
+    /// Checks traffic against the segmentation policies, as a cluster's leader does periodically.
+    ///
+    /// # Errors
+    /// The traffic rollups cannot be read.
+    pub fn check_policies(&mut self) -> std::io::Result<()> {
+        let library = Arc::clone(&self.machine.profiler.lock().library);
+        let actions =
+            PolicyMonitor::default().round(|| self.state(), &self.machine.rollups, &library)?;
+        for action in actions {
+            self.apply(action);
+        }
+        Ok(())
+    }
+
+    /// The current state. Writes through the API block while it is held.
+    #[must_use]
+    pub fn state(&self) -> impl Deref<Target = State> + '_ {
+        self.machine.state.read()
+    }
+
+    /// The HTTP API over this state. It requires no token and has no event archive.
+    ///
+    /// # Panics
+    /// Outside a Tokio runtime.
+    #[must_use]
+    pub fn api(&self) -> LocalApi {
+        LocalApi::new(Arc::clone(&self.machine) as _)
+    }
+}

@@ -1,0 +1,296 @@
+//! This node's copy of the agreed state and its store, as consensus drives them and readers see them.
+//!
+//! Applying is the only writer. Effects outside the process never happen here.
+
+use std::io::{self, Read, Write};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, RwLock, RwLockReadGuard};
+use wardmesh_analysis::facets::Facets;
+use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_common::tls::key::Fingerprint;
+use wardmesh_common::wire::message::Reason;
+use wardmesh_common::wire::v1::ArchivedEvent;
+use wardmesh_domain::profiling::Library;
+use wardmesh_domain::state::command::Command;
+use wardmesh_domain::state::digest::Digest;
+use wardmesh_domain::state::effects::AppliedBatch;
+use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::snapshot::Picture;
+use wardmesh_domain::state::{DEVICES_MAX, State};
+use wardmesh_raft::consensus::History;
+use wardmesh_raft::log_store::LogStore;
+use wardmesh_raft::rpc::{HistoryFile, HistoryName};
+use wardmesh_raft::state_machine::{Frozen, Machine};
+use wardmesh_store::archive::FileName;
+use wardmesh_store::rollups::Rollups;
+use wardmesh_store::{DeviceResolver, Store};
+
+use crate::ingest::Registry;
+
+/// The `first` entry under which peers ask for a rollup file. No archive file has it, so earlier releases answer "not found".
+pub(crate) const ROLLUP_FILES: u64 = u64::MAX;
+
+/// Where the rows of applied batches go: this node's store, but in a simulation.
+pub trait Rows: Send + Sync + 'static {
+    /// Takes what the entry at `index` applied, which may be nothing.
+    fn commit(&self, index: u64, batches: Vec<AppliedBatch>);
+
+    /// Told the log before its first entry is applied.
+    fn attach(&self, log: LogStore) {
+        drop(log);
+    }
+
+    /// Keeps what applying entries through `index` gave, which a snapshot will stand for: they are
+    /// not applied again.
+    ///
+    /// # Errors
+    /// The disk's.
+    fn keep(&self, index: u64) -> io::Result<()> {
+        let _ = index;
+        Ok(())
+    }
+
+    /// The state is now that of a snapshot of `index`.
+    fn restored(&self, index: u64) {
+        let _ = index;
+    }
+
+    /// The traffic rollups, if any are kept.
+    fn rollups(&self) -> Option<&Arc<Rollups>> {
+        None
+    }
+}
+
+impl Rows for Store {
+    fn commit(&self, index: u64, batches: Vec<AppliedBatch>) {
+        Self::commit(self, index, batches);
+    }
+
+    fn attach(&self, log: LogStore) {
+        Self::attach(self, Box::new(log));
+    }
+
+    fn keep(&self, index: u64) -> io::Result<()> {
+        Ok(Self::keep(self, index)?)
+    }
+
+    fn restored(&self, index: u64) {
+        Self::restored(self, index);
+    }
+
+    fn rollups(&self) -> Option<&Arc<Rollups>> {
+        Self::rollups(self)
+    }
+}
+
+/// The state and the store of this node.
+pub struct Replica<R = Store> {
+    state: RwLock<State>,
+    facets: Facets,
+    library: Arc<Library>,
+    /// Devices that changed since the classifier last asked; `None` while it does not watch.
+    changed: Mutex<Option<Vec<(TenantId, DeviceId)>>>,
+    store: Arc<R>,
+}
+
+impl<R> Replica<R> {
+    /// An empty state beside an open store; consensus restores and replays into it.
+    #[must_use]
+    pub fn new(store: Arc<R>) -> Self {
+        Self {
+            state: RwLock::new(State::new()),
+            facets: Facets::default(),
+            library: Arc::default(),
+            changed: Mutex::default(),
+            store,
+        }
+    }
+
+    /// The state as of the last applied entry; held only as long as a page takes.
+    pub fn state(&self) -> RwLockReadGuard<'_, State> {
+        self.state.read()
+    }
+
+    /// By what devices are found.
+    #[must_use]
+    pub fn facets(&self) -> &Facets {
+        &self.facets
+    }
+
+    pub(crate) const fn library(&self) -> &Arc<Library> {
+        &self.library
+    }
+
+    /// Starts or stops collecting changed devices.
+    pub(crate) fn watch_devices(&self, is_watching: bool) {
+        *self.changed.lock() = is_watching.then(Vec::new);
+    }
+
+    /// The devices that changed since the last call; `None` if some were missed.
+    pub(crate) fn changed_devices(&self) -> Option<Vec<(TenantId, DeviceId)>> {
+        self.changed.lock().as_mut().map(std::mem::take)
+    }
+
+    fn collect(&self, mut devices: Vec<(TenantId, DeviceId)>) {
+        let mut changed = self.changed.lock();
+        changed.take_if(|changed| changed.len() > DEVICES_MAX);
+        changed.iter_mut().for_each(|changed| changed.append(&mut devices));
+    }
+
+    /// The store.
+    #[must_use]
+    pub fn store(&self) -> &Arc<R> {
+        &self.store
+    }
+}
+
+impl<R: Rows> Replica<R> {
+    /// Applies an entry and adds its flows to the rollups.
+    fn recording<T>(&self, state: &mut State, apply: impl FnOnce(&mut State) -> T) -> T {
+        match self.store.rollups() {
+            Some(rollups) => rollups.record(state, apply),
+            None => apply(state),
+        }
+    }
+}
+
+impl<R: Rows> Machine for Replica<R> {
+    fn apply(&self, index: u64, command: Option<&Command>) -> Receipt {
+        let Some(command) = command else {
+            let mut state = self.state.write();
+            self.recording(&mut state, |state| state.advance(index));
+            self.store.commit(index, Vec::new());
+            return Receipt::Done;
+        };
+        let mut state = self.state.write();
+        let effects = self.recording(&mut state, |state| state.apply(index, command));
+        self.facets.touch(&effects.refaceted);
+        self.collect(effects.refaceted);
+        self.facets.lose(effects.forgotten);
+        // Before anybody can see that the entry is applied, or it would be archived without its rows.
+        self.store.commit(index, effects.batches);
+        effects.receipt
+    }
+
+    fn attach(&self, log: LogStore) {
+        self.store.attach(log);
+    }
+
+    fn reconfigure(&self, index: u64, gone: &[NodeId]) -> Receipt {
+        let mut state = self.state.write();
+        self.recording(&mut state, |state| state.reconfigure(index, gone));
+        self.store.commit(index, Vec::new());
+        Receipt::Done
+    }
+
+    fn retired(&self) -> Vec<(NodeId, Timestamp)> {
+        self.state().retired_nodes().map(|node| (node.id, node.at)).collect()
+    }
+
+    fn latest_digest(&self) -> Option<Digest> {
+        let state = self.state();
+        state.digest_at(state.applied())
+    }
+
+    fn freeze(&self) -> Box<dyn Frozen> {
+        Box::new(Copy { state: self.state.read().picture(), store: Arc::clone(&self.store) })
+    }
+
+    fn restore(&self, index: u64, reader: &mut dyn Read) -> io::Result<()> {
+        let state = State::read_to_end(reader)?;
+        if state.applied() != index {
+            let what = format!("the snapshot of index {index} holds another state");
+            return Err(io::Error::new(io::ErrorKind::InvalidData, what));
+        }
+        self.store.restored(index);
+        let mut current = self.state.write();
+        self.facets.reset();
+        self.watch_devices(false);
+        let before = std::mem::replace(&mut *current, state);
+        // Its rows are let go of while readers have the new ones.
+        drop(current);
+        drop(before);
+        Ok(())
+    }
+}
+
+/// A state that does not change any more.
+struct Copy<R> {
+    state: Picture,
+    store: Arc<R>,
+}
+
+impl<R: Rows> Frozen for Copy<R> {
+    fn apply_version(&self) -> u16 {
+        self.state.apply_version()
+    }
+
+    fn write(&self, out: &mut dyn Write) -> io::Result<()> {
+        self.store.keep(self.state.applied())?;
+        self.state.write(out).map_err(io::Error::other)
+    }
+}
+
+impl<R: Rows> Registry for Replica<R> {
+    fn cluster(&self) -> Option<ClusterId> {
+        self.state().cluster()
+    }
+
+    fn refusal(&self, sensor: SensorId, key: Option<Fingerprint>) -> Option<(Reason, String)> {
+        self.state().sensor(sensor)?.refusal(key)
+    }
+
+    fn tenant(&self, sensor: SensorId) -> Option<TenantId> {
+        Some(self.state().sensor(sensor)?.tenant.clone())
+    }
+
+    fn token(&self, number: u64) -> Option<(TenantId, [u8; 32])> {
+        let state = self.state();
+        let token = state.token(number)?;
+        Some((token.tenant.clone(), token.invite.key))
+    }
+
+    fn site(&self, tenant: &TenantId, sensor: SensorId) -> Option<SiteId> {
+        let state = self.state();
+        let sensor = state.sensor(sensor).filter(|sensor| sensor.tenant == *tenant)?;
+        Some(sensor.site.clone())
+    }
+}
+
+impl History for Replica {
+    fn files(&self, below: u64) -> Vec<HistoryFile> {
+        let archive = self.store.archive();
+        let last = below.saturating_sub(1);
+        if archive.archived_through() < Some(last) && last <= self.state().applied() {
+            self.store.want_archived(last);
+        }
+        let files = archive.files().into_iter().filter(|file| file.first < below);
+        files
+            .map(|file| HistoryFile {
+                name: HistoryName { first: file.first, through: file.through },
+                bytes: file.bytes,
+            })
+            .collect()
+    }
+
+    fn read(&self, file: HistoryName, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+        if let Some(rollups) = self.store.rollups().filter(|_| file.first == ROLLUP_FILES) {
+            return rollups.read_file(file.through, offset, length);
+        }
+        let name = FileName { first: file.first, through: file.through };
+        Ok(self.store.archive().read_file(name, offset, length)?)
+    }
+}
+
+impl DeviceResolver for Replica {
+    fn device_of(
+        &self,
+        batch: &AppliedBatch,
+        interface: &str,
+        event: &ArchivedEvent,
+    ) -> Option<DeviceId> {
+        self.state().device_of(batch.sensor, interface, event)
+    }
+}

@@ -1,0 +1,309 @@
+//! What a node's tasks share, and what can be read from it without waiting.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
+
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::{Instant as _, RaftMetrics};
+use tokio::time::Instant;
+use wardmesh_common::clock;
+use wardmesh_common::id::NodeId;
+use wardmesh_domain::state::command::newest_version;
+
+use super::Status;
+use super::settings::Settings;
+use crate::network::{CallError, Peer, Peers};
+use crate::proposer::gate::{Gate, StampClock};
+use crate::proposer::{OUTCOME_PATIENCE, Queue};
+use crate::rpc::{NodeStatus, Reply, Report, Request};
+use crate::snapshot::Snapshots;
+use crate::standing::Standing;
+use crate::state_machine::Machine;
+use crate::types::{LogId, Member, Raft, StoredMembership, TypeConfig};
+
+/// Between two looks for a leader.
+pub(super) const LEADER_POLL: Duration = Duration::from_millis(50);
+
+/// Leases without an answer after which a leader is taken for cut off.
+const LEASES_UNTIL_ALONE: u32 = 2;
+
+/// Leases without a word after which nobody leads, as far as others are told: 20 s. openraft names the last leader until
+/// it hears of another.
+const LEASES_UNTIL_LOST: u32 = 25;
+
+/// What a node's tasks share.
+pub(crate) struct Node {
+    pub(crate) id: NodeId,
+    pub(crate) raft: Raft,
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) gate: Gate,
+    pub(crate) clock: Arc<StampClock>,
+    pub(crate) queue: Queue,
+    pub(crate) snapshots: Arc<Snapshots>,
+    pub(crate) settings: Settings,
+    pub(crate) standing: Arc<Standing>,
+    pub(super) machine: Arc<dyn Machine>,
+    /// Serialises changes of the membership and of the apply version.
+    pub(super) changing: tokio::sync::Mutex<()>,
+    /// Inits that this node was asked for and that are under way: it joins no other one meanwhile.
+    pub(super) founding: AtomicUsize,
+    /// An empty volume is admitted, or begins its log, by one at a time.
+    pub(super) admitting: tokio::sync::Mutex<()>,
+    /// Hand-overs of this leader that are under way: what comes meanwhile waits for its successor.
+    pub(super) handing_over: AtomicUsize,
+    /// Calls of followers that wait for the outcome of what they forwarded.
+    pub(super) answering: AtomicUsize,
+    /// One snapshot is taken in at a time.
+    pub(crate) receiving: tokio::sync::Mutex<()>,
+    /// Connections and calls that the endpoint turned away.
+    pub(super) refused_connections: AtomicU64,
+    pub(super) refused_calls: AtomicU64,
+    /// The archive that peers may fetch, once there is one.
+    pub(super) history: std::sync::OnceLock<Arc<dyn super::History>>,
+    /// Why this node has to stop, once it has to.
+    pub(super) stop: tokio::sync::watch::Sender<Option<String>>,
+    started: Instant,
+    /// Milliseconds from the start to the last append of a leader, plus one; 0 before the first.
+    heard: AtomicU64,
+    /// A newer leader that could not be written down for want of room, and when it was heard.
+    pub(super) unrecorded: parking_lot::Mutex<Option<(NodeId, Instant)>>,
+}
+
+/// One more, for as long as it lives.
+pub(super) struct Counted<'a>(&'a AtomicUsize);
+
+impl<'a> Counted<'a> {
+    pub(super) fn new(count: &'a AtomicUsize) -> Self {
+        count.fetch_add(1, Ordering::AcqRel);
+        Self(count)
+    }
+}
+
+impl Drop for Counted<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::AcqRel);
+    }
+}
+
+/// Where a proposal has to go.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Route {
+    /// This node leads.
+    Own,
+    /// Another one does.
+    Other(Peer),
+    /// Nobody, as far as is known.
+    Nobody,
+}
+
+/// A member to talk to.
+pub(super) fn peer(node_id: NodeId, member: &Member) -> Peer {
+    Peer { node: Some(node_id), address: member.raft_address.clone() }
+}
+
+/// An optional log id's index; openraft's first is 0, which only a membership takes.
+pub(super) fn index(id: Option<&LogId>) -> u64 {
+    id.map_or(0, |id| id.index)
+}
+
+impl Node {
+    pub(super) fn new(
+        settings: Settings,
+        raft: Raft,
+        peers: Arc<Peers>,
+        clock: Arc<StampClock>,
+        queue: Queue,
+        (machine, snapshots): (Arc<dyn Machine>, Arc<Snapshots>),
+        standing: Arc<Standing>,
+    ) -> Self {
+        Self {
+            id: settings.node_id,
+            gate: Gate::new(
+                raft.clone(),
+                Arc::clone(&clock),
+                Arc::clone(&settings.space),
+                Arc::clone(&peers),
+            ),
+            raft,
+            peers,
+            clock,
+            queue,
+            snapshots,
+            settings,
+            standing,
+            machine,
+            changing: tokio::sync::Mutex::default(),
+            founding: AtomicUsize::default(),
+            admitting: tokio::sync::Mutex::default(),
+            handing_over: AtomicUsize::default(),
+            answering: AtomicUsize::default(),
+            receiving: tokio::sync::Mutex::default(),
+            refused_connections: AtomicU64::new(0),
+            refused_calls: AtomicU64::new(0),
+            history: std::sync::OnceLock::new(),
+            stop: tokio::sync::watch::Sender::new(None),
+            started: Instant::now(),
+            heard: AtomicU64::new(0),
+            unrecorded: parking_lot::Mutex::default(),
+        }
+    }
+
+    pub(crate) fn route(&self) -> Route {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        match self.unrecorded_leader().or(metrics.current_leader) {
+            None => Route::Nobody,
+            Some(leader) if leader == self.id && self.is_alone(&metrics) => Route::Nobody,
+            Some(leader) if leader == self.id && self.handing_over.load(Ordering::Acquire) > 0 => {
+                Route::Nobody
+            }
+            Some(leader) if leader == self.id => Route::Own,
+            Some(leader) => metrics
+                .membership_config
+                .get_node(&leader)
+                .map_or(Route::Nobody, |member| Route::Other(peer(leader, member))),
+        }
+    }
+
+    /// Whether it calls itself leader although no quorum has answered it: not yet, right after its
+    /// election, or not for several leases. What is proposed to it is refused, or would wait in vain.
+    fn is_alone(&self, metrics: &RaftMetrics<TypeConfig>) -> bool {
+        let lease = self.settings.timing.election_max;
+        let acked = metrics.last_quorum_acked.map(|at| at.into_inner().elapsed());
+        metrics.membership_config.voter_ids().count() > 1
+            && acked.is_none_or(|ago| ago > lease * LEASES_UNTIL_ALONE)
+    }
+
+    pub(super) fn leads(&self) -> bool {
+        self.route() == Route::Own
+    }
+
+    pub(super) fn leader(&self) -> Option<NodeId> {
+        self.unrecorded_leader().or_else(|| self.raft.metrics().borrow_watched().current_leader)
+    }
+
+    pub(super) fn membership(&self) -> Arc<StoredMembership> {
+        Arc::clone(&self.raft.metrics().borrow_watched().membership_config)
+    }
+
+    /// Asks the leader. When another one leads, the old one gets so much `grace` to answer what it had
+    /// taken; a stopped disk can keep it silent for much longer.
+    pub(crate) async fn call_leader(
+        &self,
+        leader: &Peer,
+        request: &Request,
+        grace: Duration,
+    ) -> Result<Reply, CallError> {
+        tokio::select! {
+            biased;
+            reply = self.peers.call(leader, request, OUTCOME_PATIENCE) => reply,
+            () = self.succeeded(leader.node, grace) => {
+                Err(CallError::Lost("another node leads now".to_owned()))
+            }
+        }
+    }
+
+    async fn succeeded(&self, old: Option<NodeId>, grace: Duration) {
+        let mut metrics = self.raft.metrics();
+        loop {
+            let leader = self.leader();
+            if leader.is_some() && leader != old {
+                return tokio::time::sleep(grace).await;
+            }
+            if metrics.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// A leader's append was taken.
+    pub(super) fn heard(&self) {
+        let millis = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX - 1);
+        self.heard.store(millis + 1, Ordering::Relaxed);
+    }
+
+    /// How long no leader was heard; `None` if never.
+    pub(super) fn silence(&self) -> Option<Duration> {
+        let heard = Duration::from_millis(self.heard.load(Ordering::Relaxed).checked_sub(1)?);
+        Some(self.started.elapsed().saturating_sub(heard))
+    }
+
+    /// The last entry that is applied here.
+    pub(super) fn applied_index(&self) -> u64 {
+        index(self.raft.metrics().borrow_watched().last_applied.as_ref())
+    }
+
+    /// The term in which it calls itself leader.
+    pub(super) fn leading(&self) -> Option<u64> {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let leader = self.unrecorded_leader().or(metrics.current_leader);
+        (leader == Some(self.id)).then_some(metrics.current_term)
+    }
+
+    pub(super) fn status(&self) -> Status {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let membership = &metrics.membership_config;
+        let leads = metrics.current_leader == Some(self.id);
+        let voters: Vec<_> = membership.voter_ids().collect();
+        // One alone is its own quorum, which openraft notes at its election only.
+        let acked = match voters.as_slice() {
+            [only] if *only == self.id => Some(Duration::ZERO),
+            _ => metrics.last_quorum_acked.map(|at| at.into_inner().elapsed()),
+        };
+        let last_leader_contact = if leads { acked } else { self.silence() };
+        let patience = self.settings.timing.election_max * LEASES_UNTIL_LOST;
+        let is_heard = last_leader_contact.is_some_and(|ago| ago <= patience);
+        let leader = self.unrecorded_leader().or(metrics.current_leader.filter(|_| is_heard));
+        let leader = leader.and_then(|id| Some((id, membership.get_node(&id)?.clone())));
+        Status {
+            node_id: self.id,
+            leader,
+            term: metrics.current_term,
+            committed: index(metrics.local_committed.as_ref()),
+            applied: index(metrics.last_applied.as_ref()),
+            snapshot: index(metrics.snapshot.as_ref()),
+            last_leader_contact,
+            voters,
+            members: membership.nodes().map(|(id, member)| (*id, member.clone())).collect(),
+        }
+    }
+
+    /// Asks any node, this one included, for its status.
+    pub(super) async fn status_of(
+        &self,
+        id: NodeId,
+        member: &Member,
+        timeout: Duration,
+    ) -> Result<NodeStatus, String> {
+        if id == self.id {
+            return Ok(self.node_status());
+        }
+        match self.peers.call(&peer(id, member), &Request::Status, timeout).await {
+            Ok(Reply::Status(status)) => Ok(status),
+            Ok(other) => Err(format!("it answered: {other:?}")),
+            Err(cause) => Err(cause.to_string()),
+        }
+    }
+
+    pub(super) fn node_status(&self) -> NodeStatus {
+        let report = Report {
+            release: env!("CARGO_PKG_VERSION").to_owned(),
+            apply_version: newest_version(),
+            digest: self.machine.latest_digest(),
+        };
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        NodeStatus {
+            node_id: self.id,
+            term: metrics.current_term,
+            leader: metrics.current_leader,
+            applied: index(metrics.last_applied.as_ref()),
+            committed: index(metrics.local_committed.as_ref()),
+            clock: clock::now(),
+            version: report.to_string(),
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! Single commands: proposed here where this node leads, else by a call to who does.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+use wardmesh_domain::state::command::{Action, Command};
+use wardmesh_domain::state::receipt::Receipt;
+
+use super::node::{LEADER_POLL, Node, Route};
+use super::versions::upgrade_target;
+use crate::network::Peer;
+use crate::proposer::Unavailable;
+use crate::proposer::forward::{lost, unavailable};
+use crate::rpc::{COMMAND_LENGTH_MAX, Reply, Request};
+
+/// How long a command waits for somebody to lead who has room for it: two elections.
+const LEADER_PATIENCE: Duration = Duration::from_secs(3);
+
+/// How long an old leader may still answer for what it had taken once another one leads: it learns of
+/// that within a heartbeat, and the outcome of a command should not be unknown without need.
+const GRACE: Duration = Duration::from_millis(500);
+
+impl Node {
+    /// Tries again while it is certain that nothing was written.
+    pub(super) async fn propose(&self, action: Action) -> Result<(Receipt, u64), Unavailable> {
+        let length = Command::new(self.clock.now(), action.clone()).length();
+        if length > COMMAND_LENGTH_MAX {
+            return Err(Unavailable::TooLong { length });
+        }
+        let deadline = Instant::now() + LEADER_PATIENCE;
+        loop {
+            let outcome = match self.route() {
+                Route::Own => self.propose_here(action.clone()).await,
+                Route::Other(leader) => self.propose_there(&leader, action.clone()).await,
+                Route::Nobody => Err(Unavailable::no_leader()),
+            };
+            match outcome {
+                // A leader whose volume is full hands over where it can.
+                Err(Unavailable::NoLeader { .. } | Unavailable::DiskFull { .. })
+                    if Instant::now() < deadline =>
+                {
+                    tokio::time::sleep(LEADER_POLL).await;
+                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    pub(super) async fn propose_here(&self, action: Action) -> Result<(Receipt, u64), Unavailable> {
+        let Some(version) = upgrade_target(&action) else {
+            return self.gate.propose(action).await?.outcome().await;
+        };
+        // Held until the upgrade is applied, so that no older build joins after the check.
+        let Ok(_turn) = self.changing.try_lock() else {
+            let why = "cannot upgrade the cluster while another change to it is in progress: retry";
+            return Ok(self.refusal(why.to_owned()));
+        };
+        match self.check_upgrade(version).await {
+            Ok(()) => self.gate.propose(action).await?.outcome().await,
+            Err(why) => Ok(self.refusal(why)),
+        }
+    }
+
+    /// The outcome of a command that was kept out of the log.
+    fn refusal(&self, why: String) -> (Receipt, u64) {
+        (Receipt::Refused(why), self.applied_index())
+    }
+
+    async fn propose_there(
+        &self,
+        leader: &Peer,
+        action: Action,
+    ) -> Result<(Receipt, u64), Unavailable> {
+        // The leader may itself run an older build, which does not check.
+        if let Some(version) = upgrade_target(&action)
+            && let Err(why) = self.check_upgrade(version).await
+        {
+            return Ok(self.refusal(why));
+        }
+        let request = Request::Propose(action);
+        match self.call_leader(leader, &request, GRACE).await {
+            Ok(Reply::Proposed { receipt, index }) => Ok((receipt, index)),
+            Ok(reply) => Err(unavailable(reply)),
+            Err(cause) => Err(lost(&cause)),
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! What a node does by itself: the leader's ticks, snapshots, and purges of the log.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use openraft::RaftMetrics;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::metrics::WaitError;
+use tokio::time::{Instant, MissedTickBehavior};
+use wardmesh_common::clock;
+use wardmesh_common::id::NodeId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::command::{Action, ReportClock};
+
+use super::STATUS_PATIENCE;
+use super::node::{Node, index, peer};
+use super::purge::purge;
+use super::settings::Compaction;
+use crate::clock::{OFF_MAX, STEP_MAX};
+use crate::log_store::LogStore;
+use crate::proposer::Unavailable;
+use crate::rpc::{Reply, Request};
+use crate::types::TypeConfig;
+
+/// Between two ticks of the replicated time.
+const TICK: Duration = Duration::from_secs(1);
+
+/// Between two looks at the log's size.
+const COMPACT: Duration = Duration::from_secs(1);
+
+/// How long a snapshot that was asked for may take.
+const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(120);
+
+/// Between two askings for it.
+const SNAPSHOT_POLL: Duration = Duration::from_secs(1);
+
+/// Clocks of members that differ by less agree, for a step of the wall clock.
+const CLOCKS_AGREE: Duration = Duration::from_secs(2);
+
+/// Proposes a tick a second while this node leads; on every node, tells when its clock is wrong.
+pub(super) async fn tick(node: Arc<Node>) {
+    let mut ticks = tokio::time::interval(TICK);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    // Said once at each start: an earlier life may have said otherwise.
+    let mut reported = None;
+    loop {
+        ticks.tick().await;
+        report_clock(&node, &mut reported).await;
+        if !node.leads() {
+            continue;
+        }
+        follow_wall_clock(&node).await;
+        if let Err(cause) = node.propose_here(Action::Tick).await {
+            tracing::debug!(%cause, "a tick was not applied");
+        }
+    }
+}
+
+/// Has it agreed on that this node's clock is wrong, or right again.
+async fn report_clock(node: &Node, reported: &mut Option<bool>) {
+    let look = node.clock.look();
+    let (offset, off) = (look.offset, look.wrong);
+    // At a start it takes a while until a wrong clock is told from one that steps.
+    let is_sure = off
+        || node.clock.read().last().is_some() && offset.unsigned_abs() <= OFF_MAX.as_nanos() as u64;
+    if reported.is_none() && !is_sure {
+        return;
+    }
+    let report = |node, name| Action::ReportClock(ReportClock { node, name, offset, off });
+    if *reported == Some(look.wrong) || node.tell(report).await.is_err() {
+        return;
+    }
+    let is_first = reported.replace(look.wrong).is_none();
+    let seconds = look.offset / 1_000_000_000;
+    if look.wrong {
+        tracing::error!(seconds, "this node's clock differs from what the cluster agreed on");
+    } else if !is_first {
+        tracing::info!(seconds, "this node's clock is right again");
+    }
+}
+
+impl Node {
+    /// Has agreed on what this node says of itself, with its id and name.
+    pub(super) async fn tell(
+        &self,
+        report: impl FnOnce(NodeId, String) -> Action,
+    ) -> Result<(), Unavailable> {
+        let membership = self.membership();
+        let name = membership.get_node(&self.id).map(|member| member.name.clone());
+        let proposed = self.propose(report(self.id, name.unwrap_or_default()));
+        // The ticks of a leader must not wait for long.
+        match tokio::time::timeout(TICK, proposed).await {
+            Ok(outcome) => outcome.map(drop),
+            Err(_) => Err(Unavailable::no_leader()),
+        }
+    }
+}
+
+/// After an outage of the whole cluster the commands' clock is hours behind. It may step only where
+/// a majority of the members' clocks agrees with this one's.
+async fn follow_wall_clock(node: &Node) {
+    let wall = clock::now();
+    let behind = node.clock.read().last().map_or(Duration::ZERO, |last| wall.since(last));
+    if behind <= TICK + STEP_MAX {
+        return;
+    }
+    let membership = node.membership();
+    let voters: Vec<_> = membership.voter_ids().collect();
+    let others = voters.iter().filter(|id| **id != node.id);
+    let asking = others.filter_map(|id| Some((*id, membership.get_node(id)?))).map(
+        |(id, member)| async move {
+            let peer = peer(id, member);
+            let asked = node.peers.call(&peer, &Request::Status, STATUS_PATIENCE).await;
+            matches!(asked, Ok(Reply::Status(status)) if agree(status.clock, clock::now()))
+        },
+    );
+    let agreeing = futures::future::join_all(asking).await;
+    let agreeing = 1 + agreeing.into_iter().filter(|agrees| *agrees).count();
+    if agreeing * 2 > voters.len() {
+        tracing::info!(?behind, agreeing, "the commands' clock follows the members' clocks");
+        node.clock.observe(clock::now());
+    } else {
+        tracing::warn!(?behind, agreeing, "this node's clock is ahead of the others'");
+    }
+}
+
+fn agree(one: Timestamp, other: Timestamp) -> bool {
+    one.since(other).max(other.since(one)) <= CLOCKS_AGREE
+}
+
+/// Builds snapshots and purges the log as the settings say.
+pub(super) async fn compact(node: Arc<Node>, log: LogStore) {
+    let mut looks = tokio::time::interval(COMPACT);
+    looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut logged_before = 0;
+    loop {
+        looks.tick().await;
+        let logged = node.gate.logged.load(Ordering::Relaxed);
+        let (applied, snapshot) = progress(&node);
+        let Compaction { snapshot_entries, snapshot_bytes, .. } = node.settings.compaction;
+        let grown = logged.saturating_sub(logged_before);
+        let due = applied > snapshot
+            && (applied - snapshot >= snapshot_entries || grown >= snapshot_bytes);
+        if due && node.room_for_a_snapshot().is_ok() {
+            logged_before = logged;
+            build(&node, applied).await;
+        }
+        purge(&node, &log).await;
+    }
+}
+
+/// Builds a snapshot of what is applied now where there is room for it, then purges.
+pub(super) async fn snapshot_and_purge(node: &Node, log: &LogStore) -> Result<(), Unavailable> {
+    let (applied, _) = progress(node);
+    let room = node.room_for_a_snapshot();
+    if room.is_ok() {
+        build(node, applied).await;
+    }
+    purge(node, log).await;
+    room
+}
+
+/// Indexes of the last applied entry and the last one in a snapshot.
+fn progress(node: &Node) -> (u64, u64) {
+    let metrics = node.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    (index(metrics.last_applied.as_ref()), index(metrics.snapshot.as_ref()))
+}
+
+/// Asks until it is there: openraft ignores what is asked for while it builds an earlier one.
+async fn build(node: &Node, applied: u64) {
+    let deadline = Instant::now() + SNAPSHOT_PATIENCE;
+    while Instant::now() < deadline {
+        if node.raft.trigger().snapshot().await.is_err() {
+            return;
+        }
+        let wait = node.raft.wait(Some(SNAPSHOT_POLL));
+        let reached =
+            |metrics: &RaftMetrics<TypeConfig>| index(metrics.snapshot.as_ref()) >= applied;
+        match wait.metrics(reached, "a snapshot is built").await {
+            Ok(_) | Err(WaitError::ShuttingDown) => return,
+            Err(WaitError::Timeout(..)) => {}
+        }
+    }
+    tracing::warn!(applied, "no snapshot was built within {SNAPSHOT_PATIENCE:?}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clocks_agree_within_two_seconds_either_way() {
+        let at = |seconds| Timestamp::from_parts(seconds, 0);
+        assert!(agree(at(10), at(12)) && agree(at(12), at(10)));
+        assert!(!agree(at(10), at(13)) && !agree(at(13), at(10)));
+    }
+}

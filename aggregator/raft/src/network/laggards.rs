@@ -1,0 +1,119 @@
+//! What of the log is kept for who is behind, and who is too far behind for that.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+use wardmesh_common::id::NodeId;
+
+/// How long whoever got a snapshot may take to go on behind it.
+const GOES_ON_WITHIN: Duration = Duration::from_secs(10);
+
+/// How long a purge waits for appends that are under way: longer than any of them may take. openraft postpones it as long as a
+/// follower is sent what would go, and one that is slow and answers is sent that for ever.
+const PURGED_WITHIN: Duration = Duration::from_secs(30);
+
+/// What a leader remembers of them.
+#[derive(Default)]
+pub(crate) struct Laggards {
+    /// The last index of a snapshot that each gets, and until when the log behind it is kept once it has arrived.
+    sent: Mutex<BTreeMap<NodeId, (u64, Option<Instant>)>>,
+    /// Up to where the log is to go, and since when.
+    purge: Mutex<Option<(u64, Instant)>>,
+}
+
+impl Laggards {
+    /// Notes a snapshot that is on its way; one that does not [arrive](Sending::arrived) is forgotten.
+    pub(super) fn sending(&self, to: NodeId, index: u64) -> Sending<'_> {
+        self.sent.lock().insert(to, (index, None));
+        Sending { laggards: self, to }
+    }
+
+    /// The lowest index behind which somebody goes on who is sent a snapshot; `matched` says what each node has.
+    pub(crate) fn needed(&self, matched: impl Fn(NodeId) -> u64) -> Option<u64> {
+        let mut sent = self.sent.lock();
+        let now = Instant::now();
+        sent.retain(|to, (index, until)| {
+            matched(*to) < *index && until.is_none_or(|until| now < until)
+        });
+        sent.values().map(|(index, _)| *index).min()
+    }
+
+    /// Notes up to where the log is to be purged, and up to where it is; `None` where nothing waits for that.
+    pub(crate) fn purging(&self, upto: Option<u64>, purged: u64) {
+        let mut purge = self.purge.lock();
+        let waits = purge.filter(|(upto, _)| purged < *upto);
+        let since = waits.map_or_else(Instant::now, |(_, since)| since);
+        *purge = upto.map(|upto| (upto, since));
+    }
+
+    /// Whether who needs the entry after this one is served from the log no more.
+    pub(super) fn is_dropped(&self, last: u64) -> bool {
+        let purge = *self.purge.lock();
+        purge.is_some_and(|(upto, since)| last < upto && since.elapsed() > PURGED_WITHIN)
+    }
+}
+
+/// A snapshot on its way.
+pub(super) struct Sending<'a> {
+    laggards: &'a Laggards,
+    to: NodeId,
+}
+
+impl Sending<'_> {
+    /// It is there: its receiver goes on behind it.
+    pub(super) fn arrived(self) {
+        if let Some((_, until)) = self.laggards.sent.lock().get_mut(&self.to) {
+            *until = Some(Instant::now() + GOES_ON_WITHIN);
+        }
+    }
+}
+
+impl Drop for Sending<'_> {
+    fn drop(&mut self) {
+        let mut sent = self.laggards.sent.lock();
+        if sent.get(&self.to).is_some_and(|(_, until)| until.is_none()) {
+            sent.remove(&self.to);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_log_is_kept_behind_a_snapshot_until_its_receiver_follows() {
+        let laggards = Laggards::default();
+        let matched = |index| move |_| index;
+        let first = laggards.sending(2, 100);
+        let second = laggards.sending(3, 80);
+        assert_eq!(laggards.needed(matched(0)), Some(80));
+        drop(second);
+        assert_eq!(laggards.needed(matched(0)), Some(100), "the other one broke off");
+        tokio::time::advance(Duration::from_secs(3_600)).await;
+        assert_eq!(laggards.needed(matched(0)), Some(100), "it takes as long as it takes");
+        first.arrived();
+        assert_eq!(laggards.needed(matched(99)), Some(100));
+        assert_eq!(laggards.needed(matched(100)), None, "it follows");
+        laggards.sending(2, 200).arrived();
+        tokio::time::advance(GOES_ON_WITHIN).await;
+        assert_eq!(laggards.needed(matched(0)), None, "it was heard of no more");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_purge_waits_for_slow_followers_and_not_for_ever() {
+        let laggards = Laggards::default();
+        laggards.purging(Some(50), 0);
+        assert!(!laggards.is_dropped(10));
+        tokio::time::advance(PURGED_WITHIN + Duration::from_secs(1)).await;
+        laggards.purging(Some(60), 40);
+        assert!(laggards.is_dropped(59) && !laggards.is_dropped(60));
+        laggards.purging(Some(70), 60);
+        assert!(!laggards.is_dropped(69), "the one before is done: this one begins");
+        tokio::time::advance(PURGED_WITHIN + Duration::from_secs(1)).await;
+        laggards.purging(None, 70);
+        assert!(!laggards.is_dropped(10));
+    }
+}

@@ -1,0 +1,93 @@
+//! Which batches found no room: what comes behind one in its lane could not be applied, and would only fill the log.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+use wardmesh_common::id::SensorId;
+use wardmesh_common::wire::Lane;
+use wardmesh_common::wire::frame::Frame;
+use wardmesh_domain::state::command::Submission;
+
+/// For how long one is waited for: its sensor sends it again after a tenth of it. It may go by another node instead.
+const AWAITED: Duration = Duration::from_secs(1);
+
+/// A batch by its epoch and place, and when it found no room.
+type Gap = (u64, u64, Instant);
+
+/// The first batch of each lane that found no room.
+#[derive(Default)]
+pub(super) struct Gaps {
+    of: Mutex<HashMap<(SensorId, Lane), Gap>>,
+    /// How many there are: mostly none, and then no frame has to be read.
+    count: AtomicUsize,
+}
+
+impl Gaps {
+    /// Whether one that comes before a batch found no room, and did not come again since.
+    pub(super) fn precede(&self, submission: &Submission) -> bool {
+        if self.count.load(Ordering::Relaxed) == 0 {
+            return false;
+        }
+        let Some((lane, epoch, seq)) = place(submission) else { return false };
+        let mut of = self.of.lock();
+        let key = (submission.sensor, lane);
+        let precedes = of.get(&key).is_some_and(|(gap_epoch, gap, since)| {
+            *gap_epoch == epoch && *gap < seq && since.elapsed() < AWAITED
+        });
+        if !precedes {
+            of.remove(&key);
+        }
+        self.count.store(of.len(), Ordering::Relaxed);
+        precedes
+    }
+
+    /// Notes a batch that found no room, unless one before it did.
+    pub(super) fn note(&self, submission: &Submission) {
+        let Some((lane, epoch, seq)) = place(submission) else { return };
+        let mut of = self.of.lock();
+        of.entry((submission.sensor, lane)).or_insert((epoch, seq, Instant::now()));
+        self.count.store(of.len(), Ordering::Relaxed);
+    }
+}
+
+fn place(submission: &Submission) -> Option<(Lane, u64, u64)> {
+    let header = Frame::open(&submission.frame).ok()?.header;
+    Some((header.lane, header.epoch, header.seq))
+}
+
+#[cfg(test)]
+mod tests {
+    use wardmesh_common::time::Timestamp;
+    use wardmesh_common::wire::frame::{self, Schema, Seal};
+
+    use super::*;
+
+    fn batch(sensor: u8, lane: Lane, epoch: u64, seq: u64) -> Submission {
+        let (schema, events, sealed_at, previous_chain) =
+            (Schema::Batch, 1, Timestamp::default(), 0);
+        let seal = Seal { schema, lane, events, epoch, seq, sealed_at, previous_chain };
+        let frame = frame::seal(&seal, b"x", false);
+        Submission { sensor: SensorId([sensor; 16]), clock_offset: 0, frame }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn who_comes_behind_a_refused_one_waits_for_it() {
+        let gaps = Gaps::default();
+        let bulk = |seq| batch(1, Lane::Bulk, 7, seq);
+        assert!(!gaps.precede(&bulk(5)));
+        gaps.note(&bulk(5));
+        assert!(gaps.precede(&bulk(6)) && gaps.precede(&bulk(7)));
+        assert!(!gaps.precede(&batch(1, Lane::Urgent, 7, 9)), "the other lane goes on");
+        assert!(!gaps.precede(&batch(2, Lane::Bulk, 7, 9)), "and so do others");
+        assert!(!gaps.precede(&bulk(5)), "it is here again");
+        assert!(!gaps.precede(&bulk(6)));
+        gaps.note(&bulk(7));
+        assert!(!gaps.precede(&batch(1, Lane::Bulk, 8, 9)), "it begins anew");
+        gaps.note(&bulk(7));
+        tokio::time::advance(AWAITED).await;
+        assert!(!gaps.precede(&bulk(8)), "it may have gone by another node");
+    }
+}

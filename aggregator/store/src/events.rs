@@ -1,0 +1,263 @@
+//! Finds events: rows say in which batches, log or archive hold those, the wire opens them.
+//!
+//! A page opens a bounded number of batches and then says where to go on, so that no query holds a
+//! thread for long whatever it asks for.
+
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
+use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::wire::frame::{Frame, Schema};
+use wardmesh_common::wire::v1::{self, Batched};
+use wardmesh_domain::state::command::{Action, Command, Submission};
+use wardmesh_domain::state::effects::AppliedBatch;
+
+use super::archive::Archive;
+use super::pending::Pending;
+use super::query::{
+    DeviceResolver, EVENTS_PER_PAGE_MAX, EventPage, EventQuery, EventRef, StoredEvent,
+};
+use super::walk::Walk;
+use super::{CommandLog, StoreError};
+
+/// Batches opened for one page: at most 14 MiB of archives, some 10 ms.
+pub(crate) const BATCHES_PER_PAGE_MAX: usize = 128;
+
+/// Rows looked at for one page: some 100 ms of scanning.
+pub(crate) const ROWS_PER_PAGE_MAX: usize = 65_536;
+
+/// The parts of a store that a scan reads.
+#[derive(Clone)]
+pub(crate) struct Sources<'a> {
+    pub(crate) archive: &'a Archive,
+    pub(crate) pending: &'a Pending,
+    pub(crate) log: &'a dyn CommandLog,
+    pub(crate) devices: &'a dyn DeviceResolver,
+}
+
+/// A command's bytes, wherever they are; `None` for an entry of Raft's own.
+pub(crate) fn command(
+    archive: &Archive,
+    log: &dyn CommandLog,
+    index: u64,
+) -> Result<Option<Bytes>, StoreError> {
+    if let Some(bytes) = archive.read(index)? {
+        return Ok(Some(bytes));
+    }
+    match log.read(index) {
+        Ok(Some(bytes)) => Ok(Some(bytes)),
+        // A purge was faster, after it had been archived.
+        _ if log.first() > index => archive.read(index),
+        Ok(None) => Ok(None),
+        Err(cause) => Err(StoreError::Log { index, cause }),
+    }
+}
+
+pub(crate) fn submissions(
+    archive: &Archive,
+    log: &dyn CommandLog,
+    index: u64,
+) -> Result<Vec<Submission>, StoreError> {
+    let bytes = command(archive, log, index)?.ok_or(StoreError::Missing(index))?;
+    let command = Command::decode(bytes)
+        .map_err(|cause| StoreError::Entry { index, cause: cause.to_string() })?;
+    match command.action {
+        Action::Ingest(submissions) => Ok(submissions),
+        _ => Err(StoreError::Entry { index, cause: "it carries no batches".to_owned() }),
+    }
+}
+
+/// Answers one page, of entries from `history_from` on.
+pub(crate) fn page(
+    sources: Sources<'_>,
+    query: &EventQuery,
+    history_from: u64,
+) -> Result<EventPage, StoreError> {
+    let after = query.after.unwrap_or_default();
+    let from = after.index.max(history_from);
+    let mut walk = Walk::new(sources.archive, sources.pending, query, from);
+    let mut scan = Scan::new(sources, query);
+    while let Some((index, rows)) = walk.next()? {
+        let behind = |batch: &&AppliedBatch| (index, batch.ordinal) >= (after.index, after.ordinal);
+        for batch in rows.iter().filter(behind) {
+            if scan.visit(index, batch)?.is_break() {
+                return Ok(scan.page);
+            }
+        }
+    }
+    let last = |index| EventRef { index, ordinal: u32::MAX, position: u32::MAX };
+    scan.page.next = walk.stopped_before().and_then(|next| next.checked_sub(1)).map(last);
+    Ok(scan.page)
+}
+
+struct Scan<'a> {
+    sources: Sources<'a>,
+    query: &'a EventQuery,
+    limit: usize,
+    page: EventPage,
+    rows: usize,
+    batches: usize,
+    /// The last place that was looked at.
+    passed: Option<EventRef>,
+    /// The last command, whose batches follow each other.
+    command: Option<(u64, Vec<Submission>)>,
+    scratch: Vec<u8>,
+}
+
+impl<'a> Scan<'a> {
+    fn new(sources: Sources<'a>, query: &'a EventQuery) -> Self {
+        Self {
+            sources,
+            query,
+            limit: query.limit.clamp(1, EVENTS_PER_PAGE_MAX),
+            page: EventPage::default(),
+            rows: 0,
+            batches: 0,
+            passed: query.after,
+            command: None,
+            scratch: Vec::new(),
+        }
+    }
+
+    fn visit(&mut self, index: u64, batch: &AppliedBatch) -> Result<ControlFlow<()>, StoreError> {
+        if self.rows == ROWS_PER_PAGE_MAX || self.batches == BATCHES_PER_PAGE_MAX {
+            self.page.next = self.passed;
+            return Ok(ControlFlow::Break(()));
+        }
+        self.rows += 1;
+        let begin = self.begin(index, batch);
+        if begin < batch.events && self.query.admits(batch) {
+            self.batches += 1;
+            if self.open(index, batch, begin)?.is_break() {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+        let position = batch.events.saturating_sub(1);
+        self.passed = Some(EventRef { index, ordinal: batch.ordinal, position });
+        Ok(ControlFlow::Continue(()))
+    }
+
+    /// The first position of a batch that comes after the cursor.
+    fn begin(&self, index: u64, batch: &AppliedBatch) -> u32 {
+        match self.query.after {
+            Some(after) if (after.index, after.ordinal) == (index, batch.ordinal) => {
+                after.position.saturating_add(1)
+            }
+            _ => 0,
+        }
+    }
+
+    fn open(
+        &mut self,
+        index: u64,
+        batch: &AppliedBatch,
+        begin: u32,
+    ) -> Result<ControlFlow<()>, StoreError> {
+        if self.command.as_ref().is_none_or(|(last, _)| *last != index) {
+            match submissions(self.sources.archive, self.sources.log, index) {
+                Ok(submissions) => self.command = Some((index, submissions)),
+                // Retention or another node's snapshot was faster: it is history no more.
+                Err(StoreError::Missing(_)) if self.is_gone(index) => {
+                    return Ok(ControlFlow::Continue(()));
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        let submissions = self.command.as_ref().map(|(_, submissions)| submissions);
+        let found = submissions.and_then(|found| found.get(batch.ordinal as usize));
+        let frame = found.ok_or_else(|| entry(index, "it has no such batch"))?.frame.clone();
+        let mut scratch = std::mem::take(&mut self.scratch);
+        let read = opened(&frame, batch, &mut scratch)
+            .map_err(|cause| StoreError::Entry { index, cause })
+            .and_then(|batched| self.take(index, batch, &batched, begin));
+        self.scratch = scratch;
+        read
+    }
+
+    fn is_gone(&self, index: u64) -> bool {
+        index < super::history_from(self.sources.archive, self.sources.pending)
+    }
+
+    fn take(
+        &mut self,
+        index: u64,
+        batch: &AppliedBatch,
+        batched: &Batched<'_>,
+        begin: u32,
+    ) -> Result<ControlFlow<()>, StoreError> {
+        for (position, archived) in (0..).zip(batched.events.iter()).skip(begin as usize) {
+            let interface = batched.interface(archived);
+            let device = self.sources.devices.device_of(batch, interface, archived);
+            if !self.query.matches(archived.observed_at(), device) {
+                continue;
+            }
+            let reference = EventRef { index, ordinal: batch.ordinal, position };
+            self.page.events.push(stored(reference, batch, batched, (interface, device))?);
+            if self.page.events.len() == self.limit {
+                self.page.next = Some(reference);
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+}
+
+pub(crate) fn stored(
+    reference: EventRef,
+    batch: &AppliedBatch,
+    batched: &Batched<'_>,
+    (interface, device): (&str, Option<DeviceId>),
+) -> Result<StoredEvent, StoreError> {
+    let event = batched.event(reference.position as usize);
+    Ok(StoredEvent {
+        reference,
+        site: batch.site.clone(),
+        sensor: batch.sensor,
+        epoch: batch.epoch,
+        lane: batch.lane,
+        seq: batch.seq,
+        received_at: batch.received_at,
+        interface: interface.to_owned(),
+        device,
+        event: event.ok_or_else(|| entry(reference.index, "one of its events cannot be read"))?,
+    })
+}
+
+pub(crate) fn entry(index: u64, cause: &str) -> StoreError {
+    StoreError::Entry { index, cause: cause.to_owned() }
+}
+
+/// Opens a batch, which must be the one that the row is of.
+pub(crate) fn opened<'s>(
+    frame: &'s [u8],
+    batch: &AppliedBatch,
+    scratch: &'s mut Vec<u8>,
+) -> Result<Batched<'s>, String> {
+    let frame = Frame::open(frame).map_err(|cause| cause.to_string())?;
+    let header = frame.header;
+    let same = (header.epoch, header.lane, header.seq) == (batch.epoch, batch.lane, batch.seq);
+    if header.schema != Schema::Batch || !same {
+        return Err("its batch is not the one that its row names".to_owned());
+    }
+    let archive = frame.archive(scratch).map_err(|cause| cause.to_string())?;
+    v1::open(archive, header.events).map_err(|cause| cause.to_string())
+}
+
+/// The event at a place, of whose entry these are the rows.
+pub(crate) fn one(
+    sources: Sources<'_>,
+    tenant: &TenantId,
+    at: EventRef,
+    rows: &[AppliedBatch],
+) -> Result<Option<StoredEvent>, StoreError> {
+    let query = EventQuery::all(tenant.clone(), 1);
+    let mut scan = Scan::new(sources, &query);
+    let asked = |row: &&AppliedBatch| row.ordinal == at.ordinal && row.tenant == *tenant;
+    if let Some(batch) = rows.iter().find(asked)
+        && at.position < batch.events
+    {
+        // It stops at the first one, which is the one at the place.
+        let _ = scan.open(at.index, batch, at.position)?;
+    }
+    Ok(scan.page.events.pop())
+}

@@ -1,0 +1,214 @@
+//! The rollups' folder: opening it, flushing the memtable and committing a new set of segments.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+use std::{fs, io};
+
+use parking_lot::{Mutex, MutexGuard};
+use wardmesh_common::space::Space;
+
+use super::manifest::{self, Manifest};
+use super::memtable::Memtable;
+use super::ranges::Ranges;
+use super::segment::{self, Segment, is_damage};
+use super::{Contents, Rollups, writer};
+
+/// A generous size of a cell in a file, to tell whether a flush fits.
+const CELL_BYTES: u64 = 128;
+
+/// A [`Manifest`] with its segments open.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Stored {
+    pub(super) entries: Ranges,
+    pub(super) settled: u64,
+    pub(super) is_damaged: bool,
+    pub(super) segments: Vec<Arc<Segment>>,
+}
+
+impl Stored {
+    pub(super) fn manifest(&self) -> Manifest {
+        let files = self.segments.iter().map(|segment| (segment.id, segment.bytes)).collect();
+        Manifest {
+            entries: self.entries.clone(),
+            settled: self.settled,
+            is_damaged: self.is_damaged,
+            files,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Disk {
+    pub(super) folder: PathBuf,
+    space: Option<Arc<Space>>,
+    /// Segments that are current, or that a query may still be reading.
+    known: Vec<Arc<Segment>>,
+    pub(super) flushed_at: Instant,
+}
+
+impl Disk {
+    pub(super) fn reserve(&self, bytes: u64) -> io::Result<()> {
+        if self.space.as_ref().is_none_or(|space| space.fits(bytes)) {
+            return Ok(());
+        }
+        Err(io::Error::new(
+            io::ErrorKind::StorageFull,
+            format!("{} has no room for {bytes} bytes", self.folder.display()),
+        ))
+    }
+
+    /// Makes a set of segments durable. The caller then shows it to queries.
+    pub(super) fn commit(&mut self, stored: Stored) -> io::Result<Arc<Stored>> {
+        stored.manifest().write(&self.folder)?;
+        self.known.extend(stored.segments.iter().cloned());
+        self.known.sort_unstable_by_key(Arc::as_ptr);
+        self.known.dedup_by_key(|segment| Arc::as_ptr(segment));
+        Ok(Arc::new(stored))
+    }
+
+    /// Commits `stored` with a memtable added.
+    pub(super) fn append(&mut self, stored: &Stored, table: &Memtable) -> io::Result<Arc<Stored>> {
+        self.reserve(table.cells.len() as u64 * CELL_BYTES)?;
+        let mut next = stored.clone();
+        next.segments.extend(writer::write(&self.folder, table)?);
+        table.entries.iter().for_each(|range| next.entries.insert(range));
+        self.commit(next)
+    }
+
+    /// Removes the files of replaced segments that nobody reads any more.
+    pub(super) fn release(&mut self) -> io::Result<()> {
+        let before = self.known.len();
+        self.known.retain(|segment| Arc::strong_count(segment) > 1);
+        if self.known.len() < before { self.sweep(&["wmru"]) } else { Ok(()) }
+    }
+
+    /// Removes unknown files with these extensions.
+    pub(super) fn sweep(&self, extensions: &[&str]) -> io::Result<()> {
+        let known: BTreeSet<_> = self.known.iter().map(|segment| &segment.path).collect();
+        for entry in fs::read_dir(&self.folder)? {
+            let path = entry?.path();
+            if extensions.iter().any(|one| path.extension() == Some(one.as_ref()))
+                && !known.contains(&path)
+            {
+                fs::remove_file(path)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Keeps a file for the operator under another name.
+pub(super) fn set_aside(path: &Path, cause: &io::Error) {
+    tracing::error!(%cause, file = %path.display(), "a rollup file is set aside; its traffic is recovered from a peer or the archive if possible");
+    // It may be missing altogether.
+    let _ = fs::rename(path, path.with_extension("damaged"));
+}
+
+fn read_manifest(folder: &Path) -> io::Result<Manifest> {
+    match fs::read(folder.join(manifest::NAME)).and_then(|bytes| Manifest::decode(&bytes)) {
+        Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(Manifest::default()),
+        Err(cause) if is_damage(&cause) => {
+            let files = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
+            files.iter().for_each(|file| set_aside(&file.path(), &cause));
+            Ok(Manifest::default())
+        }
+        read => read,
+    }
+}
+
+impl Rollups {
+    /// Their place in a node's data directory.
+    #[doc(hidden)]
+    pub const FOLDER: &str = "store/rollups";
+
+    /// Opens or creates a folder. Damaged files do not stop the node, since rollups are derived data.
+    #[doc(hidden)]
+    pub fn open(folder: &Path, space: Option<Arc<Space>>) -> io::Result<Self> {
+        fs::create_dir_all(folder)?;
+        let Manifest { entries, settled, mut is_damaged, files } = read_manifest(folder)?;
+        let mut segments = Vec::new();
+        for (id, _) in files {
+            match Segment::open(segment::path(folder, id), id) {
+                Ok(segment) => segments.push(Arc::new(segment)),
+                Err(cause) if is_damage(&cause) => {
+                    set_aside(&segment::path(folder, id), &cause);
+                    is_damaged = true;
+                }
+                Err(cause) => return Err(cause),
+            }
+        }
+        let disk = Disk {
+            folder: folder.to_owned(),
+            space,
+            known: segments.clone(),
+            flushed_at: Instant::now(),
+        };
+        disk.sweep(&["wmru", "draft", "fetched"])?;
+        let stored = Arc::new(Stored { entries, settled, is_damaged, segments });
+        Ok(Self {
+            contents: Mutex::new(Contents { stored, ..Contents::default() }),
+            disk: Some(Mutex::new(disk)),
+        })
+    }
+
+    pub(super) fn disk(&self) -> io::Result<MutexGuard<'_, Disk>> {
+        self.disk
+            .as_ref()
+            .map(Mutex::lock)
+            .ok_or_else(|| io::Error::other("these rollups have no files"))
+    }
+
+    /// Writes everything that is in memory.
+    pub(crate) fn flush(&self) -> io::Result<()> {
+        if self.contents.lock().memtables().all(|table| table.entries.iter().len() == 0) {
+            return Ok(());
+        }
+        let mut disk = self.disk()?;
+        self.write_frozen(&mut disk)?;
+        let mut contents = self.contents.lock();
+        if contents.live.entries.iter().len() > 0 {
+            contents.frozen = Some(Arc::new(std::mem::take(&mut contents.live)));
+        }
+        drop(contents);
+        disk.flushed_at = Instant::now();
+        self.write_frozen(&mut disk)
+    }
+
+    fn write_frozen(&self, disk: &mut Disk) -> io::Result<()> {
+        let Some(table) = self.contents.lock().frozen.clone() else { return Ok(()) };
+        let stored = disk.append(&self.stored(), &table)?;
+        let mut contents = self.contents.lock();
+        (contents.stored, contents.frozen) = (stored, None);
+        Ok(())
+    }
+
+    pub(super) fn change(
+        &self,
+        disk: &mut Disk,
+        change: impl FnOnce(&mut Stored),
+    ) -> io::Result<()> {
+        let mut next = Stored::clone(&self.stored());
+        change(&mut next);
+        let stored = disk.commit(next)?;
+        self.contents.lock().stored = stored;
+        Ok(())
+    }
+
+    /// Drops a segment that cannot be read.
+    pub(super) fn discard(
+        &self,
+        disk: &mut Disk,
+        damaged: &Arc<Segment>,
+        cause: &io::Error,
+    ) -> io::Result<()> {
+        let found = self.stored().segments.iter().position(|one| Arc::ptr_eq(one, damaged));
+        let Some(at) = found else { return Ok(()) };
+        set_aside(&damaged.path, cause);
+        self.change(disk, |stored| {
+            stored.segments.remove(at);
+            stored.is_damaged = true;
+        })
+    }
+}

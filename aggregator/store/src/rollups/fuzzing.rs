@@ -1,0 +1,44 @@
+//! Gives fuzzed bytes to the decoders of rollup files.
+
+use std::hint::black_box;
+use std::path::Path;
+
+use wardmesh_common::time::Timestamp;
+
+use super::record::{Body, Key, take_record};
+use super::segment::Footer;
+use super::{Manifest, bundle};
+use crate::fields::{Fields, seal};
+
+/// Whether the bytes are a manifest, a footer that follows one byte, a block of records or a backup.
+pub fn decode(bytes: &[u8]) -> bool {
+    // A fuzzer would not find the checksum.
+    let sealed = seal(bytes.to_vec());
+    Manifest::decode(&sealed).is_ok()
+        | Footer::decode(&sealed, 1).is_some()
+        | (records(bytes) > 0)
+        | is_backup(bytes)
+}
+
+/// Reads the bytes as a backup, then as a manifest's length in one byte, the manifest and its segments.
+fn is_backup(bytes: &[u8]) -> bool {
+    let is_valid = |backup: &[u8]| bundle::read_from(backup, Path::new("fuzzed"), None).is_ok();
+    let parts =
+        bytes.split_first().and_then(|(length, rest)| rest.split_at_checked((*length).into()));
+    is_valid(bytes)
+        | parts.is_some_and(|(manifest, segments)| {
+            let manifest = seal(manifest.to_vec());
+            let length = (manifest.len() as u32).to_le_bytes();
+            is_valid(&[&bundle::MAGIC[..], &[0; 16], &length, &manifest, segments].concat())
+        })
+}
+
+fn records(block: &[u8]) -> usize {
+    let mut fields = Fields(block);
+    let row = |(key, body)| {
+        let (key, body) = (Key::read(key)?, Body::read(body, Timestamp::EPOCH)?);
+        black_box(body.cells().count());
+        key.row(key.site.parse().ok()?, &body)
+    };
+    std::iter::from_fn(|| take_record(&mut fields)).filter_map(row).count()
+}

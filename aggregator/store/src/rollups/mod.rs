@@ -1,0 +1,127 @@
+//! Traffic rollups: hourly and daily totals of flows, indexed by both ends. Each node derives its own from the log.
+//!
+//! ```text
+//! apply ─► memtable ─flush─► segments, merged into one a day ◄─ a peer's files, a backup, or the archive
+//! ```
+//!
+//! Queries read the memtable and the segments. A crash loses the memtable, and replaying the log refills it.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+#[allow(missing_docs)]
+mod bundle;
+mod disk;
+#[doc(hidden)]
+pub mod fuzzing;
+#[allow(missing_docs)]
+mod manifest;
+mod memtable;
+mod ranges;
+mod rebuild;
+mod record;
+#[allow(missing_docs)]
+mod row;
+mod scan;
+mod segment;
+#[allow(missing_docs)]
+mod selection;
+#[cfg(test)]
+#[doc(hidden)]
+pub mod tests;
+mod transfer;
+#[allow(missing_docs)]
+mod upkeep;
+mod writer;
+
+#[doc(hidden)]
+pub use bundle::Bundle;
+#[doc(hidden)]
+pub use manifest::Manifest;
+#[doc(hidden)]
+pub use row::{Counts, DAY, End, Grain, HOUR, Query, Reply, Row, Scanned, floor};
+#[doc(hidden)]
+pub use selection::Selection;
+#[doc(hidden)]
+pub use upkeep::Retention;
+
+use wardmesh_domain::state::State;
+
+use self::disk::{Disk, Stored};
+use self::memtable::Memtable;
+use self::ranges::Ranges;
+
+/// Cells in memory, about 400 MB, reached only if nothing can be written. Later entries are read from the archive afterwards.
+const CELLS_MAX: usize = 2 << 20;
+
+/// A node's traffic rollups. By default they are kept in memory only.
+#[derive(Debug, Default)]
+pub struct Rollups {
+    contents: Mutex<Contents>,
+    /// Held while files change. Ingest and queries never wait for it.
+    disk: Option<Mutex<Disk>>,
+}
+
+#[derive(Debug, Default)]
+struct Contents {
+    live: Memtable,
+    /// A memtable that is being written, or could not be.
+    frozen: Option<Arc<Memtable>>,
+    stored: Arc<Stored>,
+    /// The first log entry that is not applied.
+    next: u64,
+}
+
+impl Contents {
+    fn memtables(&self) -> impl Iterator<Item = &Memtable> {
+        self.frozen.as_deref().into_iter().chain([&self.live])
+    }
+
+    fn entries(&self) -> Ranges {
+        self.memtables()
+            .flat_map(|table| table.entries.iter())
+            .chain(self.stored.entries.iter())
+            .collect()
+    }
+
+    /// The first applied entries from `from` on whose flows are missing.
+    fn gap(&self, from: u64) -> Option<Range<u64>> {
+        self.entries().gap(from.max(1)..self.next)
+    }
+}
+
+impl Rollups {
+    /// Runs `apply`, and adds the flows of the entries that it applied unless the files already hold them.
+    #[doc(hidden)]
+    pub fn record<T>(&self, state: &mut State, apply: impl FnOnce(&mut State) -> T) -> T {
+        let first = state.applied() + 1;
+        state.record_flows();
+        let outcome = apply(state);
+        let (last, mut contents) = (state.applied(), self.contents.lock());
+        contents.next = contents.next.max(last + 1);
+        if !contents.stored.entries.contains(last) && contents.live.cells.len() < CELLS_MAX {
+            contents.live.add(state, state.recorded_flows(), last, state.at());
+            contents.live.entries.insert(first..last + 1);
+        }
+        outcome
+    }
+
+    /// The state is now that of a snapshot of `index`.
+    pub(crate) fn restored(&self, index: u64) {
+        let mut contents = self.contents.lock();
+        contents.next = contents.next.max(index + 1);
+    }
+
+    /// Whether older traffic is still being read from the archive or copied from a peer.
+    #[doc(hidden)]
+    pub fn is_rebuilding(&self) -> bool {
+        let contents = self.contents.lock();
+        contents.gap(contents.stored.settled).is_some()
+    }
+
+    fn stored(&self) -> Arc<Stored> {
+        Arc::clone(&self.contents.lock().stored)
+    }
+}

@@ -1,0 +1,207 @@
+//! One day of one key as bytes. Numbers are LEB128, and texts have one byte of length.
+//!
+//! ```text
+//! record  key length · key · body length · body
+//! key     tenant · site · initiator · responder · VLAN + 1 · transport · port + 1 · reply · protocol · peer name
+//! end     flags (1: device, 2: IPv6) · device [16] · address [4 or 16]
+//! body    log index · hour bits · the day's counts · (minute of the day · counts)…
+//! counts  flows · packets · bytes · peer packets · peer bytes · first (ms of the day) · duration (ms)
+//! ```
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use wardmesh_common::id::{DeviceId, MintedId, SiteId, TenantId};
+use wardmesh_common::net::Transport;
+use wardmesh_common::time::Timestamp;
+
+use super::row::{Counts, End, Reply, Row, from_millis, hour_bit};
+use crate::fields::{Fields, put_name, put_varint};
+
+const TRANSPORTS: [Transport; 4] =
+    [Transport::Link, Transport::Tcp, Transport::Udp, Transport::Icmp];
+
+pub(super) const fn address_bits(ip: IpAddr) -> u128 {
+    match ip {
+        IpAddr::V4(ip) => ip.to_bits() as u128,
+        IpAddr::V6(ip) => ip.to_bits(),
+    }
+}
+
+/// The number under which an end is indexed: of its device, or of its address if the holder was unknown. Ends may share one.
+pub(super) fn subject(end: &End) -> u32 {
+    folded(end.device.map_or_else(|| address_bits(end.ip), |device| device.0.0))
+}
+
+pub(super) const fn folded(bits: u128) -> u32 {
+    (bits >> 96 ^ bits >> 64 ^ bits >> 32 ^ bits) as u32
+}
+
+pub(super) fn put_key(out: &mut Vec<u8>, tenant: &TenantId, row: &Row) {
+    put_name(out, tenant.as_str());
+    put_name(out, row.site.as_str());
+    for end in [&row.initiator, &row.responder] {
+        out.push(u8::from(end.device.is_some()) | u8::from(end.ip.is_ipv6()) << 1);
+        if let Some(device) = end.device {
+            out.extend_from_slice(&device.0.0.to_be_bytes());
+        }
+        match end.ip {
+            IpAddr::V4(ip) => out.extend_from_slice(&ip.octets()),
+            IpAddr::V6(ip) => out.extend_from_slice(&ip.octets()),
+        }
+    }
+    let optional = |number: Option<u16>| number.map_or(0, |number| u64::from(number) + 1);
+    let transport = match row.transport {
+        Transport::Other(number) => TRANSPORTS.len() + usize::from(number),
+        named => TRANSPORTS.iter().position(|one| *one == named).unwrap_or_default(),
+    };
+    for number in [optional(row.vlan), transport as u64, optional(row.port), row.reply as u64] {
+        put_varint(out, number);
+    }
+    for text in [&row.protocol, &row.peer_name] {
+        put_name(out, text.as_deref().unwrap_or_default());
+    }
+}
+
+/// A key, decoded as far as filters need it.
+pub(super) struct Key<'a> {
+    pub(super) tenant: &'a str,
+    pub(super) site: &'a str,
+    pub(super) ends: [End; 2],
+    service: Fields<'a>,
+}
+
+impl<'a> Key<'a> {
+    pub(super) fn read(bytes: &'a [u8]) -> Option<Self> {
+        let mut fields = Fields(bytes);
+        let (tenant, site) = (fields.name()?, fields.name()?);
+        let mut end = || {
+            let flags = fields.u8()?;
+            let device = if flags & 1 == 0 {
+                None
+            } else {
+                Some(DeviceId(MintedId(u128::from_be_bytes(fields.array()?))))
+            };
+            let ip = if flags & 2 == 0 {
+                fields.array::<4>()?.into()
+            } else {
+                fields.array::<16>()?.into()
+            };
+            Some(End { ip, device, external: false })
+        };
+        let ends = [end()?, end()?];
+        Some(Self { tenant, site, ends, service: fields })
+    }
+
+    /// The row of the whole day.
+    pub(super) fn row(&self, site: SiteId, body: &Body<'_>) -> Option<Row> {
+        let mut fields = self.service;
+        let optional = |number: u64| number.checked_sub(1).map(|number| number as u16);
+        let text = |text: &str| (!text.is_empty()).then(|| Arc::from(text));
+        let transport = |number: usize| {
+            TRANSPORTS
+                .get(number)
+                .copied()
+                .unwrap_or_else(|| Transport::Other((number - TRANSPORTS.len()) as u8))
+        };
+        Some(Row {
+            site,
+            initiator: self.ends[0],
+            responder: self.ends[1],
+            vlan: optional(fields.varint()?),
+            transport: transport(fields.varint()? as usize),
+            port: optional(fields.varint()?),
+            reply: *Reply::ALL.get(fields.varint()? as usize)?,
+            protocol: text(fields.name()?),
+            peer_name: text(fields.name()?),
+            from: body.day,
+            hours: body.hours,
+            counts: body.total,
+        })
+    }
+}
+
+/// Writes a body. Cells of the same minute of the day are added up.
+pub(super) fn put_body(
+    out: &mut Vec<u8>,
+    day: Timestamp,
+    index: u64,
+    cells: &mut Vec<(u64, Counts)>,
+) {
+    cells.sort_unstable_by_key(|(minute, _)| *minute);
+    cells.dedup_by(|later, earlier| {
+        let is_same = later.0 == earlier.0;
+        if is_same {
+            earlier.1.add(&later.1);
+        }
+        is_same
+    });
+    let (mut total, mut hours) = (Counts::default(), 0);
+    for (_, cell) in cells.iter() {
+        total.add(cell);
+        hours |= hour_bit(cell.first);
+    }
+    put_varint(out, index);
+    for (label, counts) in std::iter::once(&(u64::from(hours), total)).chain(cells.iter()) {
+        let (first, last) = (counts.first.as_millis(), counts.last.as_millis());
+        let Counts { flows, packets, bytes, peer_packets, peer_bytes, .. } = *counts;
+        for number in [
+            *label,
+            flows,
+            packets,
+            bytes,
+            peer_packets,
+            peer_bytes,
+            first.saturating_sub(day.as_millis()),
+            last.saturating_sub(first),
+        ] {
+            put_varint(out, number);
+        }
+    }
+}
+
+pub(super) struct Body<'a> {
+    /// The log index of the latest flow.
+    pub(super) index: u64,
+    day: Timestamp,
+    hours: u32,
+    total: Counts,
+    cells: Fields<'a>,
+}
+
+impl<'a> Body<'a> {
+    pub(super) fn read(bytes: &'a [u8], day: Timestamp) -> Option<Self> {
+        let mut cells = Fields(bytes);
+        let (index, hours, total) =
+            (cells.varint()?, cells.varint()? as u32, counts(&mut cells, day)?);
+        Some(Self { index, day, hours, total, cells })
+    }
+
+    /// Each cell with its minute of the day.
+    pub(super) fn cells(&self) -> impl Iterator<Item = (u64, Counts)> {
+        let mut fields = self.cells;
+        std::iter::from_fn(move || Some((fields.varint()?, counts(&mut fields, self.day)?)))
+    }
+}
+
+fn counts(fields: &mut Fields<'_>, day: Timestamp) -> Option<Counts> {
+    let mut next = || fields.varint();
+    let (flows, packets, bytes, peer_packets, peer_bytes) =
+        (next()?, next()?, next()?, next()?, next()?);
+    let first = day.as_millis().saturating_add(next()?);
+    let (first, last) = (from_millis(first), from_millis(first.saturating_add(next()?)));
+    Some(Counts { flows, packets, bytes, peer_packets, peer_bytes, first, last })
+}
+
+pub(super) fn put_record(out: &mut Vec<u8>, key: &[u8], body: &[u8]) {
+    for part in [key, body] {
+        put_varint(out, part.len() as u64);
+        out.extend_from_slice(part);
+    }
+}
+
+/// Takes a record's key and body off the front of a block.
+pub(super) fn take_record<'a>(fields: &mut Fields<'a>) -> Option<(&'a [u8], &'a [u8])> {
+    let mut part = || fields.varint().and_then(|length| fields.bytes(length as usize));
+    Some((part()?, part()?))
+}

@@ -1,0 +1,263 @@
+//! Queries of the rollups and their answers: plain values.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use wardmesh_common::event::{Event, EventKind};
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::net::Transport;
+use wardmesh_common::remote_tools::remote_tool;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::flows::{COUNTERS, source_of};
+
+pub const HOUR: Duration = Duration::from_hours(1);
+pub const DAY: Duration = Duration::from_hours(24);
+
+/// The start of the hour or UTC day of a time.
+pub const fn floor(at: Timestamp, step: Duration) -> Timestamp {
+    Timestamp::from_nanos(at.as_nanos() - at.as_nanos() % step.as_nanos() as u64)
+}
+
+/// The bit of a time's hour in [`Row::hours`].
+pub(super) const fn hour_bit(at: Timestamp) -> u32 {
+    1 << (at.as_millis() / 3_600_000 % 24)
+}
+
+/// One end of a flow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct End {
+    pub ip: IpAddr,
+    /// The merged device that held the address at the time.
+    pub device: Option<DeviceId>,
+    /// The address is outside the tenant's networks, as they are known now.
+    pub external: bool,
+}
+
+/// The responder's part in a flow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Reply {
+    /// No packet came back, or the mirror port shows one direction only.
+    None,
+    /// TCP without data or a full handshake: a reset, a half-open scan or a keep-alive.
+    Empty,
+    Full,
+}
+
+impl Reply {
+    pub(super) const ALL: [Self; 3] = [Self::None, Self::Empty, Self::Full];
+
+    /// Flow events carry no TCP flags, so this goes by the number and size of frames.
+    pub(super) const fn of(
+        transport: Transport,
+        target: IpAddr,
+        has_protocol: bool,
+        counts: &Counts,
+    ) -> Self {
+        let Counts { packets, bytes, peer_packets, peer_bytes, .. } = *counts;
+        // Tagged frames of a SYN with options, and of a reset.
+        let (syn, reset) = if target.is_ipv4() { (82, 64) } else { (102, 78) };
+        if peer_packets == 0 {
+            Self::None
+        } else if has_protocol
+            || !matches!(transport, Transport::Tcp)
+            || bytes > packets.saturating_mul(syn)
+            || peer_bytes > peer_packets.saturating_mul(syn)
+            || (packets > 2
+                && peer_packets > 1
+                && (packets != peer_packets || peer_bytes > peer_packets.saturating_mul(reset)))
+        {
+            Self::Full
+        } else {
+            Self::Empty
+        }
+    }
+}
+
+/// Totals of flow reports. A long connection gives one a minute.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Counts {
+    pub flows: u64,
+    /// Sent by the initiator.
+    pub(crate) packets: u64,
+    pub bytes: u64,
+    /// Sent by the responder.
+    pub(crate) peer_packets: u64,
+    pub peer_bytes: u64,
+    /// The first and the last packet, to the millisecond.
+    pub first: Timestamp,
+    pub last: Timestamp,
+}
+
+impl Counts {
+    pub(super) const fn of_flow(
+        at: Timestamp,
+        [packets, bytes, peer_packets, peer_bytes, millis, times]: [u64; 6],
+    ) -> Self {
+        let first = at.as_millis();
+        let (first, last) = (from_millis(first), from_millis(first.saturating_add(millis)));
+        // Only a summary of several reports has `times`.
+        let flows = if times == 0 { 1 } else { times };
+        Self { flows, packets, bytes, peer_packets, peer_bytes, first, last }
+    }
+
+    pub const fn total_bytes(&self) -> u64 {
+        self.bytes.saturating_add(self.peer_bytes)
+    }
+
+    pub const fn total_packets(&self) -> u64 {
+        self.packets.saturating_add(self.peer_packets)
+    }
+
+    pub fn add(&mut self, other: &Self) {
+        if other.flows > 0 && (self.flows == 0 || other.first < self.first) {
+            self.first = other.first;
+        }
+        self.last = self.last.max(other.last);
+        self.flows = self.flows.saturating_add(other.flows);
+        self.packets = self.packets.saturating_add(other.packets);
+        self.bytes = self.bytes.saturating_add(other.bytes);
+        self.peer_packets = self.peer_packets.saturating_add(other.peer_packets);
+        self.peer_bytes = self.peer_bytes.saturating_add(other.peer_bytes);
+    }
+}
+
+pub(super) const fn from_millis(millis: u64) -> Timestamp {
+    Timestamp::from_nanos(millis.saturating_mul(1_000_000))
+}
+
+/// Traffic between two ends over one service. One day or hour may come as several rows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// The site whose sensor saw it.
+    pub site: SiteId,
+    pub initiator: End,
+    pub responder: End,
+    pub vlan: Option<u16>,
+    /// The DNS or TLS name of a public responder.
+    pub peer_name: Option<Arc<str>>,
+    pub transport: Transport,
+    /// The responder's port.
+    pub port: Option<u16>,
+    pub protocol: Option<Arc<str>>,
+    pub reply: Reply,
+    /// The start of its day or hour.
+    pub from: Timestamp,
+    /// Bit `h` is set if a flow began in UTC hour `h`.
+    pub(crate) hours: u32,
+    pub counts: Counts,
+}
+
+impl Row {
+    /// The row of one flow event, before [`Selection::resolve`](super::Selection::resolve).
+    pub fn of_event(site: SiteId, initiator: Option<DeviceId>, event: &Event) -> Option<Self> {
+        let service = event.service.as_ref().filter(|_| event.kind == EventKind::Flow)?;
+        let (at, target) = (event.observed_at, event.peer?.ip?);
+        let counts = Counts::of_flow(at, COUNTERS.map(|name| event.count(name).unwrap_or(0)));
+        Some(Self {
+            site,
+            initiator: End {
+                ip: source_of(event.device, target),
+                device: initiator,
+                external: false,
+            },
+            responder: End { ip: target, device: None, external: false },
+            vlan: event.device.vlan,
+            peer_name: event.values("peer.name").first().map(|name| name.as_str().into()),
+            transport: service.transport,
+            port: service.port,
+            protocol: service.protocol.as_deref().map(Arc::from),
+            reply: Reply::of(service.transport, target, service.protocol.is_some(), &counts),
+            from: floor(at, HOUR),
+            hours: hour_bit(at),
+            counts,
+        })
+    }
+
+    pub fn remote_tool(&self) -> Option<&'static str> {
+        remote_tool(self.transport, self.port, self.protocol.as_deref(), self.peer_name.as_deref())
+    }
+
+    /// It was answered, or it carried a known protocol one way: syslog, or TCP on a one-way mirror.
+    pub fn is_established(&self) -> bool {
+        self.is_answered() || self.protocol.is_some()
+    }
+
+    pub fn is_answered(&self) -> bool {
+        self.reply == Reply::Full
+    }
+}
+
+/// The time that a row covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Grain {
+    Day,
+    Hour,
+    /// Only remote access, by the minute. A flow counts until its last packet, even past its hour.
+    RemoteAccess,
+}
+
+impl Grain {
+    pub const fn step(self) -> Duration {
+        match self {
+            Self::Day => DAY,
+            Self::Hour | Self::RemoteAccess => HOUR,
+        }
+    }
+}
+
+/// Selects rows. An hour counts in full if any of its traffic is within the span.
+#[derive(Clone, Debug)]
+pub struct Query {
+    pub tenant: TenantId,
+    pub sites: Option<Vec<SiteId>>,
+    /// At either end.
+    pub devices: Option<Vec<DeviceId>>,
+    pub since: Option<Timestamp>,
+    pub until: Option<Timestamp>,
+    pub grain: Grain,
+    /// Only rows that grew after an earlier [`Scanned::cursor`]. They hold totals, not differences.
+    pub changed_after: u64,
+}
+
+impl Query {
+    /// All history of a tenant, by day.
+    pub const fn all(tenant: TenantId) -> Self {
+        Self {
+            tenant,
+            sites: None,
+            devices: None,
+            since: None,
+            until: None,
+            grain: Grain::Day,
+            changed_after: 0,
+        }
+    }
+
+    pub(super) fn admits(&self, (tenant, site): &(TenantId, SiteId)) -> bool {
+        *tenant == self.tenant && self.sites.as_ref().is_none_or(|sites| sites.contains(site))
+    }
+
+    pub(super) fn overlaps(&self, from: Timestamp, length: Duration) -> bool {
+        self.since.is_none_or(|since| since < from.plus(length))
+            && self.until.is_none_or(|until| from < until)
+    }
+
+    pub(super) fn includes(&self, cell: &Counts) -> bool {
+        self.since.is_none_or(|since| since <= cell.last)
+            && self.until.is_none_or(|until| cell.first < until)
+            && (self.grain == Grain::RemoteAccess || self.overlaps(floor(cell.first, HOUR), HOUR))
+    }
+}
+
+/// The extent of a scan.
+#[derive(Clone, Debug, Default)]
+pub struct Scanned {
+    /// The log index through which every flow was considered. It is valid on every node.
+    pub cursor: u64,
+    /// The hours of the span in which each site had any flow.
+    pub hours: BTreeMap<SiteId, BTreeSet<Timestamp>>,
+    /// Older traffic is still being read from the archive or copied from a peer.
+    pub is_rebuilding: bool,
+}

@@ -1,0 +1,176 @@
+//! An immutable file with records of one UTC day, sorted by key and indexed by both ends.
+//!
+//! ```text
+//! file    block… · index page… · footer · footer length u32        each part ends with its CRC-32C
+//! block   LZ4 of records
+//! page    (subject u32 · block u32)…, sorted
+//! footer  "WMRU" · day · received · last log index · (tenant · site · hour bits)… · part ends… · first subject of each page…
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+
+use crate::fields::{Fields, checked, put_name, put_varint};
+
+const MAGIC: [u8; 4] = *b"WMRU";
+
+/// An expanded block: far above one record of 1,440 minutes.
+const BLOCK_BYTES_MAX: usize = 1 << 20;
+
+pub(super) fn path(folder: &Path, id: u64) -> PathBuf {
+    folder.join(format!("{id:016x}.wmru"))
+}
+
+pub(super) fn damaged(path: &Path) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("{} is damaged", path.display()))
+}
+
+pub(super) fn is_damage(cause: &io::Error) -> bool {
+    use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
+    matches!(cause.kind(), InvalidData | NotFound | UnexpectedEof)
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Footer {
+    pub(super) day: Timestamp,
+    /// The cluster's time when its latest flow arrived.
+    pub(super) received: Timestamp,
+    pub(super) index: u64,
+    pub(super) hours: BTreeMap<(TenantId, SiteId), u32>,
+    /// The end offset of each block, and then of each page.
+    pub(super) ends: Vec<u64>,
+    pub(super) fences: Vec<u32>,
+}
+
+impl Footer {
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = MAGIC.to_vec();
+        for number in
+            [self.day.as_nanos(), self.received.as_nanos(), self.index, self.hours.len() as u64]
+        {
+            put_varint(&mut out, number);
+        }
+        for ((tenant, site), hours) in &self.hours {
+            put_name(&mut out, tenant.as_str());
+            put_name(&mut out, site.as_str());
+            put_varint(&mut out, (*hours).into());
+        }
+        put_varint(&mut out, self.ends.len() as u64);
+        self.ends.iter().for_each(|end| put_varint(&mut out, *end));
+        out.extend(self.fences.iter().flat_map(|fence| fence.to_le_bytes()));
+        out
+    }
+
+    pub(super) fn decode(bytes: &[u8], length: u64) -> Option<Self> {
+        let mut fields = Fields(checked(bytes)?.strip_prefix(&MAGIC)?);
+        let [day, received] = [fields.varint()?, fields.varint()?].map(Timestamp::from_nanos);
+        let index = fields.varint()?;
+        let hours = (0..fields.varint()?).map(|_| {
+            Some((
+                (fields.name()?.parse().ok()?, fields.name()?.parse().ok()?),
+                fields.varint()? as u32,
+            ))
+        });
+        let hours = hours.collect::<Option<_>>()?;
+        let ends: Vec<u64> =
+            (0..fields.varint()?).map(|_| fields.varint()).collect::<Option<_>>()?;
+        let fences: Vec<u32> = std::iter::from_fn(|| fields.u32()).collect();
+        let is_sound =
+            ends.is_sorted() && ends.last() == Some(&length) && fences.len() < ends.len();
+        is_sound.then_some(Self { day, received, index, hours, ends, fences })
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Segment {
+    /// A hash of its bytes, so that a name means the same file on every node.
+    pub(super) id: u64,
+    pub(super) bytes: u64,
+    pub(super) path: PathBuf,
+    pub(super) footer: Footer,
+}
+
+impl Segment {
+    pub(super) fn open(path: PathBuf, id: u64) -> io::Result<Self> {
+        let file = File::open(&path)?;
+        let (bytes, mut length) = (file.metadata()?.len(), [0; 4]);
+        file.read_exact_at(&mut length, bytes.saturating_sub(4))?;
+        let length = u32::from_le_bytes(length);
+        let start = bytes.checked_sub(4 + u64::from(length)).ok_or_else(|| damaged(&path))?;
+        let mut footer = vec![0; length as usize];
+        file.read_exact_at(&mut footer, start)?;
+        let footer = Footer::decode(&footer, start).ok_or_else(|| damaged(&path))?;
+        Ok(Self { id, bytes, path, footer })
+    }
+
+    pub(super) const fn blocks(&self) -> usize {
+        self.footer.ends.len() - self.footer.fences.len()
+    }
+
+    pub(super) fn reader(&self) -> io::Result<Reader<'_>> {
+        Ok(Reader { segment: self, file: File::open(&self.path)? })
+    }
+}
+
+/// A segment with its file open.
+pub(super) struct Reader<'a> {
+    pub(super) segment: &'a Segment,
+    file: File,
+}
+
+impl Reader<'_> {
+    pub(super) fn damaged(&self) -> io::Error {
+        damaged(&self.segment.path)
+    }
+
+    fn part(&self, number: usize) -> io::Result<Vec<u8>> {
+        let ends = &self.segment.footer.ends;
+        let end = *ends.get(number).ok_or_else(|| self.damaged())?;
+        let start = number.checked_sub(1).map_or(0, |before| ends[before]);
+        let mut bytes = vec![0; (end - start) as usize];
+        self.file.read_exact_at(&mut bytes, start)?;
+        let length = checked(&bytes).ok_or_else(|| self.damaged())?.len();
+        bytes.truncate(length);
+        Ok(bytes)
+    }
+
+    pub(super) fn verify(&self) -> io::Result<()> {
+        (0..self.segment.footer.ends.len()).try_for_each(|number| self.part(number).map(drop))
+    }
+
+    pub(super) fn block(&self, number: usize) -> io::Result<Vec<u8>> {
+        let packed = self.part(number)?;
+        let mut fields = Fields(&packed);
+        let length =
+            fields.u32().map(|length| length as usize).filter(|length| *length <= BLOCK_BYTES_MAX);
+        length
+            .and_then(|length| lz4_flex::block::decompress(fields.0, length).ok())
+            .ok_or_else(|| self.damaged())
+    }
+
+    /// The blocks with a record of any of the sorted subjects.
+    pub(super) fn blocks_of(&self, subjects: &[u32]) -> io::Result<BTreeSet<usize>> {
+        let (fences, mut blocks) = (&self.segment.footer.fences, BTreeSet::new());
+        for (number, first) in fences.iter().enumerate() {
+            let last = fences.get(number + 1).copied().unwrap_or(u32::MAX);
+            let wanted = &subjects[subjects.partition_point(|subject| subject < first)..];
+            if wanted.first().is_none_or(|subject| *subject > last) {
+                continue;
+            }
+            let page = self.part(self.segment.blocks() + number)?;
+            let mut fields = Fields(&page);
+            while let Some((subject, block)) = fields.u32().zip(fields.u32()) {
+                if wanted.binary_search(&subject).is_ok() {
+                    blocks.insert(block as usize);
+                }
+            }
+        }
+        Ok(blocks)
+    }
+}

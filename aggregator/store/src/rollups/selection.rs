@@ -1,0 +1,101 @@
+//! Brings stored rows up to date with the inventory, and selects those of the wanted devices.
+//!
+//! Devices are merged, networks are configured and addresses are bound after a flow was stored.
+
+use std::collections::{BTreeMap, HashSet};
+use std::net::IpAddr;
+use std::ops::Deref;
+use std::time::Duration;
+
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::State;
+
+use super::record::{address_bits, folded};
+use super::row::{Query, Row};
+
+/// A flow may begin this long before the answer that first shows an address.
+const ANSWER_DELAY: Duration = Duration::from_mins(1);
+
+/// Devices or rows handled under one read lock of the state.
+pub(super) const CHUNK: usize = 1_024;
+
+#[derive(Debug)]
+pub struct Selection {
+    tenant: TenantId,
+    devices: Option<HashSet<DeviceId>>,
+    /// The wanted devices' addresses, each with its first use, for those that have no binding.
+    addresses: BTreeMap<(IpAddr, SiteId), (DeviceId, Timestamp)>,
+    subjects: Vec<u32>,
+}
+
+impl Selection {
+    pub fn of<S: Deref<Target = State>>(query: &Query, state: impl Fn() -> S) -> Self {
+        let devices = query.devices.as_ref().map(|_| HashSet::new());
+        let mut selection = Self {
+            tenant: query.tenant.clone(),
+            devices,
+            addresses: BTreeMap::new(),
+            subjects: Vec::new(),
+        };
+        for ids in query.devices.iter().flat_map(|ids| ids.chunks(CHUNK)) {
+            let state = state();
+            ids.iter().for_each(|id| selection.insert(&state, state.whole_of(*id)));
+        }
+        selection.subjects.sort_unstable();
+        selection.subjects.dedup();
+        selection
+    }
+
+    fn insert(&mut self, state: &State, id: DeviceId) {
+        self.devices.get_or_insert_default().insert(id);
+        self.subjects.push(folded(id.0.0));
+        let Some(whole) = state.device(&self.tenant, id) else { return };
+        let parts =
+            state.parts_of(whole).iter().filter_map(|part| state.device(&self.tenant, *part));
+        for row in parts.chain([whole]) {
+            self.subjects.push(folded(row.id.0.0));
+            for address in &row.ips {
+                self.subjects.push(folded(address_bits(address.ip)));
+                // Version 1 does not track who holds an address.
+                let since = if state.apply_version() > 1 {
+                    address.first_seen.minus(ANSWER_DELAY)
+                } else {
+                    Timestamp::EPOCH
+                };
+                self.addresses.extend(
+                    row.sites.iter().map(|at| ((address.ip, at.site.clone()), (id, since))),
+                );
+            }
+        }
+    }
+
+    /// The sorted index keys; `None` if every row is wanted.
+    pub(super) fn subjects(&self) -> Option<&[u32]> {
+        self.devices.as_ref().map(|_| self.subjects.as_slice())
+    }
+
+    /// Updates both ends of a row. Returns whether it is wanted.
+    pub fn resolve(&self, state: &State, row: &mut Row) -> bool {
+        let (tenant, site, at) = (&self.tenant, &row.site, row.counts.first);
+        let mut is_wanted = self.devices.is_none();
+        for end in [&mut row.initiator, &mut row.responder] {
+            end.external = !state.is_inside(tenant, site, end.ip);
+            end.device = match end.device {
+                // Version 1 lists external hosts as devices.
+                _ if end.external && state.apply_version() > 1 => None,
+                Some(id) => Some(state.whole_of(id)),
+                None => state.holder_of(tenant, site, end.ip, at).or_else(|| {
+                    let (id, since) = self.addresses.get(&(end.ip, site.clone()))?;
+                    (*since <= row.counts.last).then_some(*id)
+                }),
+            };
+            is_wanted |= self
+                .devices
+                .as_ref()
+                .zip(end.device)
+                .is_some_and(|(wanted, id)| wanted.contains(&id));
+        }
+        is_wanted
+    }
+}

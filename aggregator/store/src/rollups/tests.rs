@@ -1,0 +1,308 @@
+//! The rollups against a plain list of the flows that were sent.
+
+#![allow(clippy::unwrap_used)]
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::{fs, io};
+
+use tempfile::TempDir;
+use wardmesh_common::event::Event;
+use wardmesh_common::net::Transport;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::command::{Action, Command};
+use wardmesh_domain::state::flows::Replay;
+use wardmesh_domain::state::testkit::{Feed, Fleet, at, flow, host, tenant};
+
+use super::*;
+use crate::Store;
+use crate::fixture::{Dice, MemoryLog};
+
+const KEEP: Retention = Retention { age: DAY.saturating_mul(90), bytes: u64::MAX };
+
+type Sums = BTreeMap<(Timestamp, IpAddr, IpAddr, Option<u16>), u64>;
+
+/// A node without Raft. Two sensors see every flow.
+struct Node {
+    folder: TempDir,
+    rollups: Arc<Rollups>,
+    fleet: Fleet,
+    feeds: [Feed; 2],
+    store: Store,
+    log: MemoryLog,
+    /// The state before the first command in `commands`.
+    snapshot: State,
+    commands: Vec<Command>,
+    sent: Vec<Event>,
+    dice: Dice,
+}
+
+impl Node {
+    fn new(version: u16) -> Self {
+        let (folder, mut fleet) =
+            (tempfile::tempdir().unwrap(), Fleet::of_version(version, &["east"]));
+        fleet.enrol(2, "east");
+        fleet.open(2, 2, &[]);
+        let store = Store::open(folder.path(), 0).unwrap();
+        (0..=fleet.state.applied()).for_each(|index| store.commit(index, Vec::new()));
+        let rollups = Arc::new(Rollups::open(&folder.path().join("rollups"), None).unwrap());
+        let (feeds, snapshot) = ([fleet.feed(1), fleet.feed(2)], fleet.state.clone());
+        let (log, commands, sent) = Default::default();
+        Self { folder, rollups, fleet, feeds, store, log, snapshot, commands, sent, dice: Dice(7) }
+    }
+
+    fn send(&mut self, count: usize) {
+        for _ in 0..count {
+            let mut roll = |sides| self.dice.below(sides);
+            let (from, to) = (host(1 + roll(40) as u8), host(1 + roll(40) as u8));
+            let event =
+                flow(from, to, [22, 104, 443][roll(3) as usize], roll(80_000), roll(1 << 33));
+            self.hear(event);
+        }
+    }
+
+    fn hear(&mut self, event: Event) {
+        let submissions = self.feeds.iter_mut().map(|feed| {
+            let frame = feed.batch(std::slice::from_ref(&event));
+            feed.submission(frame)
+        });
+        let command = Command::new(self.fleet.now, Action::Ingest(submissions.collect()));
+        let index = self.fleet.state.applied() + 1;
+        let effects =
+            self.rollups.record(&mut self.fleet.state, |state| state.apply(index, &command));
+        self.store.commit(index, effects.batches);
+        self.log.put(index, command.encode().unwrap());
+        self.commands.push(command);
+        self.sent.push(event);
+    }
+
+    fn reopen(&mut self, name: &str) {
+        self.rollups = Arc::new(Rollups::open(&self.folder.path().join(name), None).unwrap());
+    }
+
+    fn crash(&mut self) {
+        self.reopen("rollups");
+        self.fleet.state = self.snapshot.clone();
+        for command in &self.commands {
+            self.rollups
+                .record(&mut self.fleet.state, |state| state.apply(state.applied() + 1, command));
+        }
+    }
+
+    fn rebuild(&self) {
+        self.store.keep_rollups(Arc::clone(&self.rollups));
+        self.rollups.restored(self.fleet.state.applied());
+        let mut replay = Replay::default();
+        while self.store.rebuild_rollups(&self.log, || &self.fleet.state, &mut replay).unwrap() {}
+    }
+
+    fn sums(&self, query: &Query) -> io::Result<(Sums, Scanned)> {
+        let mut sums = Sums::new();
+        let scanned = self.rollups.scan(
+            query,
+            || &self.fleet.state,
+            |row| {
+                *sums
+                    .entry((row.from, row.initiator.ip, row.responder.ip, row.port))
+                    .or_default() += row.counts.bytes;
+            },
+        )?;
+        Ok((sums, scanned))
+    }
+
+    #[track_caller]
+    fn check(&self) {
+        let id = self.fleet.device("00:1b:21:00:00:07").id;
+        for case in 0..8 {
+            let grain = [Grain::Day, Grain::Hour][case % 2];
+            let (devices, span) =
+                ((case & 2 > 0).then(|| vec![id]), (case & 4 > 0).then(|| (at(7_200), at(72_000))));
+            let mut expected = Sums::new();
+            for event in &self.sent {
+                let (peer, time) = (event.peer.unwrap(), event.observed_at);
+                if (devices.is_none() || [event.device.ip, peer.ip].contains(&host(7).ip))
+                    && span.is_none_or(|(since, until)| (since..until).contains(&time))
+                {
+                    let key = (
+                        floor(time, grain.step()),
+                        event.device.ip.unwrap(),
+                        peer.ip.unwrap(),
+                        peer.port,
+                    );
+                    *expected.entry(key).or_default() += event.count("bytes").unwrap();
+                }
+            }
+            let (since, until) = span.unzip();
+            let query = Query { devices, since, until, grain, ..Query::all(tenant()) };
+            assert!(!expected.is_empty() && self.sums(&query).unwrap().0 == expected, "{query:?}");
+        }
+    }
+
+    fn started(version: u16) -> Self {
+        let mut node = Self::new(version);
+        (1..=40).for_each(|number| node.hear(flow(host(number), host(7), 104, 0, 1)));
+        node.send(200);
+        node
+    }
+}
+
+#[test]
+fn each_flow_counts_once_across_flushes_merges_and_crashes() {
+    let mut node = Node::started(2);
+    for round in 0..9 {
+        node.rollups.flush().unwrap();
+        node.send(60);
+        while node.rollups.maintain(node.fleet.now, KEEP).unwrap() {}
+        if round % 4 == 0 {
+            node.crash();
+        }
+        node.check();
+    }
+    while node.rollups.maintain(node.fleet.now.plus(DAY), KEEP).unwrap() {}
+    assert_eq!(
+        fs::read_dir(node.folder.path().join("rollups")).unwrap().count(),
+        3,
+        "two days and the manifest"
+    );
+    node.check();
+    assert!(node.sums(&Query::all("other".parse().unwrap())).unwrap().0.is_empty());
+}
+
+#[test]
+fn an_archive_without_rollups_is_rolled_up() {
+    for version in [1, 2] {
+        let mut node = Node::started(version);
+        node.store.archive_up_to(150, &node.log).unwrap();
+        node.log.purge(150);
+        node.reopen("upgraded");
+        node.send(20);
+        assert!(node.rollups.is_rebuilding());
+        node.rebuild();
+        assert!(!node.rollups.is_rebuilding());
+        node.check();
+    }
+}
+
+#[test]
+fn a_cursor_gives_later_rows_only() {
+    let mut node = Node::started(2);
+    node.rebuild();
+    let (_, scanned) = node.sums(&Query::all(tenant())).unwrap();
+    assert_eq!(scanned.hours.values().flatten().count(), 23);
+    let query = Query { changed_after: scanned.cursor, ..Query::all(tenant()) };
+    node.hear(flow(host(1), host(2), 9, 5, 77));
+    for _ in 0..2 {
+        assert_eq!(node.sums(&query).unwrap().0.into_values().collect::<Vec<_>>(), [77]);
+        node.rollups.flush().unwrap();
+    }
+}
+
+#[test]
+fn retention_counts_from_arrival() {
+    let mut node = Node::started(2);
+    node.fleet.now = node.fleet.now.plus(DAY * 1_000);
+    node.send(1);
+    node.rollups.flush().unwrap();
+    node.rollups.maintain(node.fleet.now.plus(DAY * 90), KEEP).unwrap();
+    node.check();
+    node.rollups
+        .maintain(
+            node.fleet.now,
+            Retention {
+                bytes: node.rollups.stored().segments.iter().map(|one| one.bytes).max().unwrap(),
+                ..KEEP
+            },
+        )
+        .unwrap();
+    assert_eq!(node.rollups.stored().segments.len(), 1);
+    node.rollups.maintain(node.fleet.now.plus(DAY * 91), KEEP).unwrap();
+    node.crash();
+    assert!(node.sums(&Query::all(tenant())).unwrap().0.is_empty());
+}
+
+#[test]
+fn a_damaged_file_is_never_counted_and_is_rebuilt() {
+    let node = Node::started(2);
+    node.rollups.flush().unwrap();
+    let path = node.rollups.stored().segments[0].path.clone();
+    let whole = fs::read(&path).unwrap();
+    for offset in (0..whole.len()).rev().step_by(37) {
+        let mut bytes = whole.clone();
+        bytes[offset] ^= 4;
+        fs::write(&path, bytes).unwrap();
+        assert!(
+            segment::Segment::open(path.clone(), 1).and_then(|one| one.reader()?.verify()).is_err(),
+            "{offset}"
+        );
+    }
+    assert!(node.sums(&Query::all(tenant())).is_err());
+    assert!(path.with_extension("damaged").exists() && node.rollups.needs_peer(0));
+    node.rebuild();
+    node.check();
+}
+
+#[test]
+fn a_peers_rollups_replace_a_shorter_history() {
+    let mut node = Node::started(2);
+    let (peer, joined) = (Arc::clone(&node.rollups), node.fleet.state.applied());
+    node.reopen("replacement");
+    node.send(30);
+    let manifest =
+        Manifest::decode(&peer.read_file(Rollups::MANIFEST, 0, 1 << 20).unwrap()).unwrap();
+    assert!(
+        !node.rollups.gains_from(&manifest, joined + 10),
+        "entries that only this node has would be lost"
+    );
+    for (id, bytes) in &manifest.files {
+        let path = node.rollups.fetched_path(*id, *bytes).unwrap().unwrap();
+        fs::write(path, peer.read_file(*id, 0, 1 << 20).unwrap()).unwrap();
+    }
+    assert!(node.rollups.adopt(manifest, || joined).unwrap());
+    node.rebuild();
+    node.check();
+}
+
+#[test]
+fn a_reset_is_no_answer() {
+    for (counters, target, reply) in [
+        ([3, 222, 0, 0, 0, 1], "10.0.0.1", Reply::None),
+        ([1, 74, 1, 60, 0, 1], "10.0.0.1", Reply::Empty),
+        ([3, 198, 3, 180, 0, 1], "10.0.0.1", Reply::Empty),
+        ([2, 120, 1, 60, 0, 1], "10.0.0.1", Reply::Empty),
+        ([1, 94, 1, 74, 0, 1], "fd00::1", Reply::Empty),
+        ([4, 272, 2, 140, 0, 1], "10.0.0.1", Reply::Full),
+        ([1, 400, 1, 60, 0, 1], "10.0.0.1", Reply::Full),
+    ] {
+        let counts = Counts::of_flow(at(0), counters);
+        assert_eq!(
+            Reply::of(Transport::Tcp, target.parse().unwrap(), false, &counts),
+            reply,
+            "{counters:?}"
+        );
+    }
+}
+
+#[test]
+fn a_bundle_restores_whole_or_is_refused() {
+    let mut node = Node::started(2);
+    let bundle = Bundle::of(&node.rollups, Default::default()).unwrap();
+    let (mut bytes, mut at) = (vec![0; bundle.length() as usize], 0);
+    while at < bytes.len() {
+        at += bundle.read_at(&mut bytes[at..], at as u64).unwrap();
+    }
+    let file = node.folder.path().join("bundle");
+    fs::write(&file, &bytes).unwrap();
+    Bundle::unpack(&file, &node.folder.path().join("restored"), node.fleet.state.applied())
+        .unwrap();
+    node.reopen("restored");
+    node.send(5);
+    node.check();
+    for offset in (0..bytes.len()).step_by(211) {
+        let mut flipped = bytes.clone();
+        flipped[offset] ^= 1;
+        for bad in [&flipped[..], &bytes[..offset]] {
+            fs::write(&file, bad).unwrap();
+            assert!(Bundle::check(&file).is_err(), "{offset}");
+        }
+    }
+}

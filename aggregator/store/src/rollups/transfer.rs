@@ -1,0 +1,121 @@
+//! Copies rollups between nodes.
+//!
+//! Merged segments mix many log entries, so a node takes a peer's whole set in place of its own. It then rebuilds the few
+//! newer entries from its log.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Seek};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::disk::Stored;
+use super::segment::{self, Segment};
+use super::{Manifest, Rollups};
+
+impl Rollups {
+    /// The id under which peers ask for the manifest.
+    #[doc(hidden)]
+    pub const MANIFEST: u64 = 0;
+
+    /// Part of a file, for a peer.
+    #[doc(hidden)]
+    pub fn read_file(&self, id: u64, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+        if id == Self::MANIFEST {
+            if offset == 0 {
+                self.flush()?;
+            }
+            return Ok(self
+                .stored()
+                .manifest()
+                .encode()
+                .into_iter()
+                .skip(offset as usize)
+                .take(length)
+                .collect());
+        }
+        let segment = self.segment(id).ok_or(io::ErrorKind::NotFound)?;
+        let (mut file, mut bytes) = (File::open(&segment.path)?, Vec::new());
+        file.seek(io::SeekFrom::Start(offset))?;
+        file.take(length as u64).read_to_end(&mut bytes)?;
+        Ok(bytes)
+    }
+
+    fn segment(&self, id: u64) -> Option<Arc<Segment>> {
+        self.stored().segments.iter().find(|segment| segment.id == id).cloned()
+    }
+
+    /// Whether traffic is missing that an archive beginning at `history_from` cannot supply.
+    #[doc(hidden)]
+    pub fn needs_peer(&self, history_from: u64) -> bool {
+        let contents = self.contents.lock();
+        contents.stored.is_damaged || contents.gap(1).is_some_and(|gap| gap.start < history_from)
+    }
+
+    /// Whether a peer has such traffic, and lacks nothing that only this node has.
+    #[doc(hidden)]
+    pub fn gains_from(&self, peer: &Manifest, history_from: u64) -> bool {
+        let contents = self.contents.lock();
+        let own = contents.entries();
+        let is_better = peer.entries.exceeds(&own, history_from)
+            || (contents.stored.is_damaged && !peer.is_damaged);
+        is_better && !own.exceeds(&peer.entries, history_from)
+    }
+
+    /// Records that no peer has the entries that are missing below `history_from`.
+    #[doc(hidden)]
+    pub fn settle(&self, history_from: u64) -> io::Result<()> {
+        let contents = self.contents.lock();
+        let is_new =
+            contents.gap(contents.stored.settled).is_some_and(|gap| gap.start < history_from);
+        drop(contents);
+        if is_new {
+            self.change(&mut *self.disk()?, |stored| stored.settled = history_from)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The path to download a peer's segment to; `None` if this node has it.
+    #[doc(hidden)]
+    pub fn fetched_path(&self, id: u64, bytes: u64) -> io::Result<Option<PathBuf>> {
+        let disk = self.disk()?;
+        disk.reserve(bytes)?;
+        Ok(self
+            .segment(id)
+            .is_none()
+            .then(|| segment::path(&disk.folder, id).with_extension("fetched")))
+    }
+
+    /// Replaces the rollups by a peer's, whose files were downloaded. Returns false if that is no gain any more.
+    #[doc(hidden)]
+    pub fn adopt(&self, peer: Manifest, history_from: impl Fn() -> u64) -> io::Result<bool> {
+        let folder = self.disk()?.folder.clone();
+        let fetched = |id| segment::path(&folder, id).with_extension("fetched");
+        for (id, _) in peer.files.iter().filter(|(id, _)| self.segment(*id).is_none()) {
+            if let Err(cause) =
+                Segment::open(fetched(*id), *id).and_then(|segment| segment.reader()?.verify())
+            {
+                fs::remove_file(fetched(*id))?;
+                return Err(cause);
+            }
+        }
+        let mut disk = self.disk()?;
+        if !self.gains_from(&peer, history_from()) {
+            return Ok(false);
+        }
+        let Manifest { entries, settled, is_damaged, files } = peer;
+        let take = |(id, _)| match self.segment(id) {
+            Some(own) => Ok(own),
+            None => {
+                fs::rename(fetched(id), segment::path(&folder, id))?;
+                Segment::open(segment::path(&folder, id), id).map(Arc::new)
+            }
+        };
+        let segments = files.into_iter().map(take).collect::<io::Result<_>>()?;
+        let stored = disk.commit(Stored { entries, settled, is_damaged, segments })?;
+        let mut contents = self.contents.lock();
+        (contents.stored, contents.frozen, contents.live) = (stored, None, Default::default());
+        drop(contents);
+        disk.sweep(&["fetched"]).map(|()| true)
+    }
+}

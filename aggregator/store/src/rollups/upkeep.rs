@@ -1,0 +1,104 @@
+//! Periodic work on the files: retention, flushing and merging.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use wardmesh_common::time::Timestamp;
+
+use super::row::HOUR;
+use super::segment::{Segment, is_damage};
+use super::{Rollups, writer};
+
+/// A flush is due at this many cells, about 50 MB, or after this time.
+pub(super) const FLUSH_CELLS: usize = 256 * 1024;
+const FLUSH_PERIOD: Duration = Duration::from_mins(10);
+
+/// Segments of a day that still receives flows; with more, the smallest are merged.
+const SEGMENTS_PER_DAY: usize = 6;
+
+/// Files open in one merge.
+const MERGED_MAX: usize = 32;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Retention {
+    /// Counted from the arrival of a segment's latest flow, so that replayed captures are kept too.
+    pub age: Duration,
+    pub bytes: u64,
+}
+
+impl Rollups {
+    /// Does what is due at the cluster's time. Returns whether more may be.
+    #[doc(hidden)]
+    pub fn maintain(&self, now: Timestamp, retention: Retention) -> io::Result<bool> {
+        if self.disk.is_none() {
+            return Ok(false);
+        }
+        self.retain(now, retention)?;
+        self.disk()?.release()?;
+        let is_old = self.disk()?.flushed_at.elapsed() >= FLUSH_PERIOD;
+        let cells: usize = self.contents.lock().memtables().map(|table| table.cells.len()).sum();
+        if is_old || cells >= FLUSH_CELLS {
+            self.flush()?;
+        }
+        self.merge(now)
+    }
+
+    fn retain(&self, now: Timestamp, retention: Retention) -> io::Result<()> {
+        let mut disk = self.disk()?;
+        let mut kept = self.stored().segments.clone();
+        let before = kept.len();
+        kept.retain(|segment| now.since(segment.footer.received) <= retention.age);
+        kept.sort_by_key(|segment| {
+            std::cmp::Reverse((segment.footer.received, segment.footer.day))
+        });
+        let mut bytes = 0;
+        kept.retain(|segment| {
+            bytes += segment.bytes;
+            bytes <= retention.bytes
+        });
+        if bytes > retention.bytes {
+            tracing::warn!(
+                bytes,
+                "the rollups exceed rollups.max_bytes: the oldest are removed early"
+            );
+        }
+        if kept.len() == before {
+            Ok(())
+        } else {
+            self.change(&mut disk, |stored| stored.segments = kept)
+        }
+    }
+
+    fn merge(&self, now: Timestamp) -> io::Result<bool> {
+        let mut disk = self.disk()?;
+        let mut all = self.stored().segments.clone();
+        all.sort_by_key(|segment| (segment.footer.day, segment.bytes));
+        let mut days = all.chunk_by(|one, other| one.footer.day == other.footer.day);
+        let Some(parts) = days.find_map(|day| due(day, now)) else { return Ok(false) };
+        disk.reserve(parts.iter().map(|part| part.bytes).sum())?;
+        for part in parts {
+            match part.reader().and_then(|reader| reader.verify()) {
+                Err(cause) if is_damage(&cause) => {
+                    return self.discard(&mut disk, part, &cause).map(|()| true);
+                }
+                verified => verified?,
+            }
+        }
+        let merged = writer::merge(&disk.folder, parts)?;
+        self.change(&mut disk, |stored| {
+            stored.segments.retain(|segment| parts.iter().all(|part| part.id != segment.id));
+            stored.segments.push(merged);
+        })?;
+        Ok(true)
+    }
+}
+
+/// The segments to merge among those of a day, smallest first. A large one waits until the others have grown.
+fn due(day: &[Arc<Segment>], now: Timestamp) -> Option<&[Arc<Segment>]> {
+    let is_over = day.iter().all(|segment| now.since(segment.footer.received) >= HOUR);
+    let is_small =
+        |at: &usize| is_over || day[*at].bytes <= day[..*at].iter().map(|part| part.bytes).sum();
+    let count = 2 + (2..day.len().min(MERGED_MAX)).take_while(is_small).count();
+    day.get(..count).filter(|_| is_over || day.len() > SEGMENTS_PER_DAY)
+}
