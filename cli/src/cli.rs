@@ -8,14 +8,15 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::access::note;
-use crate::failure::{Exit, Failure};
-use crate::{
+use crate::commands::{
     advisories, audit, certs, cluster, credentials, debug, devices, doctor, events, exposures,
     findings, flows, hunts, manual, networks, packs, policies, risks, sensors, sinks, sites,
     snapshot, status, suppressions, tokens, top,
 };
 #[cfg(feature = "sensor")]
-use crate::{analyze, demo, serve, simulate};
+use crate::commands::{analyze, demo, serve};
+use crate::failure::{Exit, Failure};
+use crate::simulate;
 
 /// Discover connected medical devices, rank their risk and detect attacks
 #[derive(Debug, Parser)]
@@ -52,27 +53,27 @@ enum Top {
     #[cfg(feature = "sensor")]
     Serve(serve::Args),
     /// Propose, verify and export virtual patches for vulnerable devices
-    Patches(crate::patches::Args),
+    Patches(crate::commands::patches::Args),
     /// Manage site networks, find blind spots and import ARP or lease tables
     Networks(networks::Args),
     /// Set the learning period and authorise scanners and servers
-    Detection(crate::detection::Args),
+    Detection(crate::commands::detection::Args),
     /// Attach SBOMs and VEX to models, so that components are matched too
     #[command(alias = "sbom")]
-    Sboms(crate::sboms::Args),
+    Sboms(crate::commands::sboms::Args),
     /// Import FDA recalls and find the equipment that they name
-    Recalls(crate::recalls::Args),
+    Recalls(crate::commands::recalls::Args),
     /// List remote sessions of medical devices and approve vendors' access
-    RemoteAccess(crate::remote_access::Args),
+    RemoteAccess(crate::commands::remote_access::Args),
     /// Write a printable security posture report as one HTML file
-    Report(crate::report::Args),
+    Report(crate::commands::report::Args),
     /// Show response cards for security, biomedical, network and clinical staff
-    Guides(crate::guides::Args),
+    Guides(crate::commands::guides::Args),
     /// Manage the site contacts that response cards show
-    Contacts(crate::contacts::Args),
+    Contacts(crate::commands::contacts::Args),
     /// Practise incident response in timed exercises with a debrief
     #[command(alias = "drill")]
-    Drills(crate::drills::Args),
+    Drills(crate::commands::drills::Args),
     /// Send findings to webhooks, chat, e-mail, a SIEM or Alertmanager
     Sinks(sinks::Args),
     /// Rank devices by risk, with the reasons and what to do
@@ -237,19 +238,33 @@ pub fn run() -> ExitCode {
         #[cfg(feature = "sensor")]
         Top::Serve(args) => return exit(serve::run(args)).into(),
         Top::Detection(args) => {
-            return exit(printed(|out| crate::detection::run(&args, out))).into();
+            return exit(printed(|out| crate::commands::detection::run(&args, out))).into();
         }
-        Top::Patches(args) => return exit(printed(|out| crate::patches::run(&args, out))).into(),
+        Top::Patches(args) => {
+            return exit(printed(|out| crate::commands::patches::run(&args, out))).into();
+        }
         Top::Networks(args) => return exit(printed(|out| networks::run(&args, out))).into(),
-        Top::Sboms(args) => return exit(printed(|out| crate::sboms::run(&args, out))).into(),
-        Top::Recalls(args) => return exit(printed(|out| crate::recalls::run(&args, out))).into(),
-        Top::RemoteAccess(args) => {
-            return exit(printed(|out| crate::remote_access::run(&args, out))).into();
+        Top::Sboms(args) => {
+            return exit(printed(|out| crate::commands::sboms::run(&args, out))).into();
         }
-        Top::Report(args) => return exit(printed(|out| crate::report::run(&args, out))).into(),
-        Top::Guides(args) => return exit(printed(|out| crate::guides::run(&args, out))).into(),
-        Top::Contacts(args) => return exit(printed(|out| crate::contacts::run(&args, out))).into(),
-        Top::Drills(args) => return exit(printed(|out| crate::drills::run(&args, out))).into(),
+        Top::Recalls(args) => {
+            return exit(printed(|out| crate::commands::recalls::run(&args, out))).into();
+        }
+        Top::RemoteAccess(args) => {
+            return exit(printed(|out| crate::commands::remote_access::run(&args, out))).into();
+        }
+        Top::Report(args) => {
+            return exit(printed(|out| crate::commands::report::run(&args, out))).into();
+        }
+        Top::Guides(args) => {
+            return exit(printed(|out| crate::commands::guides::run(&args, out))).into();
+        }
+        Top::Contacts(args) => {
+            return exit(printed(|out| crate::commands::contacts::run(&args, out))).into();
+        }
+        Top::Drills(args) => {
+            return exit(printed(|out| crate::commands::drills::run(&args, out))).into();
+        }
         Top::Sinks(args) => return exit(printed(|out| sinks::run(&args, out))).into(),
         Top::Risks(args) => return exit(printed(|out| risks::run(&args, out))).into(),
         Top::Other(command) => command,

@@ -1,0 +1,233 @@
+//! `wardmesh advisories`: what makers and agencies publish about the security of their products.
+
+pub mod files;
+#[cfg(test)]
+mod tests;
+mod update;
+mod upload;
+
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use clap::Subcommand;
+use serde_json::{Value, json};
+use wardmesh_aggregator::analysis::advisories::{self, Coverage};
+use wardmesh_aggregator::analysis::feeds;
+use wardmesh_aggregator::state::advisories::Notice;
+use wardmesh_common::advisory::Document;
+
+use crate::access::Access;
+use crate::api::segment;
+use crate::commands::exposures;
+use crate::failure::Failure;
+use crate::list::{self, Limit};
+use crate::output::{self, Column, at};
+use upload::is_beside;
+pub(crate) use upload::upload;
+
+const LIST: &[Column] = &[
+    Column { heading: "ADVISORY", cell: |one| at(one, "/id") },
+    Column { heading: "CVES", cell: |one| count(one, "/cves") },
+    Column { heading: "EXPLOITED", cell: |one| count(one, "/known_exploited") },
+    Column { heading: "PRODUCTS", cell: |one| at(one, "/products") },
+    Column { heading: "IMPORTED", cell: |one| at(one, "/imported_at") },
+    Column { heading: "TITLE", cell: |one| at(one, "/title") },
+    Column { heading: "CVSS", cell: |one| at(one, "/cvss") },
+];
+
+fn count(item: &Value, list: &str) -> String {
+    item.pointer(list).and_then(Value::as_array).map_or(0, Vec::len).to_string()
+}
+
+/// Import and list vulnerability advisories (CSAF, KEV, EPSS)
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Examples:\n  \
+    wardmesh advisories import csaf/ known_exploited_vulnerabilities.json\n  \
+    wardmesh advisories list\n  \
+    wardmesh exposures list --state affected")]
+pub struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+    #[command(flatten)]
+    access: Access,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// Import CSAF advisories, the CISA KEV catalogue and FIRST EPSS scores
+    #[command(after_help = "Examples:\n  \
+        wardmesh advisories import csaf/ known_exploited_vulnerabilities.json epss_scores-current.csv.gz\n  \
+        wardmesh advisories import --dry-run -o json icsma-22-174-01.json | jq .unclear\n\n\
+        Use this for vendors' files and air-gapped sites; `advisories update` downloads.\n\
+        A document replaces an earlier import with the same ID. If a .sha512 file\n\
+        accompanies a document, the checksum must match.")]
+    Import {
+        /// Report what the documents contain and can match, without a cluster
+        #[arg(long)]
+        dry_run: bool,
+        /// Replace KEV or EPSS data even with an older version
+        #[arg(long)]
+        force: bool,
+        /// Import these files or directories
+        #[arg(required = true)]
+        paths: Vec<PathBuf>,
+    },
+    /// Download the changes in CISA's CSAF feed, KEV and EPSS, and import them
+    #[command(after_help = "Examples:\n  wardmesh advisories update\n  \
+        wardmesh advisories update --save feeds/    # for an air-gapped site\n\n\
+        Contacts raw.githubusercontent.com, www.cisa.gov and epss.empiricalsecurity.com\n\
+        unless a URL is given. Honours HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and NO_PROXY.\n\
+        Exits with 8 if some files failed, and with 7 if none could be fetched.")]
+    Update(Box<update::Update>),
+    /// List imported advisories
+    #[command(after_help = "Examples:\n  wardmesh advisories list\n  \
+        wardmesh advisories list -o json | jq '.[] | select(.known_exploited != [])'")]
+    List {
+        /// Find advisories by CVE, ID, title, vendor or product
+        #[arg(long, value_name = "TEXT")]
+        search: Option<String>,
+        #[command(flatten)]
+        limit: Limit,
+    },
+    /// Show an advisory with its products, scores and remediations
+    #[command(after_help = "Example:\n  wardmesh advisories get ICSMA-22-174-01")]
+    Get {
+        /// Select the advisory by its ID or a CVE
+        id: String,
+    },
+}
+
+/// Carries the command out.
+///
+/// # Errors
+/// [`Failure`]: of the files, of the cluster, of the way to it, or of the output.
+pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let access = &args.access;
+    match &args.verb {
+        Verb::Import { dry_run: true, paths, .. } => look(paths, access, out),
+        Verb::Import { dry_run: false, force, paths } => import(paths, *force, access, out),
+        Verb::Update(update) => update.run(access, out),
+        Verb::List { search, limit } => exposures::print(
+            access,
+            ("/api/v1/advisories", list::query([("q", search)])),
+            *limit,
+            LIST,
+            out,
+        ),
+        Verb::Get { id } => {
+            let path = format!("/api/v1/advisories/{}", segment(id));
+            let advisory = access.client().get(&path, &[])?;
+            Ok(output::thing(&advisory, access.output, out)?)
+        }
+    }
+}
+
+fn import(
+    paths: &[PathBuf],
+    force: bool,
+    access: &Access,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let uploaded = upload(paths, &access.client(), force)?;
+    output::thing(&json!(uploaded), access.output, out)?;
+    partial(uploaded.refused.len())
+}
+
+fn refusal(path: &Path, reason: String) -> Value {
+    json!({"file": path.display().to_string(), "reason": format!("{reason:.600}")})
+}
+
+fn partial(refused: usize) -> Result<(), Failure> {
+    match refused {
+        0 => Ok(()),
+        count => Err(Failure::Partial(format!("{count} files were not read: see refused"))),
+    }
+}
+
+/// Says what is in the documents.
+fn look(paths: &[PathBuf], access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
+    let mut summary = Summary::default();
+    for path in files::documents(paths)? {
+        let bytes = files::read(&path);
+        if bytes.as_ref().is_ok_and(|bytes| is_beside(paths, &path, bytes)) {
+            summary.beside += 1;
+            continue;
+        }
+        if let Err(cause) = bytes.and_then(|bytes| summary.read(&bytes)) {
+            summary.refused.push(refusal(&path, format!("{cause:#}")));
+        }
+    }
+    output::thing(&summary.value(), access.output, out)?;
+    partial(summary.refused.len())
+}
+
+/// What was in the documents, and what nobody can match.
+#[derive(Debug, Default)]
+struct Summary {
+    documents: usize,
+    cves: BTreeSet<String>,
+    /// Those that are used in attacks, of whatever product.
+    exploited: BTreeSet<String>,
+    /// Vulnerabilities with a score.
+    scored: usize,
+    /// Products with bounds, with versions by name, and with all of theirs.
+    comparator: usize,
+    list: usize,
+    all: usize,
+    /// Products whose versions are not understood, each with what is written there.
+    unclear: Vec<Value>,
+    /// Files that publishers put beside their documents, such as feeds.
+    beside: usize,
+    refused: Vec<Value>,
+}
+
+impl Summary {
+    fn read(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
+        match feeds::read(bytes)? {
+            Some(Document::KnownExploited(known)) => self.exploited.extend(known.cves),
+            Some(Document::Scored(scored)) => {
+                self.scored += scored.years.values().map(Vec::len).sum::<usize>()
+            }
+            _ => self.add(&advisories::read(bytes)?.notice),
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, advisory: &Notice) {
+        self.documents += 1;
+        self.cves.extend(advisory.cves.iter().cloned());
+        for product in &advisory.products {
+            match advisories::coverage(product) {
+                Coverage::Comparator => self.comparator += 1,
+                Coverage::List => self.list += 1,
+                Coverage::All => self.all += 1,
+                _ => self.unclear.push(json!({
+                    "advisory": advisory.id,
+                    "vendor": &*product.vendor,
+                    "product": &*product.name,
+                    "versions": &*product.versions,
+                })),
+            }
+        }
+    }
+
+    /// `leaves` are products with their versions, as CSAF's tree ends in them.
+    fn value(&self) -> Value {
+        let unclear = self.unclear.len();
+        json!({
+            "documents": self.documents,
+            "leaves": self.comparator + self.list + self.all + unclear,
+            "comparator": self.comparator,
+            "list": self.list,
+            "all": self.all,
+            "not_understood": unclear,
+            "cves": self.cves.len(),
+            "scored": self.scored,
+            "known_exploited": self.cves.intersection(&self.exploited).collect::<Vec<_>>(),
+            "unclear": self.unclear,
+            "beside": self.beside,
+            "refused": self.refused,
+        })
+    }
+}

@@ -1,0 +1,137 @@
+//! `wardmesh analyze`: runs the sensor pipeline and the state machine in process over capture files.
+
+use std::ffi::OsString;
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::Context;
+use wardmesh_aggregator::offline::Offline;
+use wardmesh_aggregator::state::State;
+use wardmesh_aggregator::state::sensors::Sensor;
+use wardmesh_common::clock;
+use wardmesh_common::id::TenantId;
+use wardmesh_console::ReportScope;
+use wardmesh_sensor::reader::random_key;
+
+use crate::access::note;
+use crate::api::Client;
+use crate::commands::advisories;
+use crate::commands::report::ReportFile;
+use crate::failure::Failure;
+use crate::output::at;
+
+mod ingest;
+mod inputs;
+mod networks;
+mod progress;
+mod report;
+
+use report::{Format, Report};
+
+/// The site of captures that are not assigned to one.
+pub(crate) const DEFAULT_SITE: &str = "local";
+
+pub(crate) const EXAMPLES: &str = "Examples:\n  \
+    wardmesh analyze ward.pcap\n  \
+    wardmesh analyze north=north.pcapng south=captures/ --advisories csaf/\n  \
+    wardmesh analyze ward.pcap -o csv > inventory.csv\n  \
+    wardmesh analyze ward.pcap --report posture.html\n  \
+    tcpdump -i eth1 -c 100000 -w - | wardmesh analyze -";
+
+/// Arguments of `wardmesh analyze`.
+#[derive(clap::Args, Debug)]
+pub(crate) struct Args {
+    /// pcap or pcapng files (gzip accepted), folders of them, or - for standard input
+    ///
+    /// SITE= assigns a capture to a site. The default site is 'local'.
+    #[arg(required = true, value_name = "[SITE=]FILE")]
+    captures: Vec<OsString>,
+    /// Match devices against a CSAF, KEV or EPSS file, or a folder of them (repeatable)
+    #[arg(long, value_name = "PATH")]
+    advisories: Vec<PathBuf>,
+    #[command(flatten)]
+    networks: networks::Networks,
+    /// Also write a printable posture report to this file
+    #[arg(long, value_name = "FILE.html")]
+    report: Option<PathBuf>,
+    /// Output format
+    #[arg(short, long, value_enum, default_value_t = Format::Table)]
+    output: Format,
+}
+
+/// Analyses the captures. Results go to `out`, warnings to standard error.
+pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let inputs = inputs::resolve(&args.captures)?;
+    let posture = args.report.as_deref().map(ReportFile::create).transpose()?;
+    let mut cluster = Offline::new(random_key(), clock::now());
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_time().build();
+    let runtime = runtime.context("cannot start the async runtime")?;
+    let client = Client::in_process(runtime.block_on(async { cluster.api() }), None);
+
+    args.networks.configure(&inputs, &mut cluster)?;
+    let imported = advisories::upload(&args.advisories, &client, false)?;
+    for refused in &imported.refused {
+        note(&format!("error: {}: {}", at(refused, "/file"), at(refused, "/reason")));
+    }
+    let totals = ingest::run(&inputs, &mut cluster)?;
+    if totals.skipped > 0 {
+        note(&format!("note: skipped {} in folders", count(totals.skipped, "non-capture file")));
+    }
+    if totals.captures == 0 {
+        return Err(anyhow::anyhow!("no readable pcap or pcapng capture was found").into());
+    }
+    cluster.settle();
+    note(&format!(
+        "Read {} from {}.",
+        count(totals.packets, "packet"),
+        count(totals.captures, "capture")
+    ));
+    warn_of_gaps(&cluster.state());
+
+    let unread_files = totals.failed + imported.refused.len() as u64;
+    if let Some(file) = posture {
+        file.write(&client, ReportScope::Captures { unread_files })?;
+    }
+    let report = Report::fetch(&client)?;
+    report.write(args.output, out)?;
+    out.flush()?;
+    networks::suggest(&cluster);
+    if !report.has_advisories {
+        note("note: no advisories were loaded, so vulnerabilities were not assessed.");
+        note("      Run `wardmesh advisories update --save DIR`, then pass --advisories DIR.");
+    }
+    match unread_files {
+        0 => Ok(()),
+        failed => Err(Failure::Partial(format!(
+            "the results are incomplete: {} could not be read",
+            count(failed, "file")
+        ))),
+    }
+}
+
+/// Reports input that is missing from the results or was altered.
+fn warn_of_gaps(state: &State) {
+    let tenant = TenantId::default_tenant();
+    let sum = |of: fn(&Sensor) -> u64| state.sensors(&tenant).map(of).sum::<u64>();
+    let unsupported =
+        sum(|sensor| sensor.health.get("malformed.link.unsupported_link_type").map_or(0, |n| *n));
+    let gaps = [
+        (unsupported, "packets with an unsupported link type"),
+        (sum(Sensor::malformed).saturating_sub(unsupported), "malformed packets or messages"),
+        (sum(Sensor::dropped), "items not parsed because of capture gaps or parser limits"),
+        (
+            sum(|sensor| sensor.time_suspects),
+            "events dated before 2001 or in the future, shown with the current time",
+        ),
+        (state.devices_refused(), "events ignored at the device limit"),
+        (state.findings_refused(), "findings ignored at the finding limit"),
+    ];
+    for (number, what) in gaps.into_iter().filter(|(number, _)| *number > 0) {
+        note(&format!("warning: {what}: {number}"));
+    }
+}
+
+fn count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}

@@ -1,0 +1,235 @@
+//! `wardmesh demo`: a small hospital group on this machine, from captures to an agreed inventory.
+//!
+//! Real nodes, real sensors, real certificates; only the hospital is made up. Nothing is left behind
+//! without `--keep`, however it ends.
+
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use anyhow::Context;
+use serde_json::Value;
+use wardmesh_common::{clock, shutdown, telemetry};
+
+use crate::access::note;
+use crate::failure::Failure;
+use crate::local::{Child, Mesh, Plan, SensorFiles};
+use crate::simulate;
+
+mod contacts;
+mod protection;
+mod report;
+mod sign_in;
+
+use report::Report;
+
+/// The facilities: the name in URLs, the name for people, the generator's site, and when an intruder comes, per mille
+/// of the capture.
+const SITES: [(&str, &str, &str, u32); 3] = [
+    ("st-adalbert", "St Adalbert General", "a", 450),
+    ("birch-lane", "Birch Lane Clinic", "b", 150),
+    ("harbour", "Harbour Children's Hospital", "c", 750),
+];
+
+/// What is wrong with a product of the simulated hospitals; made up, and says so.
+const ADVISORY: &str = include_str!("../../demo/advisory.json");
+
+/// Aggregator nodes.
+const NODES: usize = 3;
+
+/// The generator's seed: the same hospital for everybody.
+const SEED: u64 = 1;
+
+/// How long the inventory may take to be complete.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// How often progress is looked at.
+const POLL: Duration = Duration::from_millis(200);
+
+/// Run a local demo with three nodes, three sites and synthetic traffic
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    /// Exit with a JSON summary once all replayed events are committed
+    #[arg(long)]
+    once: bool,
+    /// Keep certificates, captures, logs and data in this new or empty directory
+    #[arg(long, value_name = "FOLDER")]
+    keep: Option<PathBuf>,
+    /// Set the log filter of nodes and sensors; use --keep to retain their logs
+    #[arg(long, value_name = "FILTER", default_value = telemetry::DEFAULT_FILTER)]
+    log: String,
+    /// Require sign-in, with the `[http.oidc]` section of this TOML file
+    #[arg(long, value_name = "FILE")]
+    oidc: Option<PathBuf>,
+}
+
+/// What `--help` ends with.
+pub const EXAMPLES: &str = "Examples:\n  wardmesh demo\n  wardmesh demo --once | jq .findings\n  \
+    wardmesh demo --keep ./demo --log debug";
+
+/// Runs the demo.
+///
+/// # Errors
+/// Where a process, port or folder cannot be had; the message names it. [`Failure::Interrupted`]
+/// where `--once` was stopped before it could answer.
+pub fn run(args: &Args) -> Result<(), Failure> {
+    let stopped = stop_flag()?;
+    let temporary = tempfile::Builder::new().prefix("wardmesh-demo-").tempdir();
+    let temporary = temporary.context("a temporary folder")?;
+    let folder = match &args.keep {
+        None => temporary.path().to_owned(),
+        Some(folder) => new_folder(folder)?,
+    };
+    match show(args, &folder, &stopped) {
+        Err(_) if stopped.load(Ordering::Acquire) => match args.once {
+            true => Err(Failure::Interrupted),
+            // Ctrl-C is the way to end it.
+            false => Ok(()),
+        },
+        Err(cause) if args.keep.is_none() => Err(Failure::Other(anyhow::anyhow!(
+            "{cause:#}\nthe demo's folder is gone with its logs: --keep FOLDER keeps them"
+        ))),
+        done => Ok(done?),
+    }
+}
+
+fn show(args: &Args, folder: &Path, stopped: &Arc<AtomicBool>) -> anyhow::Result<()> {
+    let begun = Instant::now();
+    let program = std::env::current_exe()?;
+    let plan = Plan { folder: folder.to_owned(), program, nodes: NODES, log: args.log.clone() };
+    let mut mesh = Mesh::prepare(plan)?;
+    mesh.stop_at(Arc::clone(stopped));
+    mesh.enable_enrolment()?;
+    if let Some(path) = &args.oidc {
+        sign_in::configure(&mut mesh, path)?;
+    }
+    note("making the traffic of three sites, their certificates and configurations");
+    let captures = captures(folder)?;
+    note("starting three aggregator nodes and founding their cluster");
+    mesh.found()?;
+    if !args.once {
+        sign_in::print_address(&mesh, &mut io::stdout())?;
+    }
+    let advisory = serde_json::from_str(ADVISORY)?;
+    mesh.nodes()[0].client().post("/api/v1/advisories/import", &advisory)?;
+    note("starting one sensor for each site; they replay their captures");
+    let (files, replays) = start_sensors(&mesh, &captures)?;
+    let mut report = finish(&mesh, replays, stopped)?;
+    report.elapsed = begun.elapsed();
+    if args.once {
+        writeln!(io::stdout(), "{}", serde_json::to_string(&report.summary())?)?;
+    } else {
+        watch(&mesh, &files, &report, stopped)?;
+    }
+    mesh.stop()
+}
+
+/// Turns true at Ctrl-C or SIGTERM: whoever waits looks at it and unwinds, which ends the children.
+fn stop_flag() -> anyhow::Result<Arc<AtomicBool>> {
+    let stopped = Arc::new(AtomicBool::new(false));
+    let seen = Arc::clone(&stopped);
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    std::thread::Builder::new().name("signals".to_owned()).spawn(move || {
+        runtime.block_on(shutdown::signal());
+        seen.store(true, Ordering::Release);
+    })?;
+    Ok(stopped)
+}
+
+fn new_folder(folder: &Path) -> anyhow::Result<PathBuf> {
+    std::fs::create_dir_all(folder).with_context(|| folder.display().to_string())?;
+    let empty = std::fs::read_dir(folder)?.next().is_none();
+    anyhow::ensure!(empty, "{}: is not empty; name a new folder", folder.display());
+    Ok(folder.canonicalize()?)
+}
+
+/// The captures end about now, so that the inventory looks as a live one does.
+fn captures(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let now = clock::now();
+    let write = |(name, _, site, comes): &(&str, &str, &str, u32)| {
+        let path = folder.join(format!("{name}.pcap"));
+        let usual = simulate::Scenario::of_site(site, SEED);
+        let start = now.minus(Duration::from_secs(60 * u64::from(usual.minutes)));
+        let scenario = simulate::Scenario { start, ..usual };
+        simulate::save_as(&path, scenario.view_with_intruder(simulate::View::Routed, *comes))?;
+        Ok(path)
+    };
+    SITES.iter().map(write).collect()
+}
+
+fn start_sensors(
+    mesh: &Mesh,
+    captures: &[PathBuf],
+) -> anyhow::Result<(Vec<SensorFiles>, Vec<Child>)> {
+    let mut sensors = Vec::new();
+    for ((site, title, ..), capture) in SITES.iter().zip(captures) {
+        mesh.add_site(site, title)?;
+        mesh.send_anywhere(|client| contacts::set(client, site))?;
+        let files = mesh.add_sensor(&format!("sensor-{site}"), site, &[])?;
+        let replay = mesh.start_sensor(&files, &["replay".into(), capture.into()])?;
+        sensors.push((files, replay));
+    }
+    Ok(sensors.into_iter().unzip())
+}
+
+/// Waits until every sensor has drained, and adds up what they say.
+fn finish(mesh: &Mesh, sensors: Vec<Child>, stopped: &AtomicBool) -> anyhow::Result<Report> {
+    let mut emitted = 0;
+    for mut sensor in sensors {
+        let begun = Instant::now();
+        while sensor.is_running()? {
+            anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
+            anyhow::ensure!(begun.elapsed() < PATIENCE, "a sensor does not drain in time");
+            std::thread::sleep(POLL);
+        }
+        let summary: Value = serde_json::from_str(&sensor.finish()?)?;
+        emitted += summary["events_emitted"].as_u64().context("events_emitted")?;
+    }
+    // Exposures and traffic totals follow the commits, and a busy machine may change leaders.
+    let begun = Instant::now();
+    loop {
+        let report = await_classification(mesh, stopped).and_then(|()| Report::read(mesh, emitted));
+        if report.is_ok() || stopped.load(Ordering::Acquire) || begun.elapsed() > PATIENCE {
+            return report;
+        }
+        std::thread::sleep(POLL);
+    }
+}
+
+/// The leader classifies devices after their events are committed. Waits until the inventory is stable.
+fn await_classification(mesh: &Mesh, stopped: &AtomicBool) -> anyhow::Result<()> {
+    let (client, begun, mut last) = (mesh.nodes()[0].client(), Instant::now(), Vec::new());
+    loop {
+        let devices = client.whole("/api/v1/devices")?.items;
+        let has_pump = |site: &str| {
+            let query = [("site", site.to_owned()), ("class", "infusion-pump".to_owned())];
+            client.get("/api/v1/devices", &query).is_ok_and(|page| page["data"][0].is_object())
+        };
+        if devices == last && SITES.iter().all(|(site, ..)| has_pump(site)) {
+            return Ok(());
+        }
+        anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
+        anyhow::ensure!(begun.elapsed() < PATIENCE, "the devices were not classified in time");
+        last = devices;
+        std::thread::sleep(2 * POLL);
+    }
+}
+
+/// Prints the report and keeps the sensors connected until Ctrl-C.
+fn watch(
+    mesh: &Mesh,
+    files: &[SensorFiles],
+    report: &Report,
+    stopped: &AtomicBool,
+) -> anyhow::Result<()> {
+    let sensors = files.iter().map(|files| mesh.start_sensor(files, &["run".into()]));
+    let sensors = sensors.collect::<anyhow::Result<_>>()?;
+    report.print(mesh, &mut io::stdout().lock())?;
+    while !stopped.load(Ordering::Acquire) {
+        std::thread::sleep(POLL);
+    }
+    note("stopping");
+    Child::stop_all(sensors)
+}

@@ -1,0 +1,67 @@
+//! The demo's segmentation policy and virtual patch.
+
+use std::io::Write;
+
+use serde_json::{Value, json};
+
+use super::SITES;
+use crate::api::Client;
+use crate::commands::policies::{path, show};
+use crate::output::at;
+
+const POLICY: &str = "pumps";
+const HOME: &str = SITES[0].0;
+
+/// Each draft with its simulation at all sites.
+pub(super) struct Protection {
+    policy: (Value, Value),
+    patch: (Value, Value),
+}
+
+impl Protection {
+    pub(super) fn propose(client: &Client) -> anyhow::Result<Self> {
+        let simulated = |draft: Value| -> anyhow::Result<_> {
+            let result = client.post(&path(&at(&draft, "/name"), "/simulate"), &json!({}))?;
+            Ok((draft, result))
+        };
+        let advisory = at(&serde_json::from_str(super::ADVISORY)?, "/document/tracking/id");
+        Ok(Self {
+            policy: simulated(client.post(
+                &path(POLICY, "/learn"),
+                &json!({"class": "infusion-pump", "site": HOME}),
+            )?)?,
+            patch: simulated(client.post("/api/v1/patches", &json!({"advisory": advisory}))?)?,
+        })
+    }
+
+    pub(super) fn summary(&self) -> Value {
+        let summary = |(draft, result): &(Value, Value)| {
+            let sites = show::items(&result["sites"]).iter().map(|one| json!({"site": one["site"], "flows": one["flows"], "blocked": one["blocked"]}));
+            json!({"name": draft["name"], "kind": draft["kind"], "sites": sites.collect::<Value>()})
+        };
+        json!([summary(&self.policy), summary(&self.patch)])
+    }
+
+    pub(super) fn print(&self, out: &mut dyn Write) -> anyhow::Result<()> {
+        for (title, (draft, result)) in [
+            (&*format!("A segmentation policy, learned at {HOME}"), &self.policy),
+            ("A virtual patch", &self.patch),
+        ] {
+            writeln!(out, "\n{title}\n")?;
+            show::describe(draft, out)?;
+            writeln!(out)?;
+            show::totals(result, out)?;
+        }
+        Ok(())
+    }
+
+    /// Commands to try.
+    pub(super) fn commands(&self) -> [String; 3] {
+        let (patch, site) = (at(&self.patch.0, "/name"), at(&self.patch.1, "/sites/0/site"));
+        [
+            format!("policies simulate {POLICY}"),
+            format!("policies export {POLICY} --site {HOME} --format nftables"),
+            format!("patches export {patch} --site {site} --format suricata"),
+        ]
+    }
+}

@@ -1,0 +1,282 @@
+//! `wardmesh devices`: what is on the network, and why we believe it.
+
+use std::io::Write;
+
+use clap::Subcommand;
+use serde_json::json;
+
+use crate::access::Access;
+use crate::commands::exposures;
+use crate::failure::Failure;
+use crate::list::{self, Limit, repeated};
+use crate::output::{Column, at};
+use crate::resolve;
+
+pub(crate) mod columns;
+mod fhir;
+pub(crate) mod filter;
+mod import;
+mod label;
+mod query;
+
+use label::Label;
+
+const EXPLAINED: &[Column] = &[
+    Column { heading: "FIELD", cell: |row| at(row, "/field") },
+    Column { heading: "VALUE", cell: |row| at(row, "/value") },
+    Column { heading: "CONFIDENCE", cell: |row| at(row, "/confidence") },
+    Column { heading: "PACK", cell: |row| at(row, "/pack") },
+    Column {
+        heading: "EVIDENCE",
+        cell: |row| {
+            let facts = row["evidence"].as_array().into_iter().flatten();
+            let facts = facts.map(|fact| format!("{}={}", at(fact, "/key"), at(fact, "/value")));
+            facts.collect::<Vec<_>>().join("; ")
+        },
+    },
+];
+
+const RECONCILED: &[Column] = &[
+    Column { heading: "KIND", cell: |row| at(row, "/kind") },
+    Column { heading: "DEVICE", cell: |row| at(row, "/device") },
+    Column { heading: "ASSET TAG", cell: |row| at(row, "/asset_tag") },
+    Column { heading: "SERIAL", cell: |row| at(row, "/serial") },
+    Column { heading: "VENDOR", cell: |row| at(row, "/vendor") },
+    Column { heading: "MODEL", cell: |row| at(row, "/model") },
+    Column { heading: "DIFFERENCES", cell: |row| at(row, "/differences") },
+    Column { heading: "SITE", cell: |row| at(row, "/site") },
+    Column { heading: "NAME", cell: |row| at(row, "/name") },
+    Column { heading: "FIRMWARE", cell: |row| at(row, "/firmware") },
+    Column { heading: "LOCATION", cell: |row| at(row, "/location") },
+    Column { heading: "LIST", cell: |row| at(row, "/list") },
+];
+
+const HISTORY: &[Column] = &[
+    Column { heading: "SINCE", cell: |row| at(row, "/at") },
+    Column { heading: "WHAT", cell: |row| at(row, "/what") },
+    Column { heading: "VALUE", cell: |row| at(row, "/value") },
+    Column { heading: "SOURCE", cell: |row| at(row, "/source") },
+    Column { heading: "SITE", cell: |row| at(row, "/site") },
+    Column { heading: "BY", cell: |row| at(row, "/by") },
+    Column { heading: "REASON", cell: |row| at(row, "/reason") },
+];
+
+const EVIDENCE: &[Column] = &[
+    Column { heading: "FIELD", cell: |row| at(row, "/field") },
+    Column { heading: "VALUE", cell: |row| at(row, "/value") },
+    Column { heading: "SOURCE", cell: |row| at(row, "/source") },
+    Column { heading: "WEIGHT", cell: |row| at(row, "/weight") },
+    Column { heading: "FIRST SEEN", cell: |row| at(row, "/first_seen") },
+    Column { heading: "LAST SEEN", cell: |row| at(row, "/last_seen") },
+    Column { heading: "SITE", cell: |row| at(row, "/site") },
+    Column { heading: "SIGHTINGS", cell: |row| at(row, "/sightings") },
+];
+
+/// Query and label the device inventory, and reconcile it with a CMMS
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Examples:\n  \
+    wardmesh devices list --site a\n  \
+    wardmesh devices get pump-3\n  \
+    wardmesh devices evidence pump-3")]
+#[command(mut_arg("output", fhir::with_fhir))]
+pub struct Args {
+    #[command(flatten)]
+    fhir: fhir::Flag,
+    #[command(subcommand)]
+    verb: Verb,
+    #[command(flatten)]
+    access: Access,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// List, search and export devices
+    #[command(after_help = "Examples:\n  wardmesh devices list --search infusomat\n  \
+        wardmesh devices list --class infusion-pump --firmware 2.6.1\n  \
+        wardmesh devices list --subnet 10.20.1.0/24 --sort risk\n  \
+        wardmesh devices list --columns name,serial,firmware,risk\n  \
+        wardmesh devices list --all -o csv > inventory.csv   # every row and field\n  \
+        wardmesh devices list --all -o fhir > bundle.json")]
+    List(Box<query::List>),
+    /// Count devices by model, firmware or any other filter
+    #[command(after_help = "Examples:\n  wardmesh devices count --by site,risk\n  \
+        wardmesh devices count --class infusion-pump --by model,firmware")]
+    Count(Box<query::Count>),
+    /// Show a device's details
+    #[command(after_help = "Examples:\n  wardmesh devices get pump-3\n  \
+        wardmesh devices get 10.20.1.7 -o json | jq .services")]
+    Get {
+        /// Select the device by ID, or by a unique name, address, serial or asset tag
+        device: String,
+    },
+    /// Explain a device's classification, with confidence and supporting facts
+    #[command(after_help = "Example:\n  wardmesh devices explain pump-3")]
+    Explain {
+        /// Select the device by ID, or by a unique name, address, serial or asset tag
+        device: String,
+    },
+    /// Show the evidence for each device attribute, with its source and weight
+    #[command(after_help = "Examples:\n  wardmesh devices evidence pump-3\n  \
+        wardmesh devices evidence pump-3 -o ndjson | jq 'select(.field == \"class\")'")]
+    Evidence {
+        /// Select the device by ID, or by a unique name, address, serial or asset tag
+        device: String,
+    },
+    /// Show a device's last 1,000 changes, newest first
+    #[command(after_help = "Example:\n  wardmesh devices history pump-3")]
+    History {
+        /// Select the device by ID, or by a unique name, address, serial or asset tag
+        device: String,
+    },
+    /// Set manual labels such as owner, location, criticality and class
+    #[command(after_help = "Examples:\n  \
+        wardmesh devices label pump-3 --name 'Pump 7' --location 'ward 7'\n  \
+        wardmesh devices label pump-3 pump-4 --life-support true --lifecycle approved\n  \
+        wardmesh devices label pump-3 --owner ''   # clears the label\n\n\
+        Labels override observed values and are never overwritten by them.\n\
+        An empty value clears a text label.")]
+    Label(Box<Label>),
+    /// List the devices at each site that rely on a server
+    #[command(after_help = "Example:\n  wardmesh devices dependents pacs-1 --since=-30d")]
+    Dependents(crate::commands::flows::Dependents),
+    /// Merge duplicate devices, such as two interfaces of one machine
+    #[command(after_help = "Example:\n  wardmesh devices merge pump-3 \
+        10.20.1.8 --reason 'wired and wireless interface of one pump'")]
+    Merge {
+        /// Keep this device's ID for the merged device
+        device: String,
+        /// Merge these devices into it
+        #[arg(required = true)]
+        parts: Vec<String>,
+        /// Record this reason in the audit log
+        #[arg(long)]
+        reason: String,
+    },
+    /// Split members from a merged device; they are not merged again automatically
+    #[command(after_help = "Example:\n  wardmesh devices split pump-3 \
+        --reason 'two pumps of one ward'")]
+    Split {
+        /// Select the device by ID, or by a unique name, address, serial or asset tag
+        device: String,
+        /// Split off these members (default: all)
+        parts: Vec<String>,
+        /// Record this reason in the audit log
+        #[arg(long)]
+        reason: String,
+    },
+    /// Import a CMMS inventory (CSV or xlsx), replacing one equipment list
+    #[command(after_help = "Examples:\n  wardmesh devices import --dry-run equipment.xlsx\n  \
+        wardmesh devices import --site east east.csv --column 'asset_tag=Plant Code'\n\n\
+        Each --site and --list has its own list; without either, the default list is\n\
+        replaced. Entries missing from the file are removed from that list only.\n\
+        Rows match devices by serial number, MAC address or asset tag, now or when they\n\
+        appear, and their values become labels. Exits with 8 if any row is rejected.\n\
+        Fields: asset_tag, serial, mac, ip, site, name, manufacturer, model, class,\n\
+        firmware, os, owner, location, care_area, criticality, life_support\n\
+        Limits: 50 MiB and 524,288 rows")]
+    Import(Box<import::Import>),
+    /// Show the imported equipment lists
+    #[command(after_help = "Example:\n  wardmesh devices lists")]
+    Lists,
+    /// Delete an equipment list; devices keep their labels
+    #[command(after_help = "Example:\n  wardmesh devices remove-list site:east")]
+    RemoveList {
+        /// Select the list by name, as shown by `devices lists`
+        name: String,
+    },
+    /// Compare discovered devices with the imported equipment lists
+    #[command(after_help = "Examples:\n  wardmesh devices reconcile\n  \
+        wardmesh devices reconcile --kind unseen -o csv\n\n\
+        Kinds: unlisted (on the network only), unseen (in the CMMS only),\n\
+        differing (in both, with conflicting attributes)")]
+    Reconcile {
+        /// Filter by kind: unlisted, unseen or differing (repeatable)
+        #[arg(long)]
+        kind: Vec<String>,
+        /// Filter by site (repeatable)
+        #[arg(long)]
+        site: Vec<String>,
+        /// Show only the entries of this list
+        #[arg(long, value_name = "NAME")]
+        list: Option<String>,
+        /// Search tags, serial numbers, names, vendors, models, firmware and locations
+        #[arg(long, value_name = "TEXT")]
+        search: Option<String>,
+        #[command(flatten)]
+        limit: Limit,
+    },
+    /// List the advisories that match a device, with their exposure status
+    #[command(after_help = "Example:\n  wardmesh devices exposures pump-3")]
+    Exposures {
+        /// Select the device by ID, or by a unique name, address, serial or asset tag
+        device: String,
+    },
+}
+
+/// Carries the command out.
+///
+/// # Errors
+/// [`Failure`]: of the cluster, of the way to it, or of the output.
+pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let (access, is_fhir) = (&args.access, args.fhir.0);
+    if is_fhir && !matches!(args.verb, Verb::List(_) | Verb::Get { .. }) {
+        return Err(Failure::Usage("-o fhir is for `devices list` and `devices get`".to_owned()));
+    }
+    let client = access.client();
+    let path = |device: &str, rest: &str| {
+        resolve::device(&client, device).map(|id| format!("/api/v1/devices/{id}{rest}"))
+    };
+    let show = |device, out| Ok(query::show(device, access.output, is_fhir, out)?);
+    match &args.verb {
+        Verb::List(list) => list.run(access, is_fhir, out),
+        Verb::Count(count) => count.run(access, out),
+        Verb::Get { device } => show(client.get(&path(device, "")?, &[])?, out),
+        Verb::Explain { device } => {
+            list::print_all(access, &path(device, "/classification")?, EXPLAINED, out)
+        }
+        Verb::Evidence { device } => {
+            list::print_all(access, &path(device, "/evidence")?, EVIDENCE, out)
+        }
+        Verb::History { device } => {
+            list::print_all(access, &path(device, "/history")?, HISTORY, out)
+        }
+        Verb::Dependents(dependents) => dependents.run(access, out),
+        Verb::Label(label) => match <[_; 1]>::try_from(label.apply(&client)?) {
+            Ok([only]) => show(only, out),
+            Err(several) => {
+                let mut lister = crate::output::Lister::new(access.output, columns::TERMINAL, out);
+                lister.page(several)?;
+                Ok(lister.finish()?)
+            }
+        },
+        Verb::Merge { device, parts, reason } => {
+            let body = json!({"device": device, "parts": parts, "reason": reason});
+            show(client.post("/api/v1/devices/merge", &body)?, out)
+        }
+        Verb::Split { device, parts, reason } => {
+            let body = json!({"parts": parts, "reason": reason});
+            show(client.post(&path(device, "/split")?, &body)?, out)
+        }
+        Verb::Import(import) => import.run(access, out),
+        Verb::Lists => list::print_all(access, import::LISTS_PATH, import::LISTS, out),
+        Verb::RemoveList { name } => {
+            let path = format!("{}/{}", import::LISTS_PATH, crate::api::segment(name));
+            access.client().delete(&path, &[]).map(drop)
+        }
+        Verb::Reconcile { kind, site, list, search, limit } => {
+            let asked = [
+                repeated("kind", kind),
+                repeated("site", site),
+                list::query([("list", list), ("q", search)]),
+            ]
+            .concat();
+            list::print(access, ("/api/v1/devices/reconciliation", asked), *limit, RECONCILED, out)
+        }
+        Verb::Exposures { device } => {
+            list::print_all(access, &path(device, "/exposures")?, exposures::columns(access), out)?;
+            out.flush()?;
+            crate::feeds::warn(&client);
+            Ok(())
+        }
+    }
+}

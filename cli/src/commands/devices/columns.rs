@@ -1,0 +1,118 @@
+//! The columns of device tables and exports.
+
+use std::net::IpAddr;
+
+use serde_json::Value;
+
+use crate::commands::risks::reasons;
+use crate::failure::Failure;
+use crate::output::{Column, at};
+use crate::resolve;
+
+/// Declares columns by heading, each with a JSON pointer or a function.
+macro_rules! columns {
+    (@cell $pointer:literal) => { |device| at(device, $pointer) };
+    (@cell $function:ident) => { $function };
+    ($($heading:literal $cell:tt),* $(,)?) => { &[$(Column { heading: $heading, cell: columns!(@cell $cell) }),*] };
+}
+
+/// For pipes and files. Scripts read these by position, so new ones go last.
+pub(crate) const LIST: &[Column] = columns! {
+    "ID" "/id", "SITES" "/sites", "CLASS" "/class", "VENDOR" "/vendor", "MODEL" "/model", "MAC" "/macs",
+    "IP" "/ips", "NAME" name, "LAST SEEN" "/last_seen", "CATEGORY" "/category", "OS" "/os",
+    "FIRMWARE" "/firmware", "SERIAL" "/serial", "ZONE" zone, "RISK" "/risk/score",
+};
+
+/// For a terminal, which may have no room for the last ones.
+pub(super) const TERMINAL: &[Column] = columns! {
+    "NAME" identifier, "IP" ip, "RISK" "/risk/score", "CLASS" "/class", "MODEL" "/model", "SITES" "/sites",
+    "VENDOR" "/vendor", "FIRMWARE" "/firmware", "MAC" "/macs/0", "OS" "/os", "ID" "/id",
+};
+
+/// The values of `--columns`, read from a device's details.
+pub(super) const FIELDS: &[Column] = columns! {
+    "id" "/id", "name" name, "sites" "/sites", "class" "/class", "category" "/category",
+    "vendor" "/vendor", "model" "/model", "firmware" "/firmware", "os" "/os", "serial" "/serial",
+    "asset_tag" "/asset_tag", "mac" "/macs", "ip" "/ips", "vlan" "/vlans", "network" "/network",
+    "network_name" "/network_name", "zone" "/zone", "hostname" "/hostnames", "ae_title" "/ae_titles",
+    "unit_id" "/unit_id", "location" "/location", "care_area" "/care_area", "owner" "/owner",
+    "criticality" "/criticality", "life_support" "/life_support", "lifecycle" "/lifecycle",
+    "risk" "/risk/score", "risk_level" "/risk/level", "risk_reasons" reasons,
+    "end_of_life" "/risk/end_of_life", "services" services, "router" "/router", "external" "/external",
+    "identity" "/identity", "parts" "/parts", "confidence" "/confidence", "first_seen" "/first_seen",
+    "first_site" "/first_site", "last_seen" "/last_seen", "events" "/events", "packets" "/packets",
+    "bytes" "/bytes",
+};
+
+/// The named fields in order. Names ignore case and a plural `s`, and `all` stands for every field.
+pub(super) fn chosen(names: &[String]) -> Result<Vec<Column>, Failure> {
+    let mut columns = Vec::new();
+    for name in names {
+        let name = field_name(name);
+        let stem = match name.as_str() {
+            "subnet" => "network",
+            name => name.trim_end_matches('s'),
+        };
+        let named =
+            FIELDS.iter().filter(|one| name == "all" || one.heading.trim_end_matches('s') == stem);
+        if named.clone().next().is_none() {
+            let known: Vec<_> = FIELDS.iter().map(|one| one.heading.to_owned()).collect();
+            return Err(resolve::unknown("column", &name, &known));
+        }
+        columns.extend(named);
+    }
+    Ok(columns)
+}
+
+/// A field as the API spells it: `Asset tag` and `asset-tag` are `asset_tag`.
+pub(crate) fn field_name(typed: &str) -> String {
+    typed.trim().to_lowercase().replace(['-', ' '], "_")
+}
+
+/// The assigned name, or else the host names, the AE titles or the HL7 unit ID.
+pub(crate) fn name(device: &Value) -> String {
+    first(device, &["/name", "/hostnames", "/ae_titles", "/unit_id"])
+}
+
+/// One value that commands accept in place of the ID.
+fn identifier(device: &Value) -> String {
+    first(
+        device,
+        &["/name", "/hostnames/0", "/ae_titles/0", "/serial", "/unit_id", "/macs/0", "/ips/0"],
+    )
+}
+
+fn first(device: &Value, pointers: &[&str]) -> String {
+    pointers
+        .iter()
+        .map(|pointer| at(device, pointer))
+        .find(|text| !text.is_empty())
+        .unwrap_or_default()
+}
+
+/// The most recent IPv4 address, or else the most recent IPv6 address.
+pub(crate) fn primary_ip(device: &Value) -> Option<IpAddr> {
+    let ips = device["ips"].as_array()?.iter().filter_map(|ip| ip.as_str()?.parse().ok());
+    ips.min_by_key(IpAddr::is_ipv6)
+}
+
+pub(crate) fn ip(device: &Value) -> String {
+    primary_ip(device).map(|ip| ip.to_string()).unwrap_or_default()
+}
+
+fn zone(device: &Value) -> String {
+    if device["external"] == true { "(external)".to_owned() } else { at(device, "/zone") }
+}
+
+fn services(device: &Value) -> String {
+    let services = device["services"].as_array().into_iter().flatten().map(|service| {
+        let role = if service["serves"] == true { "serves" } else { "uses" };
+        let text = format!(
+            "{role} {}/{}",
+            first(service, &["/protocol", "/transport"]),
+            at(service, "/port")
+        );
+        text.trim_end_matches('/').to_owned()
+    });
+    services.collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,147 @@
+//! `wardmesh doctor`: asks every node and looks at this machine; says what is wrong with a cluster, and the
+//! way out. It changes nothing.
+//!
+//! Asking and judging are apart: what an answer means is a pure function.
+
+use std::io::Write;
+
+use serde_json::Value;
+use wardmesh_sensor::doctor::{self, Finding, Say};
+
+use crate::access::{Access, Consistency, Server};
+use crate::api::Client;
+use crate::commands::networks;
+use crate::failure::Failure;
+use crate::output::{Format, at};
+
+mod capacity;
+mod cluster;
+mod history;
+mod machine;
+mod node;
+mod sensors;
+
+/// What `doctor --help` ends with.
+pub(crate) const EXAMPLES: &str = "Examples:\n  wardmesh doctor\n  \
+    wardmesh doctor --server http://agg-1:8443,http://agg-2:8443\n  \
+    wardmesh doctor -o json | jq '.findings[] | select(.verdict != \"good\")'\n\n\
+    Results: ✓ passed, ! warning, ✗ failed. Exits with 1 if any check fails.\n\
+    To diagnose a sensor, run 'wardmesh-sensor doctor' on its host.";
+
+/// See [`crate::cli::Ask::Doctor`].
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    #[command(flatten)]
+    access: Access,
+}
+
+/// Examines the cluster.
+///
+/// # Errors
+/// [`Failure`] where something is wrong with it, or the output cannot be written.
+pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let format = match args.access.output {
+        Format::Table | Format::Csv => doctor::Format::Text,
+        Format::Json | Format::Ndjson => doctor::Format::Json,
+    };
+    let healthy = doctor::report(format, out, |say| {
+        look(&args.access, say);
+        Ok(())
+    })?;
+    let wrong = || anyhow::anyhow!("something is wrong: see the lines with ✗").into();
+    healthy.then_some(()).ok_or_else(wrong)
+}
+
+/// Tells all that is found.
+pub(crate) fn look(access: &Access, say: Say<'_>) {
+    // What one node knows by itself is what is left where the others are gone.
+    let access = Access { consistency: Some(Consistency::Local), ..access.clone() };
+    let client = access.client();
+    let known = client.get("/api/v1/cluster", &[]);
+    match known {
+        Ok(known) => {
+            let members = client.whole("/api/v1/cluster/members").map(|page| page.items);
+            let members = members.unwrap_or_default();
+            cluster::judge(&known, &members, say);
+            members.iter().for_each(|member| ask(&access, member, say));
+            let sensors = client.whole("/api/v1/sensors").map(|page| page.items);
+            sensors::judge(&sensors.unwrap_or_default(), say);
+            if !known["cluster"].is_null() {
+                coverage(&client, say);
+                // Older nodes lack the route, and site-scoped tokens may not read it.
+                if let Ok(capacity) = client.get("/api/v1/capacity", &[]) {
+                    capacity::judge(&capacity, say);
+                }
+                for rule in history::RULES {
+                    let query = vec![("rule", rule.to_owned())];
+                    if let Ok(page) =
+                        client.pages("/api/v1/findings", query, usize::MAX).collect_items()
+                    {
+                        history::judge(&page.items, say);
+                    }
+                }
+            }
+        }
+        Err(cause) => say(Finding::bad(
+            "server",
+            cause.to_string(),
+            "start a node, or name one that runs with --server",
+        )),
+    }
+    if access.server.iter().any(Server::is_own_host) {
+        machine::look(say);
+    }
+}
+
+/// Warns of configured networks that no sensor sees.
+fn coverage(client: &Client, say: Say<'_>) {
+    match networks::blind_spots(client) {
+        Ok(blind) if blind.is_empty() => {}
+        Ok(blind) => {
+            let says = format!("no sensor sees {}", networks::summary(&blind));
+            let fix = "add them to a mirror session; see 'wardmesh networks list --blind-spots'";
+            say(Finding::doubtful("networks", says, fix).measured("blind_spots", blind.len()));
+        }
+        Err(cause) => say(Finding::doubtful(
+            "networks",
+            cause.to_string(),
+            "check with 'wardmesh networks list'",
+        )),
+    }
+}
+
+/// Asks a node for what only it knows, where its API can be reached from here.
+fn ask(access: &Access, member: &Value, say: Say<'_>) {
+    if member["last_contact_ms"].is_null() {
+        return;
+    }
+    let (name, address) = (at(member, "/name"), at(member, "/http_address"));
+    match way_to(access, member).and_then(|client| metrics(&client)) {
+        Some(text) => node::judge(&name, &text, say),
+        None => say(Finding::doubtful(
+            "api",
+            format!("{address} does not lead to it from here: nobody knows of its disk"),
+            "run 'wardmesh doctor' on its machine, or set http.listen and http.advertise",
+        )
+        .of(name)),
+    }
+}
+
+/// A client of one member, where its API can be reached from here: an address such as 127.0.0.1 leads to
+/// another node.
+pub(crate) fn way_to(access: &Access, member: &Value) -> Option<Client> {
+    let advertised = access.server.first()?.beside(&at(member, "/http_address"));
+    // Behind a tunnel or a port forward, only the address given by the user reaches the node.
+    advertised.into_iter().chain(access.server.iter().cloned()).find_map(|server| {
+        let client = Access { server: vec![server], ..access.clone() }.client();
+        let asked = client.get("/api/v1/cluster", &[]).ok()?;
+        (asked["node_id"] == member["id"]).then_some(client)
+    })
+}
+
+/// A node's metrics as Prometheus reads them.
+pub(crate) fn metrics(client: &Client) -> Option<String> {
+    let mut text = Vec::new();
+    client.download("/metrics", &[], &mut text).ok()?;
+    String::from_utf8(text).ok()
+}

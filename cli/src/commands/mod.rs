@@ -1,0 +1,44 @@
+//! The subcommands, one module each. `crate::cli` registers them.
+//!
+//! A command parses its `Args`, calls the cluster through `crate::api`, and prints through `crate::output`.
+
+pub mod advisories;
+#[cfg(feature = "sensor")]
+pub(crate) mod analyze;
+pub mod audit;
+pub mod certs;
+pub mod cluster;
+pub(crate) mod contacts;
+pub mod credentials;
+pub mod debug;
+pub mod demo;
+pub(crate) mod detection;
+pub mod devices;
+pub mod doctor;
+pub(crate) mod drills;
+pub mod events;
+pub mod exposures;
+pub mod findings;
+pub mod flows;
+pub(crate) mod guides;
+pub mod hunts;
+pub mod manual;
+pub(crate) mod networks;
+pub mod packs;
+pub(crate) mod patches;
+pub mod policies;
+pub(crate) mod recalls;
+pub(crate) mod remote_access;
+pub(crate) mod report;
+pub(crate) mod risks;
+pub(crate) mod sboms;
+pub mod sensors;
+#[cfg(feature = "sensor")]
+pub(crate) mod serve;
+pub(crate) mod sinks;
+pub mod sites;
+pub mod snapshot;
+pub mod status;
+pub mod suppressions;
+pub mod tokens;
+pub mod top;

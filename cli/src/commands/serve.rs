@@ -1,0 +1,170 @@
+//! `wardmesh serve`: one persistent node in this process, and one sensor as its child.
+//!
+//! Every step of the first start is atomic or repeatable, so a start resumes wherever the last one died.
+
+use std::net::SocketAddr;
+use std::num::NonZeroU16;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::Context;
+use tokio::task::spawn_blocking;
+use wardmesh_aggregator::aggregator::Aggregator;
+use wardmesh_aggregator::config::{Config, Extras};
+use wardmesh_common::id::SiteId;
+use wardmesh_common::{shutdown, supervisor, telemetry};
+
+use crate::api::Client;
+use crate::failure::Failure;
+
+mod addresses;
+mod banner;
+mod bootstrap;
+mod configs;
+mod directory;
+mod sensor;
+mod settings;
+
+use addresses::Addresses;
+use directory::Directory;
+use sensor::Sensor;
+use settings::Settings;
+
+pub(crate) const EXAMPLES: &str = "Examples:\n  \
+    wardmesh serve --data /var/lib/wardmesh --interface eth1\n  \
+    wardmesh serve --data data --replay ward.pcap\n  \
+    wardmesh serve --data data --listen 0.0.0.0 --advertise box-1.example.org\n\n\
+    API requests need the token in DIR/admin-token. WARDMESH__SECTION__KEY variables\n\
+    override the generated node and sensor configurations.";
+
+/// Arguments of `wardmesh serve`.
+#[derive(clap::Args, Debug)]
+#[allow(rustdoc::broken_intra_doc_links, reason = "the brackets are help text")]
+pub(crate) struct Args {
+    /// Keep all data in this directory; it is created on first start
+    #[arg(long, value_name = "DIR")]
+    data: PathBuf,
+    /// Capture on this network interface; needs CAP_NET_RAW (repeatable)
+    #[arg(long, value_name = "IF")]
+    interface: Vec<String>,
+    /// Ingest this capture file exactly once, even across restarts (repeatable)
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    replay: Vec<PathBuf>,
+    /// Serve the API on IP[:PORT]: HTTP on loopback, HTTPS elsewhere
+    ///
+    /// The ingest and Raft ports bind the same IP address.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8443", value_parser = addresses::parse_listen)]
+    listen: SocketAddr,
+    /// Enrol the built-in sensor at this site on first start [default: local]
+    #[arg(long, value_name = "NAME")]
+    site: Option<SiteId>,
+    /// Tell remote sensors and nodes to connect to this DNS name or IP address
+    ///
+    /// The default is the listen address, or the host name if that is 0.0.0.0 or [::].
+    #[arg(long, value_name = "HOST", value_parser = crate::commands::certs::parse_host)]
+    advertise: Option<String>,
+    /// Accept sensors on this UDP and TCP port; remembered for later starts
+    ///
+    /// The default is 4433, or a free port if the API port is not 8443.
+    #[arg(long, value_name = "PORT")]
+    ingest_port: Option<NonZeroU16>,
+    /// Accept other nodes on this UDP port; remembered for later starts
+    ///
+    /// The default is 4434, or a free port if the API port is not 8443.
+    #[arg(long, value_name = "PORT")]
+    raft_port: Option<NonZeroU16>,
+    /// Wait for 'wardmesh cluster add' instead of creating a cluster
+    ///
+    /// First copy authority/ and admin-token from the first node's directory into DIR.
+    #[arg(long)]
+    join: bool,
+}
+
+/// The resolved inputs of one start.
+struct Instance {
+    args: Args,
+    directory: Directory,
+    settings: Settings,
+    addresses: Addresses,
+    config: Config,
+    extras: Extras,
+}
+
+impl Instance {
+    fn has_source(&self) -> bool {
+        !(self.args.interface.is_empty() && self.args.replay.is_empty())
+    }
+
+    /// A joined node gets a sensor only once it is given a source.
+    fn has_sensor(&self) -> bool {
+        !self.settings.join || self.has_source() || self.directory.is_enrolled()
+    }
+}
+
+/// Runs until a stop signal arrives or the node or the sensor fails.
+pub(crate) fn run(args: Args) -> Result<(), Failure> {
+    sensor::check_sources(&args)?;
+    let directory = Directory::open(&args.data)?;
+    let listen = addresses::check(&args)?;
+    let settings = Settings::resolve(&args, &directory)?;
+    let addresses = Addresses::new(listen, args.advertise.clone(), &settings);
+    let token = directory.prepare_credentials(&addresses.certificate_names())?;
+    let (config, extras) = configs::node(&directory, &addresses)?;
+    telemetry::init(&config.log).context("cannot set up logging")?;
+    let instance = Arc::new(Instance { args, directory, settings, addresses, config, extras });
+
+    let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
+    let result = runtime.block_on(supervise(&instance, token));
+    runtime.shutdown_background();
+    Ok(result?)
+}
+
+async fn supervise(instance: &Arc<Instance>, token: String) -> anyhow::Result<()> {
+    let mut signal = std::pin::pin!(shutdown::signal());
+    let node = tokio::select! {
+        node = Aggregator::start_with(instance.config.clone(), instance.extras.clone()) => node?,
+        () = &mut signal => return Ok(()),
+    };
+    let client = Arc::new(Client::in_process(node.api(), Some(token)));
+    let step = |step: fn(&Instance, &Client) -> anyhow::Result<()>| {
+        let (instance, client) = (Arc::clone(instance), Arc::clone(&client));
+        spawn_blocking(move || step(&instance, &client))
+    };
+    let mut sensor = None;
+    let work = async {
+        let announce = |is_member| {
+            banner::print(instance, is_member);
+            tokio::spawn(supervisor::reassure());
+        };
+        // Joining waits for an operator, longer than a service manager waits for readiness.
+        let must_join = instance.settings.join && !node.is_admitted();
+        if must_join {
+            announce(false);
+        }
+        step(bootstrap::cluster).await??;
+        if instance.has_sensor() {
+            step(bootstrap::enrol).await??;
+            sensor = Some(Sensor::start(instance).await?);
+        }
+        if !must_join {
+            announce(true);
+        }
+        match &mut sensor {
+            Some(sensor) => {
+                anyhow::bail!("the sensor stopped unexpectedly ({})", sensor.exited().await?)
+            }
+            None => std::future::pending().await,
+        }
+    };
+    let result = tokio::select! {
+        biased;
+        () = signal => Ok(()),
+        cause = node.failed() => anyhow::bail!("the node failed: {cause}"),
+        result = work => result,
+    };
+    if let Some(sensor) = sensor {
+        sensor.stop().await;
+    }
+    node.shutdown().await;
+    result
+}

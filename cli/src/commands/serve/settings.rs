@@ -1,0 +1,68 @@
+//! The choices that `serve` remembers between starts.
+
+use std::num::NonZeroU16;
+
+use anyhow::Context;
+use serde::{Deserialize, Serialize};
+
+use super::Args;
+use super::addresses::API_PORT;
+use super::directory::{AUTHORITY, Directory, NODE_DATA, SETTINGS, TOKEN};
+use crate::commands::analyze::DEFAULT_SITE;
+use crate::failure::Failure;
+use crate::local::ports;
+
+const INGEST_PORT: u16 = 4433;
+const RAFT_PORT: u16 = 4434;
+
+#[derive(Deserialize, Serialize)]
+pub(super) struct Settings {
+    pub(super) site: String,
+    pub(super) ingest_port: u16,
+    pub(super) raft_port: u16,
+    /// The node never creates a cluster, even if it is restarted without `--join`.
+    pub(super) join: bool,
+}
+
+impl Settings {
+    /// Merges the flags into the stored settings and stores the result.
+    pub(super) fn resolve(args: &Args, directory: &Directory) -> Result<Self, Failure> {
+        let usage = |why: &str| Err(Failure::Usage(format!("{}: {why}", args.data.display())));
+        let mut settings: Self = match directory.read(SETTINGS)? {
+            Some(text) => toml::from_str(&text)
+                .with_context(|| directory.path(SETTINGS).display().to_string())?,
+            None => Self::initial(args)?,
+        };
+        if args.join && !settings.join && directory.path(NODE_DATA).exists() {
+            return usage("the directory has its own cluster; --join needs a new directory");
+        }
+        settings.join |= args.join;
+        if settings.join && ![AUTHORITY, TOKEN].iter().all(|name| directory.path(name).exists()) {
+            return usage("to join, copy authority/ and admin-token here from the first node");
+        }
+        if let Some(site) = args.site.as_ref().map(ToString::to_string) {
+            if site != settings.site && directory.is_enrolled() {
+                return usage(&format!(
+                    "the sensor is enrolled at site '{}'; --site cannot move it to '{site}'",
+                    settings.site
+                ));
+            }
+            settings.site = site;
+        }
+        settings.ingest_port = args.ingest_port.map_or(settings.ingest_port, NonZeroU16::get);
+        settings.raft_port = args.raft_port.map_or(settings.raft_port, NonZeroU16::get);
+        directory.write_toml(SETTINGS, "Remembered flags of 'wardmesh serve'.", &settings)?;
+        Ok(settings)
+    }
+
+    /// An instance on another API port leaves the standard ports alone, so several can share a machine.
+    fn initial(args: &Args) -> anyhow::Result<Self> {
+        let (ingest_port, raft_port) = if args.listen.port() == API_PORT {
+            (INGEST_PORT, RAFT_PORT)
+        } else {
+            let free = ports::draw(2)?;
+            (free[0].port(), free[1].port())
+        };
+        Ok(Self { site: DEFAULT_SITE.to_owned(), ingest_port, raft_port, join: false })
+    }
+}

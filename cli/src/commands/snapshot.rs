@@ -1,0 +1,231 @@
+//! `wardmesh snapshot`: backups of all that the nodes agree on, and a new cluster from one.
+
+use std::fs::File;
+use std::io::{Seek, Write};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::Subcommand;
+use serde_json::json;
+use tempfile::NamedTempFile;
+use wardmesh_aggregator::backup;
+use wardmesh_common::id::ClusterId;
+
+use crate::access::{Access, Consistency, note};
+use crate::failure::Failure;
+use crate::output;
+use crate::retry::Patience;
+
+mod archive;
+
+/// Seconds that a backup may take on its way: some gigabytes over a slow line.
+const DOWNLOAD_MAX: u64 = 6 * 3_600;
+
+/// Back up and restore the replicated state
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Examples:\n  \
+    wardmesh snapshot save /backup/wardmesh-$(date +%F).snapshot\n  \
+    wardmesh snapshot verify /backup/wardmesh-2027-01-05.snapshot\n  \
+    wardmesh snapshot restore /backup/wardmesh-2027-01-05.snapshot --data /var/lib/wardmesh-aggregator")]
+pub struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+    #[command(flatten)]
+    access: Access,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// Back up the replicated state and, optionally, events and traffic history
+    ///
+    /// The snapshot contains sites, sensors and their watermarks, devices and their evidence,
+    /// findings, manual changes and token hashes. Add --archive for the events, which hunts
+    /// and the evidence of findings rely on, and --rollups for traffic history.
+    #[command(after_help = "Examples:\n  wardmesh snapshot save /backup/wardmesh.snapshot\n  \
+        wardmesh snapshot save /backup/wardmesh.snapshot --rollups --archive /backup/events\n  \
+        wardmesh snapshot save wardmesh.snapshot --newest --consistency local")]
+    Save {
+        /// Write the snapshot to this file, replacing it atomically
+        file: PathBuf,
+        /// Download the node's latest snapshot, however old, instead of taking a new one
+        #[arg(long)]
+        newest: bool,
+        /// Also save the traffic rollups, as FILE.rollups; restore finds them there
+        #[arg(long)]
+        rollups: bool,
+        #[command(flatten)]
+        events: archive::Target,
+    },
+    /// Show a snapshot's cluster, creation time and contents
+    #[command(after_help = "Examples:\n  wardmesh snapshot inspect wardmesh.snapshot\n  \
+        wardmesh snapshot inspect wardmesh.snapshot -o json | jq .taken_at")]
+    Inspect {
+        /// Read this snapshot file
+        file: PathBuf,
+    },
+    /// Verify a snapshot by loading it fully; needs as much memory as a node
+    #[command(
+        after_help = "Example:\n  wardmesh snapshot verify wardmesh.snapshot || echo damaged"
+    )]
+    Verify {
+        /// Read this snapshot file
+        file: PathBuf,
+        /// Also verify the archived events in this folder
+        #[arg(long, value_name = "FOLDER")]
+        archive: Option<PathBuf>,
+    },
+    /// Restore a snapshot to a stopped, empty node to start a new cluster
+    ///
+    /// The node starts as the new cluster's only member. Add other empty nodes with `cluster
+    /// add`. Sensors resume from their spools. Events are restored only with --archive.
+    #[command(after_help = "Example:\n  \
+        wardmesh snapshot restore wardmesh.snapshot --data /var/lib/wardmesh-aggregator\n\n\
+        Run this as the node's user. Prevent the old cluster's nodes from restarting.")]
+    Restore {
+        /// Read this snapshot file
+        file: PathBuf,
+        /// Restore into this empty data directory
+        #[arg(long, value_name = "FOLDER")]
+        data: PathBuf,
+        /// Also restore the events that `save --archive` copied to this folder
+        #[arg(long, value_name = "FOLDER")]
+        archive: Option<PathBuf>,
+    },
+}
+
+/// Carries the command out.
+///
+/// # Errors
+/// [`Failure`]: of the cluster, of the way to it, of the file, or of the output.
+pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let access = &args.access;
+    let told = match &args.verb {
+        Verb::Save { file, newest, rollups, events } => {
+            save(access, file, *newest, *rollups, events)?
+        }
+        Verb::Inspect { file } => {
+            json!(backup::examine(file).with_context(|| file.display().to_string())?)
+        }
+        Verb::Verify { file, archive } => {
+            let contents = backup::examine(file).with_context(|| file.display().to_string())?;
+            let rollups = backup::has_rollups(file, &contents).context("the traffic rollups")?;
+            json!({"index": contents.index, "digest": contents.digest, "whole": true, "rollups": rollups,
+                "archive": archive::describe(archive.as_deref(), &contents, true)?})
+        }
+        Verb::Restore { file, data, archive } => {
+            let restored = backup::restore_with_archive(file, data, archive.as_deref());
+            let (contents, cluster) = restored.with_context(|| file.display().to_string())?;
+            note(
+                "start the node on this volume; then 'wardmesh cluster add' takes in others, empty",
+            );
+            json!({"cluster": cluster.to_string(), "taken_at": contents.taken_at,
+                "index": contents.index, "digest": contents.digest,
+                "rollups": backup::rollups_path(file).exists(),
+                "archive": archive::describe(archive.as_deref(), &contents, false)?})
+        }
+    };
+    Ok(output::thing(&told, access.output, out)?)
+}
+
+fn save(
+    access: &Access,
+    file: &Path,
+    newest: bool,
+    with_rollups: bool,
+    events: &archive::Target,
+) -> Result<serde_json::Value, Failure> {
+    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let folder = folder.unwrap_or(Path::new("."));
+    let draft = NamedTempFile::new_in(folder)
+        .with_context(|| format!("{}: nothing can be written there", folder.display()))?;
+    let consistency = Some(access.consistency.unwrap_or(Consistency::Leader));
+    let patience = Patience::of(&Access { consistency, ..access.clone() });
+    let wanted = match newest {
+        true => Vec::new(),
+        false => {
+            let cluster = patience.until(|client| client.get("/api/v1/cluster", &[]))?;
+            vec![("min_index", cluster["applied"].to_string())]
+        }
+    };
+    let keep = |draft: NamedTempFile, file: &Path| {
+        let kept = draft.persist(file).map_err(|cause| cause.error);
+        kept.and_then(|_| File::open(folder)?.sync_all())
+            .with_context(|| file.display().to_string())
+    };
+    let bytes = download(access, ("/api/v1/cluster/snapshot", &wanted), draft.as_file())?;
+    let index = backup::check(draft.path()).context("what arrived is not whole")?;
+    keep(draft, file)?;
+    let mut saved = json!({"file": file.display().to_string(), "index": index, "bytes": bytes});
+    if let Some(root) = &events.archive {
+        let local = Access { consistency: Some(Consistency::Local), ..access.clone() };
+        let status = Patience::of(&local).until(|client| client.get("/api/v1/cluster", &[]))?;
+        let cluster = status["cluster"]
+            .as_str()
+            .unwrap_or_default()
+            .parse::<ClusterId>()
+            .context("the cluster's ID")?;
+        saved["archive"] = archive::save(access, (cluster, index), root, events.archive_max_bytes)
+            .inspect_err(|_| {
+                note("only the snapshot is complete; the next backup resumes the archive")
+            })?;
+    }
+    if with_rollups {
+        let (draft, file) = (NamedTempFile::new_in(folder)?, backup::rollups_path(file));
+        let bytes = download(access, ("/api/v1/cluster/rollups", &wanted), draft.as_file());
+        saved["rollups_bytes"] =
+            bytes.inspect_err(|_| note("the snapshot was saved without rollups"))?.into();
+        backup::check_rollups(draft.path()).context("the rollups did not arrive whole")?;
+        keep(draft, &file)?;
+        saved["rollups_file"] = file.display().to_string().into();
+    }
+    Ok(saved)
+}
+
+/// Downloads into a file and syncs it. Returns its length.
+fn download(
+    access: &Access,
+    (path, query): (&str, &[(&'static str, String)]),
+    mut file: &File,
+) -> Result<u64, Failure> {
+    // What is built when the time is over is there at the next try.
+    let client = Access { timeout: DOWNLOAD_MAX, consistency: None, ..access.clone() }.client();
+    Patience::of(access).until(|_| {
+        file.set_len(0)?;
+        file.rewind()?;
+        client.download(path, query, &mut file)
+    })?;
+    file.sync_all()?;
+    Ok(file.metadata()?.len())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, clippy::panic)]
+
+    use clap::Parser;
+
+    use super::*;
+    use crate::cli::{Arguments, Command};
+    use crate::testing::Fake;
+
+    #[test]
+    fn what_does_not_arrive_whole_replaces_nothing() {
+        let server = Fake::serve(|line, _| match line.contains("/snapshot") {
+            true => (200, "WMSNAP\r\nand no more".to_owned()),
+            false => (200, json!({"applied": 812}).to_string()),
+        });
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("kept.snapshot");
+        std::fs::write(&file, "the one before").unwrap();
+        let (url, file) = (&server.url, file.to_str().unwrap());
+        let line = ["wardmesh", "snapshot", "save", file, "--server", url];
+        let Command::Ask(ask) = Arguments::try_parse_from(line).unwrap().command else { panic!() };
+        let failure = ask.run(&mut Vec::new()).unwrap_err().to_string();
+        assert!(failure.contains("not whole") && failure.contains("ends early"), "{failure}");
+        assert_eq!(std::fs::read_to_string(file).unwrap(), "the one before");
+        assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1, "nothing is left behind");
+        let [asked, fetched] = &server.requests()[..] else { panic!() };
+        assert!(asked.starts_with("GET /api/v1/cluster?consistency=leader "), "{asked}");
+        assert!(fetched.starts_with("GET /api/v1/cluster/snapshot?min_index=812 "), "{fetched}");
+    }
+}

@@ -1,0 +1,213 @@
+//! `wardmesh status`: one screen over everything. What one part cannot say is named; the other parts
+//! are shown still.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+
+use serde_json::{Value, json};
+
+use crate::access::{Access, note};
+use crate::api::{Client, Page, Pages};
+use crate::commands::networks;
+use crate::failure::{Exit, Failure};
+use crate::feeds;
+use crate::list::caveats;
+use crate::output::{self, Format, at};
+use crate::retry::Patience;
+
+mod screen;
+#[cfg(test)]
+mod tests;
+
+/// What `status --help` ends with.
+pub(crate) const EXAMPLES: &str = "Examples:\n  wardmesh status\n  \
+    wardmesh status --wait --timeout 300 && wardmesh devices list\n  \
+    wardmesh status --consistency local -o json | jq .devices.by_class\n\n\
+    Exit codes: 0 healthy, 7 no leader, 8 unreachable member or incomplete status";
+
+/// See [`crate::cli::Ask::Status`].
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    /// Wait up to --timeout for a leader and for every member to be reachable
+    #[arg(long)]
+    wait: bool,
+    #[command(flatten)]
+    access: Access,
+}
+
+/// What was asked, and what could not be answered.
+#[derive(Default)]
+struct Gathered {
+    parts: serde_json::Map<String, Value>,
+    missing: Vec<(&'static str, Failure)>,
+    meta: Value,
+}
+
+impl Gathered {
+    fn add(&mut self, name: &'static str, answer: Result<Value, Failure>) {
+        let value = answer.unwrap_or_else(|failure| {
+            self.missing.push((name, failure));
+            Value::Null
+        });
+        self.parts.insert(name.to_owned(), value);
+    }
+
+    fn list(&mut self, name: &'static str, page: Result<Page, Failure>) {
+        let items = page.map(|page| {
+            self.meta = page.meta;
+            Value::Array(page.items)
+        });
+        self.add(name, items);
+    }
+
+    /// Adds how many items a list has of each kind, page by page: a fleet's devices are many.
+    fn count(&mut self, name: &'static str, mut pages: Pages<'_>, (pointer, by): (&str, &str)) {
+        let mut tally = Tally::default();
+        let failed = pages.find_map(|page| match page {
+            Ok(page) => {
+                tally.add(&page.items, pointer);
+                None
+            }
+            Err(failure) => Some(failure),
+        });
+        self.add(name, failed.map_or_else(|| Ok(tally.json(by)), Err));
+    }
+}
+
+/// Carries the command out.
+///
+/// # Errors
+/// The first part's [`Failure`] where no part can be got, one of [`Exit::Unavailable`] where nobody leads;
+/// [`Failure::Partial`] where a member is not heard, or only some parts can be got.
+pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let client = args.access.client();
+    if args.wait {
+        Patience::of(&args.access).until(|client| {
+            let cluster = client.get("/api/v1/cluster", &[])?;
+            standing(&cluster, &client.whole("/api/v1/cluster/members")?.items)
+        })?;
+    }
+    let mut gathered = gather(&client);
+    if gathered.parts.iter().all(|(name, part)| part.is_null() || name == "blind_spots")
+        && !gathered.missing.is_empty()
+    {
+        return Err(gathered.missing.swap_remove(0).1);
+    }
+    let status = Value::Object(std::mem::take(&mut gathered.parts));
+    match args.access.output {
+        Format::Table => screen::write(&status, out)?,
+        format => output::json(&status, format, out)?,
+    }
+    caveats(&gathered.meta);
+    let members = status["members"].as_array().map_or(&[][..], Vec::as_slice);
+    let standing = standing(&status["cluster"], members);
+    if matches!(standing, Err(Failure::Broken { .. })) {
+        // That nobody leads is why the rest is missing.
+        return standing;
+    }
+    partial(&gathered.missing).and(standing)
+}
+
+/// Whether somebody leads and every member is heard.
+fn standing(cluster: &Value, members: &[Value]) -> Result<(), Failure> {
+    if cluster.is_object() && cluster["leader"].is_null() {
+        let cause = match cluster["cluster"].is_null() {
+            true => {
+                "this node belongs to none yet: 'wardmesh cluster init' founds a new one; one that exists takes it in by \
+                 'wardmesh cluster replace' or 'add' on another node"
+            }
+            false => "nobody leads: a majority of its members must reach each other",
+        };
+        let (server, cause) = ("the cluster".to_owned(), cause.to_owned());
+        return Err(Failure::Broken { server, cause, write: false });
+    }
+    let silent = members.iter().filter(|member| member["last_contact_ms"].is_null());
+    let silent: Vec<_> = silent.map(|member| at(member, "/name")).collect();
+    match silent.is_empty() {
+        true => Ok(()),
+        false => Err(Failure::Partial(format!("not heard: {}", silent.join(", ")))),
+    }
+}
+
+/// All that the screen is made of; what cannot be had is null.
+pub(crate) fn known(client: &Client) -> Value {
+    Value::Object(gather(client).parts)
+}
+
+fn gather(client: &Client) -> Gathered {
+    let mut gathered = Gathered::default();
+    let pages = |path, query| client.pages(path, query, usize::MAX);
+    gathered.add("cluster", client.get("/api/v1/cluster", &[]));
+    if matches!(gathered.missing.as_slice(), [(_, Failure::Unreachable { .. })]) {
+        return gathered;
+    }
+    gathered.list("members", client.whole("/api/v1/cluster/members"));
+    for (name, path) in [("sites", "/api/v1/sites"), ("sensors", "/api/v1/sensors")] {
+        gathered.list(name, pages(path, Vec::new()).collect_items());
+    }
+    match client.get("/api/v1/totals", &[]) {
+        Ok(totals) if totals["by_class"].is_object() => {
+            for (name, by) in [("devices", "by_class"), ("findings_open", "by_severity")] {
+                gathered.add(name, Ok(Tally::of(&totals[by]).json(by)));
+            }
+        }
+        // An older server has no totals. Any other failure recurs, and is then reported for each list.
+        _ => {
+            gathered.count("devices", pages("/api/v1/devices", Vec::new()), ("/class", "by_class"));
+            let open = pages("/api/v1/findings", vec![("status", "open".to_owned())]);
+            gathered.count("findings_open", open, ("/severity", "by_severity"));
+        }
+    }
+    match client.get(feeds::PATH, &[]) {
+        // An older server has no feed status.
+        Err(failure) if failure.exit() == Exit::NotFound => {}
+        feeds => gathered.add("feeds", feeds),
+    }
+    gathered.add("blind_spots", networks::blind_spots(client).map(Value::Array));
+    gathered
+}
+
+/// How many there are, and how many of each kind.
+#[derive(Default)]
+struct Tally {
+    total: usize,
+    by: BTreeMap<String, usize>,
+}
+
+impl Tally {
+    /// Reads an object of counts.
+    fn of(counts: &Value) -> Self {
+        let by: BTreeMap<String, usize> =
+            serde_json::from_value(counts.clone()).unwrap_or_default();
+        Self { total: by.values().sum(), by }
+    }
+
+    /// Counts items by the text at a pointer.
+    fn add(&mut self, items: &[Value], pointer: &str) {
+        for item in items {
+            let kind = at(item, pointer);
+            let kind = if kind.is_empty() { "unknown".to_owned() } else { kind };
+            *self.by.entry(kind).or_default() += 1;
+            self.total += 1;
+        }
+    }
+
+    /// As JSON, the most frequent kind first.
+    fn json(self, name: &str) -> Value {
+        let mut by: Vec<_> = self.by.into_iter().collect();
+        by.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        let by: serde_json::Map<_, _> = by.into_iter().map(|(kind, n)| (kind, n.into())).collect();
+        json!({"total": self.total, "complete": true, name: by})
+    }
+}
+
+fn partial(missing: &[(&'static str, Failure)]) -> Result<(), Failure> {
+    if missing.is_empty() {
+        return Ok(());
+    }
+    for (name, failure) in missing {
+        note(&format!("{name}: {failure}"));
+    }
+    let names: Vec<_> = missing.iter().map(|(name, _)| *name).collect();
+    Err(Failure::Partial(format!("not all is known: {} cannot be read now", names.join(", "))))
+}
