@@ -1,15 +1,17 @@
 //! The released paths of the aggregator.
 
-pub use wardmesh_analysis::{exposures, facets, guides};
-pub use wardmesh_api::{metrics, refusals};
+pub use wardmesh_analysis::{device_index as facets, exposures, guides};
+pub use wardmesh_api::{denials as refusals, metrics};
 pub use wardmesh_common::quota as shares;
 pub use wardmesh_connectors::outbound;
 pub use wardmesh_domain::{correlate, packs};
 #[doc(hidden)]
 pub use wardmesh_node::fuzzing;
+pub use wardmesh_node::tasks::{
+    archive as housekeeping, backfill, renew_certificates as identities,
+};
 pub use wardmesh_node::{
-    aggregator, backend, backfill, backup, cli, config, housekeeping, identities, ingest, listener,
-    offline, replica,
+    aggregator, backend, backup, cli, config, ingest, listener, offline, replica,
 };
 
 /// TLS, tokens and single sign-on of the HTTP API.
@@ -25,41 +27,57 @@ pub mod analysis {
 
 /// Notification sinks.
 pub mod export {
-    pub use wardmesh_connectors::export::Environment;
+    pub use wardmesh_connectors::sinks::Environment;
 }
 
 /// Event history in ClickHouse.
 pub mod history {
-    pub use wardmesh_connectors::history::History;
+    pub use wardmesh_connectors::clickhouse::History;
 }
 
 /// The HTTP API.
 pub mod http {
+    pub use wardmesh_api::backend::{self, Backend};
     pub use wardmesh_api::http::{
-        Backend, CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, LocalApi, backend, metrics_router,
-        openapi_json, router, serve, waiting_router,
+        CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, LocalApi, metrics_router, openapi_json, router,
+        serve, waiting_router,
     };
 }
 
 /// Consensus, the Raft log and snapshots.
 pub mod raft {
     pub use wardmesh_raft::{
-        clock, codec, consensus, log_store, network, proposer, refound, rpc, runtime, salvage,
-        server, snapshot, state_machine, types,
+        clock, codec, consensus, log_store, network, proposer, recover as salvage,
+        restore as refound, rpc, runtime, server, snapshot, state_machine, types,
     };
 }
 
 /// The replicated state machine.
 pub mod state {
+    pub use wardmesh_domain::state::v1::{hunts, incidents, policies};
     pub use wardmesh_domain::state::{
-        DEVICES_MAX, State, advisories, alerts, announced, assets, audit, bindings, changes,
-        command, contacts, credentials, decisions, dedup, devices, digest, dispositions, effects,
-        enrolment, evidence, exploited, feeds, findings, firsts, history, hunts, identity,
-        incidents, kinds, labels, lists, makers, members, networks, news, outages, packs, parts,
-        policies, presence, profile, protocol, publications, recalls, receipt, remote_access,
-        retired, sboms, scores, searches, segmentation, sensors, sessions, settings, sinks, sites,
-        snapshot, source, specimens, suppressions, treatments, verdicts,
+        DEVICES_MAX, State, advisories, alerts, announced, audit, bindings, changes, cmms as lists,
+        command, contacts, credentials, dedup, deviations as news,
+        device_dispositions as treatments, devices, digest, dispositions, effects, enrolment,
+        epss as scores, evidence, feeds, finding_devices as members, findings, history,
+        hunts as searches, identity, intents as decisions, kev as exploited, labels,
+        merging as parts, networks, oui as makers, outages, packs, peer_groups as kinds, presence,
+        profile, protocol, publications, recalls, receipt, remote_access, retired_nodes as retired,
+        sboms, segmentation, sensors, serial_matches as specimens, sessions, settings, sinks,
+        sites, snapshot, source, suppressions, verdicts,
     };
+
+    /// The CMMS inventory.
+    pub mod assets {
+        pub use wardmesh_domain::state::assets::{ASSETS_MAX, Asset, Listed};
+        pub use wardmesh_domain::state::v1::assets::{ASSETS_PER_COMMAND_MAX, Listing};
+    }
+
+    /// First-seen destinations and TLS clients.
+    pub mod firsts {
+        pub use wardmesh_domain::state::first_seen::{FIRSTS_MAX, Met};
+        pub use wardmesh_domain::state::v1::firsts::First;
+    }
 }
 
 /// The event archive and traffic rollups.

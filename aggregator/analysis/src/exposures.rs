@@ -7,7 +7,7 @@
 //! Derived beside the state, so matching costs ingest nothing and can improve without a format change.
 
 use wardmesh_domain::state::advisories::AdvisedProduct;
-use wardmesh_domain::state::treatments::{Remedy, Treatment};
+use wardmesh_domain::state::device_dispositions::{Remedy, Treatment};
 
 mod advised;
 #[allow(missing_docs)]

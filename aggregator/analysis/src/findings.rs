@@ -10,8 +10,8 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::alerts::{Endpoint, Facts};
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::finding_devices::Role;
 use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::members::Role;
 use wardmesh_domain::state::profile::Category;
 
 use crate::guides;

@@ -11,7 +11,7 @@ use super::indicators::IndicatorList;
 use super::networks::addresses::Addresses;
 use super::remote_access::window::Window;
 use super::search::Order;
-use super::{advisories, cmms, feeds, networks, recalls, registry, sbom, segmentation};
+use super::{advisories, cmms, feeds, networks, oui_registry, recalls, sbom, segmentation};
 
 /// CSV and workbooks, as equipment, subnet, lease and MAC registry lists.
 pub fn tables(bytes: &[u8]) -> bool {
@@ -21,7 +21,7 @@ pub fn tables(bytes: &[u8]) -> bool {
     equipment.read(bytes, &choices).is_ok()
         | networks::list::read(bytes, &choices, site).is_ok()
         | Addresses::read(bytes, &choices, site, Timestamp::EPOCH, 8).is_ok()
-        | registry::read(bytes, &choices).is_ok()
+        | oui_registry::read(bytes, &choices).is_ok()
 }
 
 /// CSAF, KEV, EPSS, recalls, SBOMs, VEX, MUD and indicator lists.

@@ -6,9 +6,9 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Spell;
-use wardmesh_domain::state::hunts::{HITS_MAX, Progress};
+use wardmesh_domain::state::hunts::{Gap, Search, SearchReport};
 use wardmesh_domain::state::indicator_hits::{IndicatorHit, spanning};
-use wardmesh_domain::state::searches::{Gap, Search, SearchReport};
+use wardmesh_domain::state::v1::hunts::{HITS_MAX, Progress};
 use wardmesh_store::{EventPage, EventRef, StoredEvent};
 
 use super::indicators::{Ioc, Matcher, observables};

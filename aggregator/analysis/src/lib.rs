@@ -5,8 +5,8 @@
 pub mod advisories;
 #[allow(missing_docs)]
 pub mod cmms;
+pub mod device_index;
 pub mod exposures;
-pub mod facets;
 pub mod feeds;
 pub mod files;
 #[allow(missing_docs)]
@@ -22,8 +22,8 @@ pub mod hunts;
 pub mod indicators;
 #[allow(missing_docs)]
 pub mod networks;
+pub mod oui_registry;
 pub mod recalls;
-pub mod registry;
 #[allow(missing_docs)]
 pub mod remote_access;
 #[allow(missing_docs)]

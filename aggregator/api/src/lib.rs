@@ -1,8 +1,86 @@
 //! The HTTP API.
 
 pub mod access;
-mod exercises;
+pub mod backend;
+pub mod denials;
+mod drill_scripts;
 pub mod http;
 pub mod metrics;
-pub mod refusals;
-pub mod waiting;
+mod query;
+mod routes;
+pub mod startup;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use tokio::sync::Semaphore;
+use wardmesh_analysis::exposures::Catalogues;
+use wardmesh_domain::profiling::Library;
+
+pub use query::risk_trend;
+
+use access::SignInSettings;
+use backend::Backend;
+use denials::Refusals;
+use http::layers::{REQUESTS_MAX, RequestIds};
+use query::exposures::cache::Surveys;
+
+/// Scans of the event archive at once: each reads files and expands batches on a thread.
+const SCANS_MAX: usize = 16;
+
+/// Hunts at once: each reads all that there is, and leaves a core to others.
+const HUNTS_MAX: usize = 2;
+
+/// What every route has.
+#[derive(Clone)]
+struct Api {
+    backend: Arc<dyn Backend>,
+    request_ids: Arc<RequestIds>,
+    permits: Arc<Semaphore>,
+    scans: Arc<Semaphore>,
+    waiting: Arc<Semaphore>,
+    catalogues: Arc<Catalogues>,
+    surveys: Arc<Surveys>,
+    matrices: Arc<query::traffic::Recent<routes::ScannedMatrix>>,
+    scopes: Arc<query::search::Scopes>,
+    library: Arc<Library>,
+    hunts: Arc<Semaphore>,
+    sign_in: Arc<SignInSettings>,
+    known: Arc<http::auth::Known>,
+    refusals: Arc<Refusals>,
+}
+
+impl Api {
+    fn new(backend: Arc<dyn Backend>) -> Self {
+        let request_ids = Arc::new(RequestIds::new());
+        let permits = Arc::new(Semaphore::new(REQUESTS_MAX));
+        let scans = Arc::new(Semaphore::new(SCANS_MAX));
+        let waiting = Arc::new(Semaphore::new(http::consistency::WAITING_MAX));
+        let (catalogues, surveys, known) = Default::default();
+        let telling = Arc::clone(&backend);
+        let refusals = Refusals::told_by(move |action| {
+            let backend = Arc::clone(&telling);
+            Box::pin(async move {
+                backend.propose(action).await.map(drop).map_err(|cause| cause.to_string())
+            })
+        });
+        let hunts = Arc::new(Semaphore::new(HUNTS_MAX));
+        Self {
+            sign_in: Arc::new(backend.sign_in()),
+            library: backend.library(),
+            backend,
+            scopes: Arc::default(),
+            request_ids,
+            permits,
+            scans,
+            waiting,
+            catalogues,
+            surveys,
+            matrices: Arc::default(),
+            hunts,
+            known,
+            refusals,
+        }
+    }
+}

@@ -1,5 +1,5 @@
 //! Clients of other systems.
 
-pub mod export;
-pub mod history;
+pub mod clickhouse;
 pub mod outbound;
+pub mod sinks;

@@ -13,12 +13,14 @@ use tokio::task::JoinHandle;
 use wardmesh_api::access::oidc::Oidc;
 use wardmesh_api::access::tls::TlsFiles;
 use wardmesh_api::access::{AdminToken, SignInSettings};
+use wardmesh_api::backend::Backend;
 use wardmesh_api::metrics::Metrics;
-use wardmesh_api::{http, waiting};
+use wardmesh_api::risk_trend;
+use wardmesh_api::{http, startup};
 use wardmesh_common::id::NodeId;
 use wardmesh_common::space::Space;
-use wardmesh_connectors::export::Environment;
-use wardmesh_connectors::history::History;
+use wardmesh_connectors::clickhouse::History;
+use wardmesh_connectors::sinks::Environment;
 use wardmesh_raft::consensus::{Compaction, Consensus, Settings, Timing};
 use wardmesh_raft::snapshot::Snapshots;
 use wardmesh_raft::types::Member;
@@ -26,17 +28,18 @@ use wardmesh_store::Store;
 use wardmesh_store::rollups::{DAY, Retention, Rollups};
 
 use crate::backend::NodeBackend;
-use crate::classifier::Classifier;
 use crate::config::{Config, DeliveryConfig, Extras, HttpConfig, RollupsConfig};
-use crate::dispatcher::Dispatcher;
-use crate::identities::Identities;
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::{Ingest, Live};
-use crate::policy_monitor::PolicyMonitor;
 use crate::replica::Replica;
-use crate::shipper::Shipper;
-use crate::watcher::Watcher;
-use crate::{backfill, backup, divergence, housekeeping, listener};
+use crate::tasks::check_policies::PolicyMonitor;
+use crate::tasks::classify::Classifier;
+use crate::tasks::notify::Dispatcher;
+use crate::tasks::renew_certificates::Identities;
+use crate::tasks::ship_history::Shipper;
+use crate::tasks::watch_indicators::Watcher;
+use crate::tasks::{archive, backfill, compare_digests};
+use crate::{backup, listener};
 
 /// How long sensors' connections may linger so that they learn of the end.
 const GOODBYE_PATIENCE: Duration = Duration::from_millis(500);
@@ -44,7 +47,7 @@ const GOODBYE_PATIENCE: Duration = Duration::from_millis(500);
 /// A running node.
 pub struct Aggregator {
     consensus: Arc<Consensus>,
-    backend: Arc<dyn http::Backend>,
+    backend: Arc<dyn Backend>,
     ingest: Endpoint,
     tasks: Vec<JoinHandle<()>>,
     stop: watch::Sender<bool>,
@@ -77,7 +80,7 @@ impl Aggregator {
         let space = Arc::new(Space::new(config.node.data.clone(), config.disk.into()));
         let tls = config.http.tls.as_ref().map(TlsFiles::load).transpose();
         let tls = tls.map_err(anyhow::Error::msg).context("http.tls")?.map(Arc::new);
-        let (api, probes) = waiting::for_room(&space, (api, tls.clone()), probes).await?;
+        let (api, probes) = startup::for_room(&space, (api, tls.clone()), probes).await?;
         let member = member(&config, &api)?;
         let environment = environment(&config, extras.delivery, &extras.sign_in, &member);
         let store =
@@ -97,7 +100,7 @@ impl Aggregator {
             Arc::clone(&identities.ingest),
         );
         let backend = backend.delivering(environment.clone()).with_history(history.clone());
-        let backend: Arc<dyn http::Backend> =
+        let backend: Arc<dyn Backend> =
             Arc::new(guarded(backend, &config.http, extras.sign_in, &metrics)?);
         let (stop, stopping) = watch::channel(false);
         let ingest = Ingest {
@@ -139,7 +142,7 @@ impl Aggregator {
             Classifier { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) };
         let mut tasks = vec![
             tokio::spawn(classifier.run(stopping.clone())),
-            tokio::spawn(crate::joiner::run(
+            tokio::spawn(crate::tasks::match_cmms::run(
                 Arc::clone(&replica),
                 Arc::clone(&consensus),
                 stopping.clone(),
@@ -151,9 +154,9 @@ impl Aggregator {
                 Arc::clone(&consensus),
                 stopping.clone(),
             )),
-            tokio::spawn(http::risk_recorder::run(Arc::clone(&backend), stopping.clone())),
+            tokio::spawn(risk_trend::run(Arc::clone(&backend), stopping.clone())),
             tokio::spawn(watcher.run(stopping.clone())),
-            tokio::spawn(divergence::monitor(
+            tokio::spawn(compare_digests::monitor(
                 Arc::clone(&replica),
                 Arc::clone(&consensus),
                 Arc::clone(&metrics),
@@ -170,7 +173,7 @@ impl Aggregator {
                 age: DAY * extras.rollups.days.into(),
                 bytes: extras.rollups.max_bytes,
             };
-            let rules = crate::traffic_rules::run(
+            let rules = crate::tasks::check_traffic::run(
                 Arc::clone(&replica),
                 Arc::clone(&consensus),
                 stopping.clone(),
@@ -350,12 +353,12 @@ fn keep_house(
     (space, stop): (Arc<Space>, Arc<AtomicBool>),
 ) -> anyhow::Result<std::thread::JoinHandle<()>> {
     let (replica, consensus) = (Arc::clone(replica), Arc::clone(consensus));
-    let keeping = housekeeping::Keeping {
+    let keeping = archive::Keeping {
         archive_bytes: config.retention.archive_bytes,
         unarchived_entries: config.retention.snapshot_entries,
     };
     std::thread::Builder::new()
         .name("housekeeping".to_owned())
-        .spawn(move || housekeeping::run(&replica, &consensus, keeping, (&space, &stop)))
+        .spawn(move || archive::run(&replica, &consensus, keeping, (&space, &stop)))
         .context("the housekeeping thread")
 }

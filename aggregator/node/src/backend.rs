@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::facets::Facets;
+use wardmesh_analysis::device_index::Facets;
 use wardmesh_api::access::oidc::Oidc;
 use wardmesh_api::access::{AdminToken, SignInSettings};
-use wardmesh_api::http::backend::{
+use wardmesh_api::backend::{
     Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, Consistency, EventsError,
     Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
     ProposeError, ReadError, Reading,
@@ -19,8 +19,8 @@ use wardmesh_common::link::receive_buffer_errors;
 use wardmesh_common::space::{Level, Space};
 use wardmesh_common::tls::keeper::Keeper;
 use wardmesh_common::tls::key::Fingerprint;
-use wardmesh_connectors::export::Environment;
-use wardmesh_connectors::history::History;
+use wardmesh_connectors::clickhouse::History;
+use wardmesh_connectors::sinks::Environment;
 use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
@@ -31,10 +31,10 @@ use wardmesh_store::{EventPage, EventQuery, EventRef, Store, StoreError, StoredE
 
 use crate::replica::Replica;
 
-mod founding;
+mod bootstrap;
 mod members;
 
-use founding::{Founding, Running};
+use bootstrap::{Founding, Running};
 
 /// What the routes need of this node.
 pub struct NodeBackend {

@@ -14,8 +14,8 @@ use wardmesh_common::id::{ClusterId, NodeId};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::snapshot::Picture;
-use wardmesh_raft::refound;
-use wardmesh_raft::salvage::salvage;
+use wardmesh_raft::recover::salvage;
+use wardmesh_raft::restore;
 use wardmesh_raft::snapshot::SnapshotFile;
 use wardmesh_raft::state_machine::Frozen;
 use wardmesh_raft::types::{Member, Snapshot, SnapshotMeta};
@@ -212,7 +212,7 @@ pub fn restore_with_archive(
     let archive = archive.map(|root| open_archive(root, &contents)).transpose()?;
     let with_rollups = has_rollups(file, &contents)?;
     fs::create_dir_all(data)?;
-    refound::check_vacant(data)?;
+    restore::check_vacant(data)?;
     if let Some((earlier, _)) = restored(data)? {
         let what = format!("{} is there already: start the node, or remove it", earlier.display());
         return Err(io::Error::new(io::ErrorKind::AlreadyExists, what));
@@ -319,7 +319,7 @@ pub fn take_up(data: &Path, (node, member): (NodeId, Member)) -> io::Result<()> 
     }
     let (from, index) = (state.applied(), state.applied().saturating_add(LEAP));
     let state = Whole(state.refounded(cluster, index).picture());
-    refound::begin(data, (node, member), cluster, (&meta, index), &state)?;
+    restore::begin(data, (node, member), cluster, (&meta, index), &state)?;
     // From here on the node has it: what it promises next must not be thrown away for it again.
     fs::remove_file(&path)?;
     File::open(data)?.sync_all()?;

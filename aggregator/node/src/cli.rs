@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use wardmesh_common::config::{ConfigError, EXIT_CODE, Layers};
 use wardmesh_common::{shutdown, supervisor, telemetry};
-use wardmesh_connectors::history::History;
+use wardmesh_connectors::clickhouse::History;
 
 use crate::aggregator::Aggregator;
 use crate::config::{Config, Extras};

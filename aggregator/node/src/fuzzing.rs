@@ -2,7 +2,7 @@
 
 pub use wardmesh_analysis::fuzzing::{documents, packs, phrases, tables};
 use wardmesh_api::http::fuzz_sign_in;
-use wardmesh_connectors::history::row;
+use wardmesh_connectors::clickhouse::row;
 use wardmesh_raft::rpc::Report;
 use wardmesh_store::rollups;
 

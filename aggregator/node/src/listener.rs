@@ -14,10 +14,10 @@ use wardmesh_common::tls::{ENROL_ALPN, TlsError};
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::session;
 
+mod handshake_limit;
 mod tcp;
-mod turnstile;
 
-use turnstile::Turnstile;
+use handshake_limit::Turnstile;
 
 /// Without a word for so long, a connection is given up; sensors send a sign of life every 2 s.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);

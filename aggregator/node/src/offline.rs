@@ -17,12 +17,12 @@ use wardmesh_common::wire::{Lane, v1};
 use wardmesh_domain::profiling::Profiler;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
-use wardmesh_domain::state::news::LATENESS;
+use wardmesh_domain::state::deviations::LATENESS;
 use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_store::rollups::{Retention, Rollups};
 
-use crate::policy_monitor::PolicyMonitor;
-use crate::traffic_rules;
+use crate::tasks::check_policies::PolicyMonitor;
+use crate::tasks::check_traffic;
 
 mod backend;
 mod networks;
@@ -187,7 +187,7 @@ impl Offline {
                 self.apply(Action::Tick);
             }
         }
-        let actions = traffic_rules::evaluate(&self.machine.rollups, || self.state(), 0);
+        let actions = check_traffic::evaluate(&self.machine.rollups, || self.state(), 0);
         for action in actions
             .inspect_err(|cause| tracing::error!(%cause, "the traffic rules failed"))
             .unwrap_or_default()

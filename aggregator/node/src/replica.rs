@@ -6,7 +6,7 @@ use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
-use wardmesh_analysis::facets::Facets;
+use wardmesh_analysis::device_index::Facets;
 use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;

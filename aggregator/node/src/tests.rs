@@ -12,7 +12,7 @@ use wardmesh_common::indicator::Indicator;
 use wardmesh_common::net::is_public;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Command;
-use wardmesh_domain::state::decisions::Intent;
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::testkit::{Fleet, tenant};
 use wardmesh_raft::snapshot::SnapshotFile;

@@ -25,7 +25,7 @@ use super::server;
 use super::types::{Member, Snapshot};
 
 mod change;
-mod hand_over;
+mod disk_space;
 mod history;
 mod init;
 mod membership;
@@ -34,7 +34,6 @@ mod probe;
 mod propose;
 mod purge;
 mod read;
-mod room;
 mod service;
 mod settings;
 #[cfg(feature = "runtime-stats")]
@@ -42,6 +41,7 @@ mod stages;
 mod start;
 #[cfg(test)]
 mod tests;
+mod transfer_leader;
 mod upkeep;
 mod versions;
 mod volume;

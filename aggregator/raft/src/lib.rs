@@ -1,5 +1,6 @@
 //! What makes the replicas agree: the only folder that names openraft and raft-log.
 
+mod admission;
 pub mod clock;
 pub mod codec;
 pub mod consensus;
@@ -7,13 +8,12 @@ mod folder;
 pub mod log_store;
 pub mod network;
 pub mod proposer;
-pub mod refound;
+pub mod recover;
+pub mod restore;
 pub mod rpc;
 pub mod runtime;
-pub mod salvage;
 pub mod server;
 pub mod snapshot;
-mod standing;
 pub mod state_machine;
 #[cfg(test)]
 pub(crate) mod testing;

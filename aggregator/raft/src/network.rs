@@ -24,7 +24,7 @@ use super::snapshot::SnapshotFile;
 use super::types::{Entry, Member, Payload, Snapshot, TypeConfig, Vote};
 
 mod dial;
-mod laggards;
+mod log_retention;
 mod peers;
 pub(crate) mod transfer;
 

@@ -18,21 +18,21 @@ use super::codec::{Malformed, Reader};
 use super::types::{TypeConfig, Vote};
 
 mod change;
+mod fields;
 mod receipt;
 mod reply;
 mod report;
 mod request;
 #[cfg(test)]
 mod tests;
-mod words;
 
 pub use change::{Change, ChangeError, Changed, Role};
-#[doc(hidden)]
-pub use report::Report;
-pub use words::{
+pub use fields::{
     Failure, HistoryFile, HistoryName, NodeStatus, Probed, Sender, SnapshotName, SnapshotOffer,
     Submitted,
 };
+#[doc(hidden)]
+pub use report::Report;
 
 /// The version of this encoding. A node that meets another answers [`Failure::Unreadable`].
 pub const VERSION: u8 = 1;

@@ -13,13 +13,13 @@ use wardmesh_common::space::Space;
 use wardmesh_domain::state::effects::AppliedBatch;
 
 pub mod archive;
+mod archiver;
 mod entries;
 mod error;
 mod events;
 mod fields;
 #[cfg(test)]
 mod fixture;
-mod keeping;
 mod pending;
 mod query;
 pub mod rollups;

@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 
 use wardmesh_common::id::{SiteId, TenantId};
-use wardmesh_domain::state::assets::{ASSETS_PER_COMMAND_MAX, Listed, Listing};
-use wardmesh_domain::state::decisions::Intent;
-use wardmesh_domain::state::lists::{DEFAULT_LIST, ListChange, Lists, Locator};
+use wardmesh_domain::state::assets::Listed;
+use wardmesh_domain::state::cmms::{DEFAULT_LIST, ListChange, Lists, Locator};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::v1::assets::{ASSETS_PER_COMMAND_MAX, Listing};
 
 use super::list::Line;
 

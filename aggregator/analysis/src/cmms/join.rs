@@ -3,9 +3,9 @@
 use std::ops::Deref;
 
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::cmms::{Join, Joins, List, Lists, Locator};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::decisions::{Decision, Intent};
-use wardmesh_domain::state::lists::{Join, Joins, List, Lists, Locator};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::{State, Stored};
 
 use super::import::chunks;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashMap};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::assets::{ASSETS_MAX, Listed};
+use wardmesh_domain::state::cmms::{KEY_LENGTH_MAX, Locator};
 use wardmesh_domain::state::evidence::{Field, VALUE_LENGTH_MAX};
-use wardmesh_domain::state::lists::{KEY_LENGTH_MAX, Locator};
 
 use super::columns::{self, Column};
 use super::values;

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::assets::Listed;
+use wardmesh_domain::state::cmms::{Item, Locator};
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::lists::{Item, Locator};
 
 use super::likeness::{
     contradicts, evidence, is_other_maker, loose, observed, reports_other_serial,

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_domain::state::device_dispositions::{Treatment, Treatments};
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::dispositions::{Disposition, Target};
 use wardmesh_domain::state::recalls::Recall;
-use wardmesh_domain::state::treatments::{Treatment, Treatments};
 
 use super::assessment::{Assessment, Match};
 use super::{Advised, Catalogue, Exposure, Priority, Standing, Term, Unseen, priority};

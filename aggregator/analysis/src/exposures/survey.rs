@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_domain::state::cmms::Item;
+use wardmesh_domain::state::device_dispositions::Treatments;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::lists::Item;
 use wardmesh_domain::state::sboms::Model;
-use wardmesh_domain::state::treatments::Treatments;
 
 use super::assessment::Assessment;
 use super::priority::score;

@@ -5,11 +5,11 @@ use wardmesh_common::advisory::Versions;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::advisories::Notice;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::device_dispositions::Treat;
 use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::labels::{Label, Speaker};
 use wardmesh_domain::state::testkit::{Fleet, says, tenant};
-use wardmesh_domain::state::treatments::Treat;
 
 use super::*;
 

@@ -3,8 +3,8 @@
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::{DeviceId, MintedId, SiteId};
 use wardmesh_domain::state::assets::Listed;
+use wardmesh_domain::state::cmms::Item;
 use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::lists::Item;
 
 #[derive(Clone, Debug)]
 pub struct Unseen {

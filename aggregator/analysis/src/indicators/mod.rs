@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use serde_json::Value;
-use wardmesh_domain::state::searches::LIST_ENTRIES_MAX;
+use wardmesh_domain::state::hunts::LIST_ENTRIES_MAX;
 
 use super::files;
 

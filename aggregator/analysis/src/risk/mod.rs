@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::device_dispositions::Treatments;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::treatments::Treatments;
 use wardmesh_domain::state::weights::Factor;
 
 use crate::exposures::{Catalogue, Equipment, Matcher, Unseen};

@@ -6,10 +6,10 @@ use std::ops::RangeInclusive;
 use ipnet::IpNet;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::stand_in::is_stand_in;
+use wardmesh_domain::state::unseen::is_stand_in;
 
 use super::{Attribute, Entry, Index, Selection, UNKNOWN};
-use crate::facets::Facet;
+use crate::device_index::Facet;
 
 #[derive(Clone, Debug, Default)]
 pub struct Filter {

@@ -6,7 +6,7 @@ use memchr::memmem::Finder;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::stand_in::is_stand_in;
+use wardmesh_domain::state::unseen::is_stand_in;
 
 use super::attribute::push;
 use super::{Attribute, Entry, Index};

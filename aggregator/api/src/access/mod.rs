@@ -3,6 +3,7 @@
 
 mod files;
 pub mod oidc;
+pub(crate) mod principal;
 mod settings;
 pub mod tls;
 mod token;

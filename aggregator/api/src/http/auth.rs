@@ -16,14 +16,15 @@ use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::credentials::{CREDENTIALS_MAX, Credential};
-use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::intents::{Decision, Intent};
 
+use super::no_method;
 use super::permits::{self, Permit};
-use super::principal::Principal;
 use super::problem::{Problem, kinds};
 use super::session::CSRF_HEADER;
-use super::{Api, no_method};
-use crate::refusals::Refused;
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::denials::Refused;
 
 /// How exactly it is remembered when a token was used last: each time would be a write for each read.
 const USED_WITHIN: Duration = Duration::from_hours(1);
@@ -95,7 +96,7 @@ impl Api {
         self.refusals.note(Refused { tenant, what, by, from: principal.address(), about });
     }
 
-    pub(super) async fn who(
+    pub(crate) async fn who(
         &self,
         headers: &HeaderMap,
         peer: Option<IpAddr>,
@@ -180,7 +181,7 @@ impl Api {
 
 /// What this node knows of tokens beside the agreed state.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(crate) struct Known {
     /// The latest agreed time, and when it was learned: it goes on where no leader is heard, so that tokens end there too.
     time: Mutex<Option<(Timestamp, Instant)>>,
     /// When it was last tried to have the use of a token remembered.

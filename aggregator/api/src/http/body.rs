@@ -8,8 +8,8 @@ use serde::{Deserialize, Deserializer};
 use wardmesh_analysis::files::FILE_BYTES_MAX;
 use wardmesh_domain::state::packs::PACK_BYTES_MAX;
 
-use super::Api;
 use super::problem::{Problem, kinds};
+use crate::Api;
 
 /// Bytes of a body: the largest is a list of a few addresses.
 pub(crate) const BODY_LENGTH_MAX: usize = 64 * 1024;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 
-use super::Api;
 use super::problem::{Problem, kinds};
+use crate::Api;
 use crate::access::SignInSettings;
 
 /// A request's headers, read with the node's settings.

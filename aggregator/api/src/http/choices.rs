@@ -5,17 +5,17 @@ use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 use wardmesh_analysis::exposures::Standing;
 use wardmesh_analysis::search::Attribute;
-use wardmesh_connectors::export::settings::formats;
+use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::correlate::RULES;
 use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::device_dispositions::Remedy;
 use wardmesh_domain::state::evidence::{Criticality, Lifecycle};
 use wardmesh_domain::state::findings::{Severity, Status};
 use wardmesh_domain::state::profile::Category;
 use wardmesh_domain::state::sinks::{Format, SinkType, Topic};
-use wardmesh_domain::state::treatments::Remedy;
 
-use super::backend::Consistency;
-use super::silence::STATES;
+use crate::backend::Consistency;
+use crate::query::site_health::STATES;
 
 macro_rules! choices {
     ($($name:ident = $words:expr $(, default $default:expr)?;)*) => {$(
@@ -49,11 +49,11 @@ choices! {
     DeviceAttributes = Attribute::ALL.map(|one| one.1);
     Discrepancies = ["unlisted", "unseen", "differing"];
     Dispositions = Remedy::ALL.iter().map(|one| one.as_str());
-    Exercises = crate::exercises::all().iter().map(|one| one.name.as_str());
+    Exercises = crate::drill_scripts::all().iter().map(|one| one.name.as_str());
     Expansions = ["detail"];
     ExposureStates = Standing::ALL.map(Standing::as_str);
     FindingOrders = ["newest", "severity"], default "newest";
-    FindingRoles = wardmesh_domain::state::members::Role::ALL.iter().map(|one| one.as_str());
+    FindingRoles = wardmesh_domain::state::finding_devices::Role::ALL.iter().map(|one| one.as_str());
     FindingStatuses = Status::ALL.iter().map(|one| one.as_str());
     FlowAxes = wardmesh_analysis::flows::matrix::Axis::ALL.map(|(word, _)| word);
     FlowOrders = ["time", "bytes"];

@@ -13,10 +13,11 @@ use futures::future::BoxFuture;
 use tower::ServiceExt;
 use wardmesh_console::Visitor;
 
+use super::layers;
 use super::problem::Problem;
 use super::session::{CSRF_HEADER, csrf_token, random_secret};
-use super::warm::Warmer;
-use super::{Api, layers};
+use crate::Api;
+use crate::query::prewarm::Warmer;
 
 pub(super) mod fuzzing;
 mod oidc;

@@ -11,8 +11,8 @@ use axum::routing::get;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::Api;
 use super::problem::{Kind, Problem, ProblemBody, kinds};
+use crate::Api;
 
 /// Described ones.
 pub(super) fn routes() -> OpenApiRouter<Api> {

@@ -13,9 +13,9 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt;
 
-use super::Api;
-use super::backend::Answered;
 use super::problem::{Problem, kinds};
+use crate::Api;
+use crate::backend::Answered;
 
 /// Time to answer: above the longest wait for an index and any scan of a page.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(30);

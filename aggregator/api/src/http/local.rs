@@ -11,7 +11,7 @@ use axum::http::{Request, Response};
 use tokio::runtime::Handle;
 use tower::ServiceExt;
 
-use super::Backend;
+use crate::backend::Backend;
 
 /// The API's routes. Requests are authenticated and authorised like those from loopback.
 #[derive(Clone)]

@@ -7,120 +7,38 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::middleware::{from_fn, from_fn_with_state};
-use tokio::sync::Semaphore;
 
-mod auth;
-pub mod backend;
-mod body;
-mod browser;
-mod choices;
-mod conditional;
+pub(crate) mod auth;
+pub(crate) mod body;
+pub(crate) mod browser;
+pub(crate) mod choices;
+pub(crate) mod conditional;
+pub(crate) mod consistency;
 mod console;
-mod docs;
-mod form;
-mod fresh;
-mod layers;
+pub(crate) mod docs;
+pub(crate) mod format;
+pub(crate) mod layers;
 mod local;
-mod openapi;
-mod page;
-mod permits;
-mod principal;
-mod problem;
-mod propose;
-mod query;
-mod recall;
-pub mod risk_recorder;
-mod routes;
-mod scan;
-mod search;
-mod segmentation;
-mod serve;
-mod session;
-mod silence;
-mod summary;
-mod survey;
-mod table;
-#[cfg(test)]
-mod tests;
-mod traffic;
-mod view;
-mod waiting;
-mod warm;
+pub(crate) mod openapi;
+pub(crate) mod page;
+pub(crate) mod parameters;
+pub(crate) mod permits;
+pub(crate) mod problem;
+pub(crate) mod propose;
+pub(crate) mod serve;
+pub(crate) mod session;
+mod startup;
+pub(crate) mod table;
 
-pub use backend::Backend;
 pub use console::fuzzing::sign_in as fuzz_sign_in;
 pub use local::LocalApi;
 pub use openapi::openapi_json;
 pub use serve::{CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, serve};
-pub use waiting::router as waiting_router;
+pub use startup::router as waiting_router;
 
-use wardmesh_analysis::exposures::Catalogues;
-use wardmesh_domain::profiling::Library;
-
-use crate::access::SignInSettings;
-use crate::http::survey::cache::Surveys;
-use crate::refusals::Refusals;
-use layers::{REQUESTS_MAX, RequestIds};
+use crate::backend::Backend;
+use crate::{Api, routes};
 use problem::{Problem, kinds};
-
-/// Scans of the event archive at once: each reads files and expands batches on a thread.
-const SCANS_MAX: usize = 16;
-
-/// Hunts at once: each reads all that there is, and leaves a core to others.
-const HUNTS_MAX: usize = 2;
-
-/// What every route has.
-#[derive(Clone)]
-struct Api {
-    backend: Arc<dyn Backend>,
-    request_ids: Arc<RequestIds>,
-    permits: Arc<Semaphore>,
-    scans: Arc<Semaphore>,
-    waiting: Arc<Semaphore>,
-    catalogues: Arc<Catalogues>,
-    surveys: Arc<Surveys>,
-    matrices: Arc<traffic::Recent<routes::ScannedMatrix>>,
-    scopes: Arc<search::Scopes>,
-    library: Arc<Library>,
-    hunts: Arc<Semaphore>,
-    sign_in: Arc<SignInSettings>,
-    known: Arc<auth::Known>,
-    refusals: Arc<Refusals>,
-}
-
-impl Api {
-    fn new(backend: Arc<dyn Backend>) -> Self {
-        let request_ids = Arc::new(RequestIds::new());
-        let permits = Arc::new(Semaphore::new(REQUESTS_MAX));
-        let scans = Arc::new(Semaphore::new(SCANS_MAX));
-        let waiting = Arc::new(Semaphore::new(fresh::WAITING_MAX));
-        let (catalogues, surveys, known) = Default::default();
-        let telling = Arc::clone(&backend);
-        let refusals = Refusals::told_by(move |action| {
-            let backend = Arc::clone(&telling);
-            Box::pin(async move {
-                backend.propose(action).await.map(drop).map_err(|cause| cause.to_string())
-            })
-        });
-        let hunts = Arc::new(Semaphore::new(HUNTS_MAX));
-        Self {
-            sign_in: Arc::new(backend.sign_in()),
-            library: backend.library(),
-            backend,
-            scopes: Arc::default(),
-            request_ids,
-            permits,
-            scans,
-            waiting,
-            catalogues,
-            surveys,
-            matrices: Arc::default(),
-            hunts,
-            known,
-            refusals,
-        }
-    }
-}
 
 /// The console and the API with its documentation and probes, for the HTTP port.
 pub fn router(backend: Arc<dyn Backend>) -> Router {

@@ -4,8 +4,8 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::router::OpenApiRouter;
 
-use super::Api;
-use super::routes::{RESOURCES, probes};
+use crate::Api;
+use crate::routes::{RESOURCES, probes};
 
 #[derive(OpenApi)]
 #[openapi(

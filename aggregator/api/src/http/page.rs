@@ -8,10 +8,10 @@ use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use wardmesh_common::time::Timestamp;
 
-use super::principal::Principal;
+use super::parameters::{Asked, Parameters};
 use super::problem::{Problem, kinds};
-use super::query::{Asked, Parameters};
-use super::recall::MissingPeriod;
+use crate::access::principal::Principal;
+use crate::query::history::MissingPeriod;
 
 /// Items of a page where the request names no number.
 pub(crate) const LIMIT_DEFAULT: usize = 100;

@@ -6,8 +6,8 @@ use std::fmt::Write;
 
 use wardmesh_domain::state::credentials::Role::{self, *};
 
-use super::principal::Principal;
 use super::problem::{Problem, kinds};
+use crate::access::principal::Principal;
 
 /// What a route needs of whoever asks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,19 +3,19 @@
 use std::fmt::Display;
 
 use wardmesh_domain::state::command::{Action, Signed};
-use wardmesh_domain::state::decisions::{Decision, Intent, Note, REASON_LENGTH_MAX};
+use wardmesh_domain::state::intents::{Decision, Intent, Note, REASON_LENGTH_MAX};
 use wardmesh_domain::state::receipt::Receipt;
 
-use super::Api;
-use super::backend::ProposeError;
-use super::fresh::RETRY;
-use super::principal::Principal;
+use super::consistency::RETRY;
+use super::parameters::Asked;
 use super::problem::{Problem, kinds};
-use super::query::Asked;
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::ProposeError;
 
 impl Api {
     /// Has a change that somebody asks for agreed on; its log index.
-    pub(super) async fn propose(&self, asked: &Asked, action: Action) -> Result<u64, Problem> {
+    pub(crate) async fn propose(&self, asked: &Asked, action: Action) -> Result<u64, Problem> {
         match self.agree(&asked.principal, action).await? {
             (Receipt::Accepted | Receipt::Done, index) => Ok(index),
             (receipt, _) => Err(refused(receipt)),
@@ -24,7 +24,7 @@ impl Api {
 
     /// Has a command agreed on, with who had it done; what it came to, and its log index. What it is about and may not be
     /// seen is answered as what does not exist.
-    pub(super) async fn agree(
+    pub(crate) async fn agree(
         &self,
         principal: &Principal,
         action: Action,
@@ -39,7 +39,7 @@ impl Api {
     }
 
     /// Has it remembered what somebody is about to do that is not agreed on in the state; without that it is not done.
-    pub(super) async fn note(
+    pub(crate) async fn note(
         &self,
         asked: &Asked,
         what: &str,
@@ -51,13 +51,13 @@ impl Api {
     }
 
     /// Fails if an intent would need a cluster upgrade.
-    pub(super) fn check_version(&self, asked: &Asked, intent: Intent) -> Result<(), Problem> {
+    pub(crate) fn check_version(&self, asked: &Asked, intent: Intent) -> Result<(), Problem> {
         let (tenant, (by, reason)) = (asked.principal.tenant.clone(), Default::default());
         let action = Action::Decide(Decision { tenant, by, reason, intent });
         self.backend.state().needs_upgrade(&action).map(refused).map_or(Ok(()), Err)
     }
 
-    pub(super) fn failed(&self, error: &ProposeError) -> Problem {
+    pub(crate) fn failed(&self, error: &ProposeError) -> Problem {
         let detail = format!("{error}.");
         match error {
             ProposeError::NoLeader if self.backend.state().cluster().is_none() => {
@@ -83,7 +83,7 @@ impl Api {
 
 impl Api {
     /// Has a decision of whoever asks agreed on; what it came to, and its log index.
-    pub(super) async fn decide(
+    pub(crate) async fn decide(
         &self,
         asked: &Asked,
         reason: String,
@@ -95,7 +95,7 @@ impl Api {
 }
 
 /// Why somebody decides something, where they have to say so.
-pub(super) fn reason(text: &str, is_required: bool) -> Result<String, Problem> {
+pub(crate) fn reason(text: &str, is_required: bool) -> Result<String, Problem> {
     let text = text.trim();
     if is_required && text.is_empty() {
         return Err(Problem::field("/reason", "'reason' is required and must not be blank"));
@@ -105,7 +105,7 @@ pub(super) fn reason(text: &str, is_required: bool) -> Result<String, Problem> {
 }
 
 /// Whether a decision about something was carried out.
-pub(super) fn decided(receipt: Receipt, thing: &str, id: impl Display) -> Result<(), Problem> {
+pub(crate) fn decided(receipt: Receipt, thing: &str, id: impl Display) -> Result<(), Problem> {
     match receipt {
         Receipt::Accepted | Receipt::Updated { .. } => Ok(()),
         Receipt::Stale { revision } => {
@@ -119,7 +119,7 @@ pub(super) fn decided(receipt: Receipt, thing: &str, id: impl Display) -> Result
 }
 
 /// The answer to a receipt that tells of no change.
-pub(super) fn refused(receipt: Receipt) -> Problem {
+pub(crate) fn refused(receipt: Receipt) -> Problem {
     match receipt {
         Receipt::Refused(why) => Problem::new(&kinds::REFUSED, why),
         Receipt::NotFound => Problem::new(&kinds::NOT_FOUND, "Resource not found."),

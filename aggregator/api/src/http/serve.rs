@@ -43,10 +43,10 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Tells a response without an end of its own that the server is stopping.
 #[derive(Clone)]
-pub(super) struct Draining(watch::Receiver<bool>);
+pub(crate) struct Draining(watch::Receiver<bool>);
 
 impl Draining {
-    pub(super) fn has_begun(&self) -> bool {
+    pub(crate) fn has_begun(&self) -> bool {
         *self.0.borrow()
     }
 }

@@ -3,23 +3,23 @@
 use axum::http::HeaderMap;
 use sha2::{Digest, Sha256};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::sessions::{Login, Session};
 
-use super::Api;
 use super::auth::{bearer, same};
-use super::fresh::{RETRY, WAIT_DEFAULT};
-use super::principal::Principal;
+use super::consistency::{RETRY, WAIT_DEFAULT};
 use super::problem::{Problem, kinds};
 use super::propose::refused;
+use crate::Api;
+use crate::access::principal::Principal;
 use crate::access::{derive, draw};
 
 pub(super) const COOKIE: &str = "session";
 pub(super) const CSRF_HEADER: &str = "x-csrf-token";
 
 /// The token that must accompany changes made with a credential that a browser sends by itself.
-pub(super) fn csrf_token(credential: &str) -> String {
+pub(crate) fn csrf_token(credential: &str) -> String {
     derive("csrf", credential.as_bytes())
 }
 
@@ -29,7 +29,7 @@ pub(super) fn random_secret() -> Result<String, Problem> {
 
 impl Api {
     /// The session cookie, unless a bearer token takes precedence.
-    pub(super) fn session_cookie<'a>(&'a self, headers: &'a HeaderMap) -> Option<&'a str> {
+    pub(crate) fn session_cookie<'a>(&'a self, headers: &'a HeaderMap) -> Option<&'a str> {
         self.browser(headers).cookie(COOKIE).filter(|_| bearer(headers).is_none())
     }
 
@@ -52,7 +52,7 @@ impl Api {
     }
 
     /// The user of a session. A session that this node knows needs no leader.
-    pub(super) async fn session_user(&self, cookie: &str) -> Result<Principal, Problem> {
+    pub(crate) async fn session_user(&self, cookie: &str) -> Result<Principal, Problem> {
         let session = self.find_session(cookie).await?;
         session.and_then(|session| self.user_of(session)).ok_or_else(|| {
             Problem::new(&kinds::UNAUTHORIZED, "The session has ended.").hint("Sign in again.")
@@ -145,6 +145,6 @@ impl Api {
     }
 }
 
-pub(super) fn hash(secret: &str) -> [u8; 32] {
+pub(crate) fn hash(secret: &str) -> [u8; 32] {
     Sha256::digest(secret).into()
 }

@@ -4,8 +4,8 @@ use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use wardmesh_analysis::files::{Choices, Layout};
 
+use super::parameters::Parameters;
 use super::problem::Problem;
-use super::query::Parameters;
 
 /// Instructions for reading a table.
 #[derive(Debug, IntoParams)]

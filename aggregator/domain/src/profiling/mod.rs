@@ -11,9 +11,9 @@ use wardmesh_common::id::{DeviceId, TenantId};
 
 use crate::state::State;
 use crate::state::command::{Action, Command};
-use crate::state::decisions::{Decision, Intent};
 use crate::state::devices::Device;
 use crate::state::effects::Effects;
+use crate::state::intents::{Decision, Intent};
 use crate::state::packs::StoredPack;
 use crate::state::verdicts::Verdicts;
 

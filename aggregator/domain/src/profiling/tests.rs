@@ -10,12 +10,12 @@ use wardmesh_common::mud::Allowed;
 use super::*;
 use crate::state::evidence::Field;
 use crate::state::labels::{Label, Speaker};
+use crate::state::merging::Assembly;
 use crate::state::packs::Pack;
-use crate::state::parts::Assembly;
-use crate::state::policies::Policy;
 use crate::state::profile::Category;
 use crate::state::receipt::Receipt;
 use crate::state::testkit::*;
+use crate::state::v1::policies::Policy;
 
 const DAY: u64 = 86_400;
 /// Its registrant suggests no class.

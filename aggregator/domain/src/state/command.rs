@@ -10,12 +10,12 @@ use wardmesh_common::id::{ClusterId, SensorId, TenantId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 
-use super::decisions::{Decision, Intent};
+pub use super::detection::disk_space::ReportNode;
 pub use super::detection::raise::{ReportCertificate, ReportClock};
-pub use super::detection::room::ReportNode;
 pub use super::detection::update::UpdateFinding;
 pub use super::fleet::dedup::OpenEpoch;
 pub use super::fleet::registry::{DefineSite, Enrol, Skip};
+use super::intents::{Decision, Intent};
 pub use super::pipeline::ingest::Submission;
 use super::vulnerabilities::advisories::Notice;
 

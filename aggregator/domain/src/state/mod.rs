@@ -15,15 +15,16 @@ use wardmesh_common::time::Timestamp;
 mod actor;
 pub mod audit;
 pub mod command;
-pub mod decisions;
 mod detection;
 pub mod effects;
 mod fleet;
+pub mod intents;
 mod inventory;
 mod pipeline;
 mod read;
 pub mod receipt;
 mod resources;
+mod site_scope;
 pub mod snapshot;
 mod storage;
 mod tables;
@@ -33,43 +34,45 @@ pub mod testkit;
 mod tests;
 mod versions;
 mod vulnerabilities;
-mod within;
 
 pub use actor::{Scope, Scoped};
-pub use detection::settings;
-pub use detection::{alerts, members, searches};
-pub use detection::{announced, changes, sinks};
 pub use detection::{
-    findings, firsts, hunts, incidents, kinds, news, outages, retired, suppressions,
+    alerts, announced, changes, deviations, finding_devices, findings, first_seen, hunts,
+    indicator_hits, notes, outages, peer_groups, retired_nodes, settings, sinks, suppressions,
+    usage,
 };
-pub use detection::{indicator_hits, notes, usage};
-pub use fleet::retirement;
-pub use fleet::{dedup, enrolment, sensors, sites};
+pub use fleet::{dedup, enrolment, retirement, sensors, sites};
 pub use inventory::facts::is_recorded;
-pub use inventory::stand_in;
 pub use inventory::{
-    assets, bindings, devices, evidence, history, identity, labels, makers, networks, parts,
-    presence, protocol, source, specimens,
+    assets, bindings, cmms, devices, evidence, history, identity, labels, merging, networks, oui,
+    presence, profile, protocol, serial_matches, source, unseen, verdicts,
 };
-pub use inventory::{lists, profile, verdicts};
 pub use pipeline::flows;
-pub use resources::{contacts, remote_access, sessions};
-pub use resources::{credentials, packs, policies, segmentation};
-pub use resources::{drills, risk_history, shipped, weights};
+pub use resources::{
+    contacts, credentials, drills, packs, remote_access, risk_history, segmentation, sessions,
+    shipped, weights,
+};
 pub use storage::digest;
 pub use storage::record::size_of_record;
 pub use tables::Stored;
 pub use vulnerabilities::{
-    advisories, dispositions, exploited, feeds, publications, recalls, sboms, scores, treatments,
+    advisories, device_dispositions, dispositions, epss, feeds, kev, publications, recalls, sboms,
 };
 
+/// The rows and intents that apply version 2 replaced. Clusters that have not upgraded still use them.
+pub mod v1 {
+    pub use super::detection::v1::{firsts, hunts, incidents};
+    pub use super::inventory::v1::assets;
+    pub use super::resources::v1::policies;
+}
+
 use command::{Action, Command};
-use decisions::{Decision, Intent};
 use devices::Device;
 use digest::{Digest, Digests};
 use effects::Effects;
 use findings::{Cause, EventRef};
 use identity::Mark;
+use intents::{Decision, Intent};
 use pipeline::merge::Window;
 use receipt::{BatchReceipt, Receipt};
 use sensors::{ClockFault, Outage};

@@ -14,11 +14,11 @@ use wardmesh_common::wire::v1::BatchBuilder;
 
 use super::State;
 use super::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
-use super::decisions::{Decision, Intent};
 use super::devices::Device;
 use super::effects::Effects;
 use super::findings::{Finding, Severity};
 use super::flows::COUNTERS;
+use super::intents::{Decision, Intent};
 use super::receipt::{BatchReceipt, Receipt};
 use super::sinks::{AddSink, Filter, Format, Settings, SinkType, Topic};
 use crate::profiling::Profiler;

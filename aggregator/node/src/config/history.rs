@@ -1,7 +1,7 @@
 //! The `[history]` section.
 
 use serde::Deserialize;
-use wardmesh_connectors::history::ClickHouseConfig;
+use wardmesh_connectors::clickhouse::ClickHouseConfig;
 
 /// Event history beyond the archive.
 #[derive(Clone, Debug, Default, Deserialize)]

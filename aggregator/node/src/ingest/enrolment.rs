@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
-use wardmesh_api::refusals::{Refusals, Refused};
+use wardmesh_api::denials::{Refusals, Refused};
 use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::link::{Connection, Sender, Stream};
 use wardmesh_common::quota::Shares;
@@ -25,13 +25,13 @@ use wardmesh_common::wire::enrolment::{
 use wardmesh_common::wire::message::{Message, NotAMessage, Reason, Refusal};
 use wardmesh_common::{link, random};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::decisions::{Decision, Intent};
 use wardmesh_domain::state::enrolment::{Redeem, Rekey};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::{Admitted, Receipt};
 use wardmesh_raft::consensus::Consistency;
 
 use super::Ingest;
-use super::greeting::{refusal, refuse, transmit};
+use super::hello::{refusal, refuse, transmit};
 
 /// Strangers that are served at once: each costs two signatures to check and an entry in the log.
 const STRANGERS_MAX: usize = 16;

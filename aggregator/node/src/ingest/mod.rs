@@ -12,7 +12,7 @@ use wardmesh_raft::consensus::Consensus;
 
 pub mod admission;
 pub mod enrolment;
-mod greeting;
+mod hello;
 mod live;
 mod sensor_clock;
 pub mod session;

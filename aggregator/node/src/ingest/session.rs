@@ -22,7 +22,7 @@ use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_raft::proposer::Answer;
 
 use super::admission::{Admitted, Rejection, admit};
-use super::greeting::{Holder, greet, refusal, refuse, transmit};
+use super::hello::{Holder, greet, refusal, refuse, transmit};
 use super::{Ingest, WINDOW};
 
 /// Batches of a connection that may be rejected before it is cut: one or two are a fault, more are a

@@ -16,7 +16,7 @@ use wardmesh_common::link::tcp::TcpLink;
 use wardmesh_common::quota::{Share, Shares};
 use wardmesh_common::tls::ENROL_ALPN;
 
-use super::turnstile::Turnstile;
+use super::handshake_limit::Turnstile;
 use super::{CONNECTIONS_MAX, HANDSHAKE_PATIENCE, complete, tls};
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::session;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use wardmesh_api::http::backend::{
+use wardmesh_api::backend::{
     Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency, EventsError,
     Founded, Freshness, InitError, InitRequest, MemberChange, MemberChanged, MemberStatus,
     ProposeError, ReadError, Reading,

@@ -7,7 +7,7 @@ use wardmesh_analysis::files::Choices;
 use wardmesh_analysis::networks::list;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::networks::{Network, NetworkChange};
 use wardmesh_domain::state::receipt::Receipt;
 

@@ -13,12 +13,12 @@ use wardmesh_domain::state::command::newest_version;
 
 use super::Status;
 use super::settings::Settings;
+use crate::admission::Standing;
 use crate::network::{CallError, Peer, Peers};
 use crate::proposer::gate::{Gate, StampClock};
 use crate::proposer::{OUTCOME_PATIENCE, Queue};
 use crate::rpc::{NodeStatus, Reply, Report, Request};
 use crate::snapshot::Snapshots;
-use crate::standing::Standing;
 use crate::state_machine::Machine;
 use crate::types::{LogId, Member, Raft, StoredMembership, TypeConfig};
 

@@ -19,7 +19,8 @@ use wardmesh_domain::state::receipt::Receipt;
 use super::node::Node;
 use super::settings::Settings;
 use super::volume::{self, VolumeError};
-use super::{Consensus, room, upkeep, watch};
+use super::{Consensus, disk_space, upkeep, watch};
+use crate::admission::Standing;
 use crate::codec::Malformed;
 use crate::log_store::{LogStore, end_process};
 use crate::network::{Network, Peers};
@@ -27,7 +28,6 @@ use crate::proposer::gate::StampClock;
 use crate::proposer::{self, Queue};
 use crate::server::{self, BindError};
 use crate::snapshot::Snapshots;
-use crate::standing::Standing;
 use crate::state_machine::{Frozen, Machine, StateMachine};
 use crate::types::{Raft, TypeConfig};
 
@@ -142,7 +142,7 @@ impl Consensus {
             tokio::spawn(upkeep::tick(Arc::clone(&node))),
             tokio::spawn(upkeep::compact(Arc::clone(&node), log.clone())),
             tokio::spawn(watch::run(Arc::clone(&node))),
-            tokio::spawn(room::watch(Arc::clone(&node))),
+            tokio::spawn(disk_space::watch(Arc::clone(&node))),
             #[cfg(feature = "runtime-stats")]
             tokio::spawn(super::stages::report(Arc::clone(&node))),
         ];

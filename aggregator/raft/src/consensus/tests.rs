@@ -10,11 +10,11 @@ use super::*;
 use crate::rpc::COMMAND_LENGTH_MAX;
 
 mod admission;
-mod hand_over;
+mod disk_space;
 mod init;
 mod members;
-mod room;
 mod strangers;
+mod transfer_leader;
 mod trio;
 mod versions;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::intents::{Decision, Intent};
 
 use super::node::{LEADER_POLL, Node};
 use crate::rpc::Report;

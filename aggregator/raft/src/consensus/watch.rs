@@ -13,8 +13,8 @@ use wardmesh_common::time::Timestamp;
 
 use super::STATUS_PATIENCE;
 use super::node::{Node, peer};
+use crate::admission::way_out;
 use crate::rpc::{Change, ChangeError, Changed, Reply, Request};
-use crate::standing::way_out;
 
 /// Between two looks.
 const PERIOD: Duration = Duration::from_secs(1);

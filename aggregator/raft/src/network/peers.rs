@@ -14,10 +14,10 @@ use wardmesh_common::id::NodeId;
 use wardmesh_common::tls::{Identity, RAFT_ALPN, TlsError};
 
 use super::dial::dial;
-use super::laggards::Laggards;
+use super::log_retention::Laggards;
+use crate::admission::Standing;
 use crate::codec::Malformed;
 use crate::rpc::{Failure, REPLY_LENGTH_MAX, Reply, Request, Sender};
-use crate::standing::Standing;
 
 /// How long a handshake may take: a few round trips over a WAN and a busy CPU.
 const DIAL_PATIENCE: Duration = Duration::from_secs(2);

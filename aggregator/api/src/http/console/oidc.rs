@@ -10,9 +10,9 @@ use data_encoding::BASE64URL_NOPAD;
 
 use super::HOME;
 use super::sign_in::{Visit, complete, failed, return_path};
+use crate::Api;
 use crate::access::oidc::{Flow, Oidc};
-use crate::http::Api;
-use crate::http::principal::Principal;
+use crate::access::principal::Principal;
 use crate::http::problem::{Problem, kinds};
 use crate::http::session::random_secret;
 

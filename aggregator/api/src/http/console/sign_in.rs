@@ -13,10 +13,10 @@ use url::form_urlencoded;
 use wardmesh_console::sign_in::SignIn;
 
 use super::{HOME, oidc};
-use crate::http::Api;
+use crate::Api;
+use crate::access::principal::Principal;
 use crate::http::auth::bearer;
 use crate::http::body::BODY_LENGTH_MAX;
-use crate::http::principal::Principal;
 use crate::http::problem::{Problem, kinds};
 use crate::http::session::{COOKIE, hash};
 

@@ -10,18 +10,18 @@ mod certificate_ends;
 mod clock_suspect;
 mod disk_full;
 mod indicator_seen;
-mod noticed;
 mod outage;
 mod same_identity;
 mod sensor_cloned;
 mod sensor_forked;
+mod signals;
 mod token_reused;
 mod unlike_its_kind;
 
 pub use campaign::{CAMPAIGN, ELSEWHERE, SITES_MIN as CAMPAIGN_SITES_MIN, of_hit_sites};
 pub use indicator_seen::INDICATOR_SEEN;
-pub use noticed::{NEWS, NOTICED, is_about_each, is_act, is_noticed, noticed_at};
 pub use same_identity::overlap;
+pub use signals::{NEWS, NOTICED, is_about_each, is_act, is_noticed, noticed_at};
 
 /// The causes, kind and subject, of what a node reports of itself.
 #[must_use]
@@ -41,7 +41,7 @@ pub static RULES: &[&dyn Rule] = &[
     &clock_suspect::ClockSuspect,
     &disk_full::NodeDiskFull,
     &disk_full::SensorDiskFull,
-    &noticed::Noticed,
+    &signals::Noticed,
     &campaign::Campaign,
     &outage::SensorSilent,
     &outage::SensorBlind,

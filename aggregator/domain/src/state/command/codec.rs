@@ -14,8 +14,8 @@ use super::{
     Action, Command, DefineSite, Enrol, OpenEpoch, ReportCertificate, ReportClock, ReportNode,
     Signed, Skip, Submission, UpdateFinding,
 };
-use crate::state::decisions::Decision;
 use crate::state::detection::findings::Status;
+use crate::state::intents::Decision;
 use crate::state::storage::record::Record;
 
 mod notice;

@@ -15,12 +15,13 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::v1::ArchivedEvent;
 
 use super::alerts::{Alert, LATEST};
-use super::firsts::{FIRSTS_MAX, First, Met};
+use super::first_seen::{FIRSTS_MAX, Met};
+use super::v1::firsts::First;
 use crate::state::State;
+use crate::state::inventory::batch_keys::{Word, Words};
 use crate::state::inventory::devices::LATENESS;
 use crate::state::inventory::profile::{Contact, Counterpart};
 use crate::state::inventory::track::Sight;
-use crate::state::inventory::words::{Word, Words};
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable, Table};
 

@@ -8,7 +8,7 @@ use wardmesh_common::id::{FindingId, SiteId, TenantId};
 
 use super::context::Context;
 use super::findings::{Cause, Finding, Status};
-use super::incidents::join_spells;
+use super::spells::join_spells;
 use crate::correlate::{
     CAMPAIGN, CAMPAIGN_SITES_MIN, INDICATOR_SEEN, Incident, NOTICED, REFERENCES_MAX, Spell,
     Subject, noticed_at,

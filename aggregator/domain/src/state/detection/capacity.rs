@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use wardmesh_common::id::DeviceId;
 
+use super::finding_devices::{Member, Role};
 use super::findings::{FINDINGS_MAX, Finding, Severity, Status};
-use super::members::{Member, Role};
 use crate::state::State;
 use crate::state::storage::table::Entity;
 

@@ -1,253 +1,426 @@
-//! Hunts that were started under apply version 1. `searches` has the later ones.
-//!
-//! A node searches its archive, which has the events of all sites; what it found comes here in pieces.
+//! Hunts from apply version 2: long lists, site scope, lookups and watches. Nodes match events and report the hits.
 
-use wardmesh_common::id::{DeviceId, SiteId, TenantId};
-use wardmesh_common::indicator::Indicator;
+use std::ops::Bound::{Excluded, Included};
+use std::time::Duration;
+
+use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
-use super::findings::{Cause, EventRef};
+use super::findings::EventRef;
 use super::indicator_hits::IndicatorHit;
-use crate::correlate::{Incident, Sighted, Spell, Subject, Verdict};
-use crate::state::actor::{Actor, Handler, Scope};
+use super::v1::hunts::{self, HUNTS_MAX, Hunt};
+use crate::state::State;
+use crate::state::actor::{Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
-use crate::state::storage::record::{Record, record};
-use crate::state::storage::table::Entity;
+use crate::state::storage::record::record;
+use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
-use crate::state::{Entry, State};
-
-/// Hunts of all tenants, ended ones included.
-pub const HUNTS_MAX: usize = 16_384;
 
 /// Indicators of one hunt.
-pub const INDICATORS_MAX: usize = 1_024;
+pub const LIST_ENTRIES_MAX: usize = 100_000;
 
-/// Hits of one hunt: an indicator at a site is one.
-pub const HITS_MAX: usize = 4_096;
+/// Bytes of one hunt's indicators, which travel in one command.
+#[doc(hidden)]
+pub const LIST_BYTES_MAX: usize = 7 << 20;
 
-/// Devices that are named for one hit.
-pub const DEVICES_MAX: usize = 32;
+/// Hits listed for one hunt. Further ones still raise findings.
+const HITS_MAX: u32 = if cfg!(test) { 16 } else { 16_384 };
 
-impl Record for Indicator {
-    fn write(&self, out: &mut Vec<u8>) {
-        self.to_string().write(out);
-    }
+/// Unsearched periods of one hunt. The last one grows to cover further ones.
+const GAPS_MAX: usize = 16;
 
-    fn read(from: &mut &[u8]) -> Option<Self> {
-        String::read(from)?.parse().ok()
-    }
-}
+/// A tenant's budget of hunts, indicators and hits. Its oldest ended hunts make room.
+const BUDGET: [u64; 3] = [HUNTS_MAX as u64 / 4, 1_000_000, 262_144];
 
-/// What is looked for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Quarry {
-    /// Any of these.
-    pub indicators: Vec<Indicator>,
-    /// In events that were observed since.
+/// A tenant's concurrent watches. Each new event is looked up in each.
+const WATCHES_MAX: usize = 256;
+
+/// A search that has not reported for this long has lost its node.
+const SILENT_AFTER: Duration = Duration::from_secs(60);
+
+/// The options of a hunt.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Options {
+    /// Empty for every site.
+    pub sites: Vec<SiteId>,
     pub since: Option<Timestamp>,
+    /// Hits raise no findings.
+    pub is_lookup: bool,
+    pub watch_until: Option<Timestamp>,
 }
 
-record!(Quarry { indicators, since });
+record!(Options { sites, since, is_lookup, watch_until });
 
-/// Where one indicator was met.
+/// A request to start a hunt.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hit {
-    /// The indicator.
-    pub indicator: Indicator,
-    /// The facility.
-    pub site: SiteId,
-    /// Events that have to do with it.
-    pub count: u64,
-    /// The earliest one, by the sensor's clock.
-    pub first_seen: Timestamp,
-    /// The latest one.
-    pub last_seen: Timestamp,
-    /// The devices that they are about, at most [`DEVICES_MAX`].
-    pub devices: Vec<DeviceId>,
-    /// The first of them in the log.
-    pub evidence: EventRef,
+pub struct NewSearch {
+    #[doc(hidden)]
+    pub options: Options,
+    /// Canonical indicators, one a line.
+    #[doc(hidden)]
+    pub list: String,
 }
 
-record!(Hit { indicator, site, count, first_seen, last_seen, devices, evidence });
+record!(NewSearch { options, list });
 
-impl Hit {
-    pub(super) fn spell(&self) -> Spell {
-        Spell { from: self.first_seen, to: self.last_seen, evidence: self.evidence }
+impl NewSearch {
+    fn describe(&self) -> String {
+        let mut words: Vec<_> = self.list.lines().take(8).map(str::to_owned).collect();
+        words.extend(
+            self.list.lines().count().checked_sub(9).map(|rest| format!("{} more", rest + 1)),
+        );
+        words.extend(self.options.sites.iter().map(|site| format!("site={site}")));
+        words.extend(self.options.is_lookup.then(|| "lookup".to_owned()));
+        words.extend(self.options.watch_until.map(|until| format!("watch until {until}")));
+        words.join(", ")
     }
+}
 
-    fn shown<'a>(&'a self, name: &'a str, spells: &'a [Spell]) -> Incident<'a> {
-        Incident {
-            name,
-            site: &self.site,
-            first_seen: self.first_seen,
-            last_seen: self.last_seen,
-            count: self.count,
-            spells,
-            devices: &self.devices,
-            evidence: self.evidence,
-            latest: "",
+/// A period whose events were not available.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Gap {
+    pub from: Option<Timestamp>,
+    pub until: Timestamp,
+}
+
+record!(Gap { from, until });
+
+/// The results of one stretch of events.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SearchReport {
+    #[doc(hidden)]
+    pub hunt: u64,
+    /// It is about events after the hunt's start.
+    #[doc(hidden)]
+    pub is_live: bool,
+    /// Must equal the stored cursor, so that no stretch counts twice.
+    #[doc(hidden)]
+    pub after: EventRef,
+    /// The new cursor; `None` at the end.
+    #[doc(hidden)]
+    pub through: Option<EventRef>,
+    #[doc(hidden)]
+    pub events: u64,
+    #[doc(hidden)]
+    pub hits: Vec<IndicatorHit>,
+    #[doc(hidden)]
+    pub gaps: Vec<Gap>,
+    /// ClickHouse failed to return events that it should hold.
+    #[doc(hidden)]
+    pub has_failed_read: bool,
+}
+
+record!(SearchReport { hunt, is_live, after, through, events, hits, gaps, has_failed_read });
+
+/// A hunt, without its indicators and hits.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Search {
+    pub tenant: TenantId,
+    /// The log index of its start.
+    pub id: u64,
+    pub options: Options,
+    pub reason: String,
+    pub by: String,
+    pub at: Timestamp,
+    /// The cursor in the archive, and the time of its last report; `None` when finished.
+    past: Option<(EventRef, Timestamp)>,
+    /// The same in new traffic.
+    pub live: Option<(EventRef, Timestamp)>,
+    pub indicator_count: u32,
+    pub events: u64,
+    pub hit_count: u32,
+    pub is_truncated: bool,
+    pub gaps: Vec<Gap>,
+    pub has_failed_read: bool,
+}
+
+record!(Search {
+    tenant,
+    id,
+    options,
+    reason,
+    by,
+    at,
+    past,
+    live,
+    indicator_count,
+    events,
+    hit_count,
+    is_truncated,
+    gaps,
+    has_failed_read
+});
+
+impl Search {
+    fn of_v1(hunt: &Hunt) -> Self {
+        let progress = &hunt.progress;
+        Self {
+            tenant: hunt.tenant.clone(),
+            id: progress.hunt,
+            options: Options { since: hunt.quarry.since, ..Options::default() },
+            reason: hunt.reason.clone(),
+            by: hunt.by.clone(),
+            at: hunt.at,
+            past: (!progress.done).then_some((EventRef::default(), hunt.told_at)),
+            live: None,
+            indicator_count: hunt.quarry.indicators.len() as u32,
+            events: progress.events,
+            hit_count: progress.hits.len() as u32,
+            is_truncated: progress.hits.len() >= hunts::HITS_MAX,
+            gaps: Vec::new(),
+            has_failed_read: false,
         }
     }
+
+    /// `running`, `lost`, `watching` or `done`.
+    pub fn state(&self, now: Timestamp) -> &'static str {
+        match self.past {
+            Some((_, reported)) if now.since(reported) > SILENT_AFTER => "lost",
+            Some(_) => "running",
+            None if self.options.watch_until > Some(now) => "watching",
+            None => "done",
+        }
+    }
+
+    fn cost(&self) -> [u64; 3] {
+        [1, self.indicator_count.into(), self.hit_count.into()]
+    }
 }
 
-/// How far a hunt has come.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Progress {
-    /// The hunt's number.
-    pub hunt: u64,
-    /// Events that were looked at.
-    pub events: u64,
-    /// All that was found so far.
-    pub hits: Vec<Hit>,
-    /// Everything was looked at.
-    pub done: bool,
+impl Scoped for Search {
+    fn tenant(&self) -> &TenantId {
+        &self.tenant
+    }
+
+    fn sites(&self) -> &[SiteId] {
+        &self.options.sites
+    }
 }
 
-record!(Progress { hunt, events, hits, done });
+impl Removable for Search {}
 
-/// A hunt.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hunt {
-    /// In whose events.
-    pub tenant: TenantId,
-    /// What is looked for.
-    pub quarry: Quarry,
-    /// Why.
-    pub reason: String,
-    /// Who asked for it.
-    pub by: String,
-    /// The leader's time when it was asked for.
-    pub at: Timestamp,
-    /// The leader's time of the latest word from it.
-    pub told_at: Timestamp,
-    /// How far it is, and what it found; its number is the log index of the decision.
-    pub progress: Progress,
-}
-
-record!(Hunt { tenant, quarry, reason, by, at, told_at, progress });
-
-impl Entity for Hunt {
+impl Entity for Search {
     type Key = (TenantId, u64);
-    const KIND: u8 = 19;
+    const KIND: u8 = 103;
 
     fn key(&self) -> Self::Key {
-        (self.tenant.clone(), self.progress.hunt)
+        (self.tenant.clone(), self.id)
     }
 }
 
-impl Quarry {
-    fn told(&self) -> String {
-        self.indicators.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+/// A hunt's indicators, in a row of their own so that progress does not hash them again.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::state) struct SearchList {
+    hunt: (TenantId, u64),
+    list: String,
+}
+
+record!(SearchList { hunt, list });
+
+impl Removable for SearchList {}
+
+impl Entity for SearchList {
+    type Key = (TenantId, u64);
+    const KIND: u8 = 104;
+
+    fn key(&self) -> Self::Key {
+        self.hunt.clone()
     }
 }
 
-pub(in crate::state) const START: Handler<Quarry> = Handler {
-    apply: |state, call, quarry| state.hunt(call.entry, &call.actor, quarry),
-    audit: Some(|quarry| ("hunt", String::new(), quarry.told())),
-    scope: |_| Scope::Tenant,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::state) struct SearchHit {
+    hunt: (TenantId, u64),
+    hit: IndicatorHit,
+}
+
+record!(SearchHit { hunt, hit });
+
+impl Removable for SearchHit {}
+
+impl Entity for SearchHit {
+    type Key = ((TenantId, u64), Option<(String, SiteId)>);
+    const KIND: u8 = 105;
+
+    fn key(&self) -> Self::Key {
+        (self.hunt.clone(), Some((self.hit.indicator.clone(), self.hit.site.clone())))
+    }
+}
+
+pub(in crate::state) const START: Handler<NewSearch> = Handler {
+    apply: State::start_search,
+    audit: Some(|new| ("hunt", String::new(), new.describe())),
+    scope: |new| Scope::Sites(new.options.sites.clone()),
 };
 
-pub(in crate::state) const REPORT: Handler<Progress> = Handler {
-    apply: |state, call, progress| state.report_hunt(call.entry, call.actor.tenant, progress),
-    audit: None,
+pub(in crate::state) const REPORT: Handler<SearchReport> =
+    Handler { apply: State::report_search, audit: None, scope: |_| Scope::Tenant };
+
+pub(in crate::state) const STOP: Handler<u64> = Handler {
+    apply: |state, call, id| {
+        let search = state.tables.searches.get_mut(&(call.actor.tenant.clone(), *id));
+        let Some(until) = search.and_then(|search| search.options.watch_until.as_mut()) else {
+            return Receipt::Refused(format!("hunt {id} is not a watch"));
+        };
+        *until = call.entry.at.min(*until);
+        Receipt::Accepted
+    },
+    audit: Some(|id| ("hunt", id.to_string(), "stop watching".to_owned())),
     scope: |_| Scope::Tenant,
 };
 
 impl State {
-    pub(in crate::state) fn hunt(
-        &mut self,
-        entry: &Entry,
-        actor: &Actor<'_>,
-        quarry: &Quarry,
-    ) -> Receipt {
-        let count = quarry.indicators.len();
-        if !(1..=INDICATORS_MAX).contains(&count) {
-            return Receipt::Refused(format!("a hunt needs 1 to {INDICATORS_MAX} indicators"));
-        }
-        let own = self.hunts(actor.tenant).count();
-        let (hunt, events, hits, done) = (entry.index, 0, Vec::new(), false);
-        let hunt = Hunt {
-            tenant: actor.tenant.clone(),
-            quarry: quarry.clone(),
-            reason: clipped_to(actor.reason, REASON_LENGTH_MAX).to_owned(),
-            by: clipped(actor.by).to_owned(),
-            at: entry.at,
-            told_at: entry.at,
-            progress: Progress { hunt, events, hits, done },
+    fn start_search(&mut self, call: &mut Call<'_>, new: &NewSearch) -> Receipt {
+        let (at, id) = (call.entry.at, call.entry.index);
+        let search = Search {
+            tenant: call.actor.tenant.clone(),
+            id,
+            options: new.options.clone(),
+            reason: clipped_to(call.actor.reason, REASON_LENGTH_MAX).to_owned(),
+            by: clipped(call.actor.by).to_owned(),
+            at,
+            past: Some((EventRef::default(), at)),
+            live: new
+                .options
+                .watch_until
+                .map(|_| (EventRef { index: id, ..EventRef::default() }, at)),
+            indicator_count: new.list.lines().count() as u32,
+            events: 0,
+            hit_count: 0,
+            is_truncated: false,
+            gaps: Vec::new(),
+            has_failed_read: false,
         };
-        let is_own = |known: &Hunt| known.tenant == *actor.tenant;
-        let is_over = |known: &Hunt| known.progress.done;
-        match self.tables.hunts.admit_own(hunt, (own, HUNTS_MAX), (is_own, is_over)) {
-            true => Receipt::Accepted,
-            false => Receipt::Refused(
-                "the limit of running hunts is reached: wait for one to finish".to_owned(),
-            ),
+        if !self.make_room_for_search(&search) {
+            return Receipt::Refused(format!(
+                "active hunts are limited to {WATCHES_MAX} watches, {} indicators and {} hits: end one with 'wardmesh hunts stop'",
+                BUDGET[1], BUDGET[2]
+            ));
         }
+        self.tables.search_lists.insert(SearchList { hunt: search.key(), list: new.list.clone() });
+        self.tables.searches.insert(search);
+        Receipt::Accepted
     }
 
-    /// Takes in what a hunt found, and raises a finding for each indicator that was met.
-    pub(in crate::state) fn report_hunt(
-        &mut self,
-        entry: &mut Entry,
-        tenant: &TenantId,
-        progress: &Progress,
-    ) -> Receipt {
-        let at = self.core.at;
-        let Some(hunt) = self.tables.hunts.get_mut(&(tenant.clone(), progress.hunt)) else {
-            return Receipt::NotFound;
+    fn make_room_for_search(&mut self, new: &Search) -> bool {
+        let (active, ended): (Vec<_>, Vec<_>) = self
+            .own_searches(&new.tenant)
+            .chain([new])
+            .partition(|one| one.live.is_some() || one.state(new.at) == "running");
+        let mut spent = [0; 3];
+        let mut fits = |search: &&Search| {
+            spent.iter_mut().zip(search.cost()).for_each(|(sum, cost)| *sum += cost);
+            spent.iter().zip(BUDGET).all(|(sum, limit)| *sum <= limit)
         };
-        if hunt.progress.done || progress.hits.len() > HITS_MAX {
-            return Receipt::Refused("the hunt has ended, or found too much".to_owned());
+        if !active.iter().all(&mut fits)
+            || active.iter().filter(|one| one.live.is_some()).count() > WATCHES_MAX
+        {
+            return false;
         }
-        (hunt.progress, hunt.told_at) = (progress.clone(), at);
-        if !self.is_v1() {
-            self.raise_indicators(
-                entry,
-                tenant,
-                progress.hits.iter().map(IndicatorHit::of_v1).collect(),
-            );
-            return Receipt::Accepted;
+        let evicted: Vec<_> = ended.into_iter().rev().skip_while(fits).collect();
+        let hits: Vec<_> =
+            evicted.iter().flat_map(|one| self.hit_rows(one)).map(Entity::key).collect();
+        let keys: Vec<_> = evicted.into_iter().map(Entity::key).collect();
+        self.tables.search_hits.remove(hits);
+        self.tables.search_lists.remove(keys.clone());
+        self.tables.searches.remove(keys);
+        true
+    }
+
+    fn report_search(&mut self, call: &mut Call<'_>, report: &SearchReport) -> Receipt {
+        let hunt = (call.actor.tenant.clone(), report.hunt);
+        let Some(search) = self.tables.searches.get_mut(&hunt) else { return Receipt::NotFound };
+        let cursor = if report.is_live { &mut search.live } else { &mut search.past };
+        if cursor.is_none_or(|(at, _)| at != report.after) {
+            return Receipt::Done;
         }
-        let mut hits: Vec<_> = progress.hits.iter().collect();
-        hits.sort_by(|one, other| {
-            (&one.indicator, &one.site).cmp(&(&other.indicator, &other.site))
-        });
-        for of_one in hits.chunk_by(|one, other| one.indicator == other.indicator) {
-            let Some(first) = of_one.first() else { continue };
-            let subject = Subject::Sighted(Sighted {
-                kind: first.indicator.kind(),
-                value: &first.indicator.to_string(),
-                sites: of_one.iter().map(|hit| hit.site.clone()).collect(),
-                devices: of_one.iter().flat_map(|hit| hit.devices.iter().copied()).collect(),
-                count: of_one.iter().map(|hit| hit.count).sum(),
-                first_seen: of_one.iter().map(|hit| hit.first_seen).min().unwrap_or_default(),
-                last_seen: of_one.iter().map(|hit| hit.last_seen).max().unwrap_or_default(),
-                evidence: of_one.iter().map(|hit| hit.evidence).collect(),
-            });
-            let mut verdicts = self.judged(tenant, &subject);
-            if progress.done {
-                verdicts.extend(self.judge_spread(tenant, of_one));
+        *cursor = report.through.map(|through| (through, call.entry.at));
+        search.events = search.events.saturating_add(report.events);
+        search.has_failed_read |= report.has_failed_read;
+        for gap in &report.gaps {
+            match search.gaps.get_mut(GAPS_MAX - 1) {
+                Some(last) => {
+                    *last = Gap { from: last.from.min(gap.from), until: last.until.max(gap.until) }
+                }
+                None => search.gaps.push(*gap),
             }
-            self.raise_all(entry, verdicts);
+        }
+        let mut totals = Vec::with_capacity(report.hits.len());
+        for hit in &report.hits {
+            let mut row = SearchHit { hunt: hunt.clone(), hit: hit.clone() };
+            let known = self.tables.search_hits.get(&row.key());
+            row.hit.continue_from(known.map(|known| &known.hit));
+            totals.push(IndicatorHit { count: row.hit.count, ..hit.clone() });
+            if known.is_some() || search.hit_count < HITS_MAX {
+                search.hit_count += u32::from(known.is_none());
+                self.tables.search_hits.insert(row);
+            } else {
+                search.is_truncated = true;
+            }
+        }
+        if !search.options.is_lookup {
+            self.raise_indicators(call.entry, call.actor.tenant, totals);
         }
         Receipt::Accepted
     }
 
-    /// Whether an indicator went from site to site.
-    fn judge_spread(&self, tenant: &TenantId, hits: &[&Hit]) -> Vec<(Cause, Verdict)> {
-        let Some(name) = hits.first().map(|hit| hit.indicator.to_string()) else {
-            return Vec::new();
-        };
-        let spells: Vec<_> = hits.iter().map(|hit| [hit.spell()]).collect();
-        let hit = hits.iter().zip(&spells).map(|(hit, spells)| hit.shown(&name, spells));
-        let subject = Subject::Spread(self.spread_of(tenant, hit));
-        self.judged(tenant, &subject)
+    fn own_searches(&self, tenant: &TenantId) -> impl Iterator<Item = &Search> + use<'_> {
+        let key = |id| Included((tenant.clone(), id));
+        self.tables.searches.range((key(0), key(u64::MAX)))
     }
 
-    /// A tenant's hunts in the order in which they were asked for.
-    pub fn hunts(&self, tenant: &TenantId) -> impl DoubleEndedIterator<Item = &Hunt> {
-        use std::ops::Bound::Included;
-        let key = |number| Included((tenant.clone(), number));
-        self.tables.hunts.range((key(0), key(u64::MAX)))
+    fn hit_rows(&self, search: &Search) -> impl Iterator<Item = &SearchHit> + use<'_> {
+        let key = |id| ((search.tenant.clone(), id), None);
+        self.tables.search_hits.range((Included(key(search.id)), Excluded(key(search.id + 1))))
+    }
+
+    /// A tenant's hunts of every apply version, newest first.
+    #[doc(hidden)]
+    pub fn searches(&self, tenant: &TenantId) -> Vec<Search> {
+        let mut all: Vec<_> = self
+            .hunts(tenant)
+            .map(Search::of_v1)
+            .chain(self.own_searches(tenant).cloned())
+            .collect();
+        all.sort_unstable_by_key(|search| std::cmp::Reverse(search.id));
+        all
+    }
+
+    #[doc(hidden)]
+    pub fn search(&self, tenant: &TenantId, id: u64) -> Option<Search> {
+        let key = (tenant.clone(), id);
+        self.tables
+            .searches
+            .get(&key)
+            .cloned()
+            .or_else(|| self.tables.hunts.get(&key).map(Search::of_v1))
+    }
+
+    /// A hunt's indicators, one a line.
+    #[doc(hidden)]
+    pub fn indicators_of(&self, search: &Search) -> std::borrow::Cow<'_, str> {
+        if let Some(row) = self.tables.search_lists.get(&search.key()) {
+            return row.list.as_str().into();
+        }
+        let released = self
+            .tables
+            .hunts
+            .get(&search.key())
+            .into_iter()
+            .flat_map(|hunt| &hunt.quarry.indicators);
+        released.map(|indicator| format!("{indicator}\n")).collect()
+    }
+
+    #[doc(hidden)]
+    pub fn hits_of(&self, search: &Search) -> Vec<IndicatorHit> {
+        let released =
+            self.tables.hunts.get(&search.key()).into_iter().flat_map(|hunt| &hunt.progress.hits);
+        released
+            .map(IndicatorHit::of_v1)
+            .chain(self.hit_rows(search).map(|row| row.hit.clone()))
+            .collect()
     }
 }

@@ -4,9 +4,9 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::indicator::Indicator;
 
 use super::context::Share;
+use super::finding_devices::Member;
 use super::findings::{Cause, Finding, Severity};
-use super::hunts::{self, Hit};
-use super::members::Member;
+use super::v1::hunts::{self, Hit};
 use crate::correlate::{INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
 use crate::state::storage::record::record;
 use crate::state::{Entry, State};

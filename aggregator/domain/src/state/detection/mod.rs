@@ -9,29 +9,28 @@ mod capacity;
 pub mod changes;
 pub(super) mod classified;
 pub(super) mod context;
+pub mod deviations;
+pub(super) mod disk_space;
+pub mod finding_devices;
 pub mod findings;
-pub mod firsts;
+pub mod first_seen;
 pub mod hunts;
-pub mod incidents;
 #[allow(missing_docs)]
 pub mod indicator_hits;
-pub mod kinds;
-pub mod members;
-pub mod news;
 #[allow(missing_docs)]
 pub mod notes;
 pub mod outages;
+pub mod peer_groups;
 pub(super) mod raise;
-pub mod retired;
-pub(super) mod room;
+pub mod retired_nodes;
 pub(super) mod routine;
-pub mod searches;
 pub mod settings;
 pub mod sinks;
 mod site_part;
+mod spells;
 pub(super) mod store;
 pub mod suppressions;
 pub(super) mod update;
 #[allow(missing_docs)]
 pub mod usage;
-mod v1;
+pub(super) mod v1;

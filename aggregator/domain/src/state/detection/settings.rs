@@ -6,7 +6,7 @@ use std::time::Duration;
 use ipnet::IpNet;
 use wardmesh_common::id::{SiteId, TenantId};
 
-use super::news::LEARNING;
+use super::deviations::LEARNING;
 use crate::state::State;
 use crate::state::actor::{Actor, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;

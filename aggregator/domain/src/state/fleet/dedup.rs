@@ -18,14 +18,14 @@ use wardmesh_common::wire::message::Reason;
 use crate::state::receipt::{BatchReceipt, Watermark};
 use crate::state::storage::record::record;
 
+mod closed_epochs;
 mod open;
-mod past;
 
 pub use open::OpenEpoch;
 
+pub use closed_epochs::PastStart;
+pub(super) use closed_epochs::{recall, remember};
 pub use open::OlderImage;
-pub use past::PastStart;
-pub(super) use past::{recall, remember};
 
 /// Chain hashes kept of a lane, and batches that it may have unanswered: what a sensor holds at or below
 /// the watermark without an image having been restored is no further back.

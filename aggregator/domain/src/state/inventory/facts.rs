@@ -6,10 +6,10 @@
 use wardmesh_common::event::EventKind;
 use wardmesh_common::wire::v1::ArchivedEvent;
 
+use super::batch_keys::{Word, Words};
 use super::devices::Device;
 use super::evidence::{Field, Origin, Saying, VALUE_LENGTH_MAX};
 use super::source::{Says, Source, is_link_level};
-use super::words::{Word, Words};
 
 mod fact;
 mod keys;

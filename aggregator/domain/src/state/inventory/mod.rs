@@ -2,33 +2,33 @@
 
 pub(super) mod aliases;
 pub mod assets;
+pub(super) mod batch_keys;
 pub mod bindings;
+pub mod cmms;
 pub mod devices;
 pub(super) mod dicom;
+pub(super) mod eviction;
 pub mod evidence;
 pub(super) mod extension;
 pub(super) mod facts;
-pub(super) mod forget;
-pub(super) mod hear;
 pub mod history;
 pub mod identity;
 pub mod labels;
-pub mod lists;
 mod lookup;
-pub mod makers;
+pub mod merging;
 pub mod networks;
-pub mod parts;
+pub mod oui;
 pub(super) mod plan;
 pub mod presence;
 pub mod profile;
 pub mod protocol;
 mod review;
+pub mod serial_matches;
 pub mod source;
-pub mod specimens;
-#[allow(missing_docs)]
-pub mod stand_in;
 mod totals;
 pub(super) mod track;
+pub(super) mod traffic;
+#[allow(missing_docs)]
+pub mod unseen;
 pub(super) mod v1;
 pub mod verdicts;
-pub(super) mod words;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_common::id::{SiteId, TenantId};
 
 use super::devices::Device;
-use super::parts::Whole;
+use super::merging::Whole;
 use crate::state::State;
 
 impl State {

@@ -8,8 +8,8 @@ use wardmesh_common::net::MacAddress;
 use super::observe::Step;
 use super::run::usable;
 use crate::state::State;
+use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::bindings::Proof;
-use crate::state::inventory::words::Word;
 
 /// MAC addresses that a vendor gives one chassis. Names need not be unique, so they hold only among close addresses.
 const PORT_BLOCK: u64 = 128;

@@ -10,12 +10,12 @@ use wardmesh_common::wire::v1::ArchivedEvent;
 
 use super::observe::Step;
 use crate::state::State;
+use crate::state::inventory::batch_keys::{Word, Words};
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::VALUE_LENGTH_MAX;
 use crate::state::inventory::facts::OWN;
 use crate::state::inventory::identity::{Identity, eui64, universal};
 use crate::state::inventory::track::Sight;
-use crate::state::inventory::words::{Word, Words};
 
 /// A sender that describes itself as two units within this time forwards their messages. After longer, it was replaced.
 const CONCURRENT: Duration = Duration::from_hours(1);

@@ -4,7 +4,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::v1::{ArchivedCounter, ArchivedEvent};
 
 use super::run::Run;
-use crate::state::detection::room::DISK_FULL_SECONDS;
+use crate::state::detection::disk_space::DISK_FULL_SECONDS;
 use crate::state::inventory::track::Place;
 use crate::state::{Entry, State};
 

@@ -7,9 +7,9 @@ use wardmesh_common::event::EventKind;
 use wardmesh_common::net::Transport;
 use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 
+use crate::state::inventory::batch_keys::{Word, Words};
 use crate::state::inventory::bindings::Proof;
 use crate::state::inventory::plan::is_global;
-use crate::state::inventory::words::{Word, Words};
 
 /// DHCP messages in which a client gives its own hardware and IP address, relayed or not.
 const CLIENT_MESSAGES: [&str; 3] = ["request", "inform", "release"];

@@ -9,10 +9,10 @@ use wardmesh_common::net::MacAddress;
 use super::observe::Step;
 use super::run::usable;
 use crate::state::State;
+use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::bindings::Proof;
 use crate::state::inventory::identity::Identity;
 use crate::state::inventory::track::Sight;
-use crate::state::inventory::words::Word;
 
 impl State {
     pub(super) fn learn_addresses(&mut self, step: &mut Step<'_, '_>) {

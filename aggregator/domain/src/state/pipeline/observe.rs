@@ -12,11 +12,11 @@ use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 
 use super::attribute::Sender;
 use super::run::{Run, usable};
+use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::evidence::Origin;
 use crate::state::inventory::facts::PeerFacts;
 use crate::state::inventory::plan::{Realm, is_global};
 use crate::state::inventory::track::{Place, Sight, Spoken};
-use crate::state::inventory::words::Word;
 use crate::state::storage::pages::Slot;
 use crate::state::storage::record::Record;
 use crate::state::{Entry, Known, State};

@@ -6,8 +6,8 @@ use wardmesh_common::event::EventKind;
 
 use super::observe::Step;
 use crate::state::State;
+use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::bindings::Proof;
-use crate::state::inventory::words::Word;
 
 const SERVER_PORT: u16 = 67;
 const CLIENT_PORT: u16 = 68;

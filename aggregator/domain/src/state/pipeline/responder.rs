@@ -4,11 +4,11 @@ use wardmesh_common::net::{MacAddress, Transport};
 
 use super::observe::Step;
 use crate::state::State;
+use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::devices::Device;
-use crate::state::inventory::hear::DYNAMIC_PORTS;
 use crate::state::inventory::presence::VISIT_GAP;
 use crate::state::inventory::track::Spoken;
-use crate::state::inventory::words::Word;
+use crate::state::inventory::traffic::DYNAMIC_PORTS;
 use crate::state::storage::pages::Slot;
 
 /// Bytes of a TCP frame without data. A flow whose frames average no more may be a scan of a closed port.

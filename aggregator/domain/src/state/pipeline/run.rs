@@ -19,9 +19,9 @@ use super::merge::Window;
 use crate::state::detection::settings::Authorised;
 use crate::state::effects::Effects;
 use crate::state::fleet::sensors::Sensor;
+use crate::state::inventory::batch_keys::Words;
 use crate::state::inventory::identity::{Identities, Mark};
 use crate::state::inventory::track::{News, Place};
-use crate::state::inventory::words::Words;
 
 /// What the events of one batch come to, beside what they say of devices.
 #[derive(Debug, Default)]

@@ -8,7 +8,7 @@ use crate::correlate::{Severity, catalogue, is_noticed};
 use crate::state::State;
 use crate::state::detection::alerts::Alert;
 use crate::state::detection::routine::ROUTINE;
-use crate::state::inventory::words::Word;
+use crate::state::inventory::batch_keys::Word;
 
 const CLINICAL_DATA: &str = "clinical-data-in-clear";
 

@@ -5,12 +5,11 @@ pub mod credentials;
 #[allow(missing_docs)]
 pub mod drills;
 pub mod packs;
-pub mod policies;
 pub mod remote_access;
 #[allow(missing_docs)]
 pub mod risk_history;
 pub mod segmentation;
 pub mod sessions;
 pub mod shipped;
-mod v1;
+pub(super) mod v1;
 pub mod weights;

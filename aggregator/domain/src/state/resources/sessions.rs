@@ -152,7 +152,7 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::decisions::Intent;
+    use crate::state::intents::Intent;
     use crate::state::testkit::Fleet;
 
     fn sign_in(fleet: &mut Fleet, user: u8, number: usize) -> bool {

@@ -9,8 +9,8 @@ use wardmesh_common::id::TenantId;
 use super::super::audit::BEGINNING;
 use super::super::command::{Action, Command, Signed};
 use super::super::credentials::{CREDENTIALS_MAX, Grant, Role};
-use super::super::decisions::{Decision, Intent, Note};
 use super::super::devices::Device;
+use super::super::intents::{Decision, Intent, Note};
 use super::super::receipt::Receipt;
 use super::super::testkit::*;
 

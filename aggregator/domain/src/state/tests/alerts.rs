@@ -5,8 +5,8 @@ use wardmesh_common::id::{DeviceId, FindingId, MintedId};
 
 use crate::state::alerts::{Alert, AlertKey, Alerts};
 use crate::state::command::{Action, UpdateFinding};
-use crate::state::decisions::Intent;
 use crate::state::findings::{FINDINGS_MAX, Finding, Severity, Status};
+use crate::state::intents::Intent;
 use crate::state::suppressions::{Scope, Suppress};
 use crate::state::testkit::*;
 

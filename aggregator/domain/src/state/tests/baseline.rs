@@ -3,12 +3,12 @@
 use wardmesh_common::event::Event;
 
 use super::super::command::{Action, Command};
-use super::super::decisions::Intent;
 use super::super::detection::baseline::BASELINE_MAX;
 use super::super::findings::Severity;
+use super::super::intents::Intent;
 use super::super::settings::LearningPeriod;
 use super::super::testkit::*;
-use super::news::{DAY, PUMP, expect, found, hear, pump, settle, speaks, watched};
+use super::deviations::{DAY, PUMP, expect, found, hear, pump, settle, speaks, watched};
 
 const RULE: &str = "new-outside-peer";
 

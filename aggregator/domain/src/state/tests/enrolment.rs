@@ -6,8 +6,8 @@ use wardmesh_common::id::SensorId;
 use wardmesh_common::wire::message::Reason;
 
 use super::super::command::Action;
-use super::super::decisions::{Decision, Intent};
 use super::super::enrolment::{GRACE, Invite, Redeem, Rekey};
+use super::super::intents::{Decision, Intent};
 use super::super::receipt::{Admitted, Receipt};
 use super::super::testkit::*;
 

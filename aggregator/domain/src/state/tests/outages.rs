@@ -5,8 +5,8 @@ use std::time::Duration;
 use wardmesh_common::event::{Counter, Event, EventKind};
 
 use super::super::command::Action;
-use super::super::decisions::Intent;
 use super::super::enrolment::Invite;
+use super::super::intents::Intent;
 use super::super::receipt::Receipt;
 use super::super::testkit::*;
 

@@ -4,8 +4,8 @@ use wardmesh_common::event::{Counter, Event, EventKind, Peer};
 
 use crate::state::bindings::AddressTable;
 use crate::state::command::Action;
-use crate::state::decisions::Intent;
 use crate::state::devices::{Device, SITES_MAX};
+use crate::state::intents::Intent;
 use crate::state::networks::{Network, NetworkChange, SiteNetwork};
 use crate::state::receipt::Receipt;
 use crate::state::testkit::*;

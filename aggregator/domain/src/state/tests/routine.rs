@@ -2,11 +2,11 @@
 
 use wardmesh_common::event::{Event, EventKind, Peer};
 
-use super::super::decisions::Intent;
 use super::super::findings::Severity::{self, High, Informational, Low, Medium};
+use super::super::intents::Intent;
 use super::super::settings::{Authorisation, HostRole};
 use super::super::testkit::*;
-use super::news::{DAY, PUMP, expect, found, hear, settle, speaks, watched};
+use super::deviations::{DAY, PUMP, expect, found, hear, settle, speaks, watched};
 
 const STRANGER: &str = "00:14:22:00:00:66";
 const FIREWALL: &str = "00:09:0f:09:00:02";

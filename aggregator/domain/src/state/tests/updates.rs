@@ -3,9 +3,9 @@
 use wardmesh_common::id::TenantId;
 
 use super::super::command::{Action, Command, NotACommand, UpdateFinding, newest_version};
-use super::super::decisions::{Decision, Intent};
 use super::super::detection::raise::judged;
 use super::super::findings::Status;
+use super::super::intents::{Decision, Intent};
 use super::super::receipt::Receipt;
 use super::super::testkit::{Feed, Fleet, at, sighting, site, tenant};
 use crate::correlate::{Blindness, Subject};

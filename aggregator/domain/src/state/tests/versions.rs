@@ -4,13 +4,13 @@ use wardmesh_common::id::{FindingId, MintedId};
 use wardmesh_common::mud::Allowed;
 
 use crate::state::command::{Action, ReportCertificate};
-use crate::state::decisions::Intent;
+use crate::state::device_dispositions::{Remedy, TREATMENTS_MAX, Treat};
 use crate::state::evidence::Field;
 use crate::state::findings::{FINDINGS_MAX, Finding, Status};
-use crate::state::policies::{POLICIES_MAX, Policy};
+use crate::state::intents::Intent;
 use crate::state::receipt::Receipt;
 use crate::state::testkit::*;
-use crate::state::treatments::{Remedy, TREATMENTS_MAX, Treat};
+use crate::state::v1::policies::{POLICIES_MAX, Policy};
 
 const PUMP: &str = "00:1b:21:a0:00:04";
 

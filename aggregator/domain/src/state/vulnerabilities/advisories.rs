@@ -10,11 +10,11 @@ use wardmesh_common::advisory::{self, Product, Versions};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
-use super::exploited::{EXPLOITED_MAX, Exploited};
+use super::epss::ScoredYear;
+use super::kev::{EXPLOITED_MAX, Exploited};
 use super::publications::{AdvisoryDetails, Details};
 use super::recalls::StoredRecall;
 use super::sboms::StoredSbom;
-use super::scores::ScoredYear;
 use crate::state::State;
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;

@@ -3,8 +3,8 @@
 use wardmesh_common::id::{DeviceId, MintedId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
+use super::device_dispositions::{Remedy, Treat, Treatment};
 use super::sboms::Model;
-use super::treatments::{Remedy, Treat, Treatment};
 use crate::state::State;
 use crate::state::actor::{Actor, Handler, Scope};
 use crate::state::receipt::Receipt;

@@ -5,7 +5,7 @@ use std::ops::Bound::Included;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
-use super::scores::Scores;
+use super::epss::Scores;
 use crate::state::State;
 use crate::state::actor::{Handler, Scope};
 use crate::state::receipt::Receipt;

@@ -1,11 +1,11 @@
 //! Advisories, KEV, EPSS and dispositions.
 
 pub mod advisories;
+pub mod device_dispositions;
 pub mod dispositions;
-pub mod exploited;
+pub mod epss;
 pub mod feeds;
+pub mod kev;
 pub mod publications;
 pub mod recalls;
 pub mod sboms;
-pub mod scores;
-pub mod treatments;

@@ -2,7 +2,7 @@
 
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::command::{Action, newest_version};
-use wardmesh_domain::state::decisions::{Decision, Intent};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
 
 use super::bounded;

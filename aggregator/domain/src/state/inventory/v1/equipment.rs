@@ -2,11 +2,11 @@
 
 use wardmesh_common::wire::v1::ArchivedEvent;
 
+use crate::state::inventory::batch_keys::Words;
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::{Field, Origin, Saying};
 use crate::state::inventory::facts::EQUIPMENT;
 use crate::state::inventory::source::{Source, meaning};
-use crate::state::inventory::words::Words;
 
 pub(in crate::state) fn describe(
     device: &mut Device,

@@ -5,12 +5,12 @@
 
 use wardmesh_common::wire::v1::ArchivedEvent;
 
+use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::evidence::{Origin, VALUE_LENGTH_MAX};
 use crate::state::inventory::facts::OWN;
 use crate::state::inventory::identity::{Identity, universal};
 use crate::state::inventory::track::{Place, Sight};
 use crate::state::inventory::v1::equipment::describe;
-use crate::state::inventory::words::Word;
 use crate::state::pipeline::run::Run;
 use crate::state::{Entry, State};
 

@@ -8,7 +8,7 @@ use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 use crate::state::inventory::evidence::{Field, Origin};
 use crate::state::inventory::track::{Place, Sight};
 use crate::state::inventory::v1::dicom;
-use crate::state::inventory::v1::hear::is_outside;
+use crate::state::inventory::v1::traffic::is_outside;
 use crate::state::pipeline::run::{Run, usable};
 use crate::state::{Entry, Known, State};
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::terms::{Direction, Family, Peer, Ports, Prefix, Protocol, Verdict};
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;
-use crate::state::resources::policies::Policy;
+use crate::state::resources::v1::policies::Policy;
 use crate::state::storage::record::record;
 
 /// Entries of one policy. A version 1 policy has up to 1,024 services, each in two directions.

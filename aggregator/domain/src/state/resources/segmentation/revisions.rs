@@ -11,7 +11,7 @@ use super::definition::Definition;
 use crate::state::State;
 use crate::state::actor::Actor;
 use crate::state::inventory::devices::Device;
-use crate::state::resources::policies::{NAME_LENGTH_MAX, POLICIES_MAX, PolicySet};
+use crate::state::resources::v1::policies::{NAME_LENGTH_MAX, POLICIES_MAX, PolicySet};
 use crate::state::storage::record::{Record, record};
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::clipped;

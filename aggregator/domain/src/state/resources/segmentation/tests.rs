@@ -7,11 +7,11 @@ use wardmesh_common::mud::Allowed;
 
 use super::*;
 use crate::state::actor::Actor;
-use crate::state::decisions::Intent;
 use crate::state::evidence::Field;
-use crate::state::policies::Policy;
+use crate::state::intents::Intent;
 use crate::state::storage::record::Record;
 use crate::state::testkit::{at, site, tenant};
+use crate::state::v1::policies::Policy;
 
 fn draft() -> Draft {
     let entry = Entry::new(Verdict::Allow, Direction::Inbound, Peer::role("pacs"))

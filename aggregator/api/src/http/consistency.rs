@@ -1,0 +1,235 @@
+//! How fresh an answer is: waits for what the request demands, then says it in headers and `meta`.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::http::{HeaderName, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::IntoParams;
+use wardmesh_common::id::NodeId;
+
+use super::choices::{Consistencies, not_among};
+use super::format::{millis, time};
+use super::page::{List, Meta, Page, Rows, link};
+use super::parameters::{Asked, Parameters};
+use super::problem::{Problem, kinds};
+use crate::Api;
+use crate::backend::{Consistency, Freshness, ReadError};
+use crate::query::site_health::{Now, partial_sites};
+use crate::query::view::View;
+
+const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-applied-index");
+const LEADER: HeaderName = HeaderName::from_static("wardmesh-leader");
+const LAST_CONTACT: HeaderName = HeaderName::from_static("wardmesh-last-contact-ms");
+
+/// How long `min_index` waits where the request does not say.
+pub(crate) const WAIT_DEFAULT: Duration = Duration::from_secs(10);
+
+/// How long it waits at most: below the time limit of a request.
+const WAIT_MAX: Duration = Duration::from_secs(25);
+
+/// How often it looks: as long as a person does not notice, and 50 looks a second cost nothing.
+const WAIT_STEP: Duration = Duration::from_millis(20);
+
+/// The parameters of every read.
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "describes what `Api::freshen` takes")]
+pub(crate) struct ReadParameters {
+    /// Read consistency. `local` reads this node's applied state, `leader` includes everything the
+    /// leader has committed, and `linearizable` also confirms leadership with a quorum. `leader`
+    /// contacts a quorum too, unless `raft.lease_reads` (which relies on clocks) is enabled.
+    #[param(inline)]
+    consistency: Option<Consistencies>,
+    /// With `local`: maximum time since the last contact with the leader, such as `5s`.
+    max_staleness: Option<String>,
+    /// Wait until this node has applied this log index. To read your own write, pass its
+    /// `Wardmesh-Applied-Index` header.
+    min_index: Option<u64>,
+    /// Timeout for `min_index`, capped at 25 seconds.
+    #[param(default = "10s")]
+    wait: Option<String>,
+}
+
+/// What an answer may say of its freshness.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Fresh {
+    consistency: Consistency,
+    leader: Option<NodeId>,
+    last_contact: Option<Duration>,
+}
+
+impl Api {
+    /// Waits until the state may be read as the request demands.
+    pub(crate) async fn freshen(
+        &self,
+        parameters: &Parameters<'_>,
+        default: Consistency,
+    ) -> Result<Fresh, Problem> {
+        let consistency = consistency(parameters)?.unwrap_or(default);
+        let ready = self.backend.ready_to_read(consistency).await;
+        let Freshness { leader, last_contact } = ready.map_err(|error| self.unready(&error))?;
+        if let Some(most) = parameters.span("max_staleness")?
+            && last_contact.is_none_or(|since| since > most)
+        {
+            let detail = format!("The data is older than max_staleness: {}.", heard(last_contact));
+            return Err(Problem::new(&kinds::TOO_STALE, detail).at("max_staleness"));
+        }
+        self.await_index(parameters).await?;
+        Ok(Fresh { consistency, leader, last_contact })
+    }
+
+    async fn await_index(&self, parameters: &Parameters<'_>) -> Result<(), Problem> {
+        let wait = parameters.span("wait")?.unwrap_or(WAIT_DEFAULT).min(WAIT_MAX);
+        let Some(wanted) = parameters.read::<u64>("min_index")? else { return Ok(()) };
+        if self.backend.state().applied() >= wanted {
+            return Ok(());
+        }
+        // Who waits does not keep those out who would be answered.
+        let Ok(_place) = self.waiting.try_acquire() else {
+            let detail =
+                format!("The limit of {WAITING_MAX} requests waiting for min_index is reached.");
+            return Err(Problem::new(&kinds::OVERLOADED, detail).retry_after(RETRY));
+        };
+        self.applied_here(wanted, wait).await.map_err(|problem| problem.at("min_index"))
+    }
+
+    /// Waits until this node has applied what was agreed on at an index.
+    pub(crate) async fn applied_here(&self, wanted: u64, wait: Duration) -> Result<(), Problem> {
+        let reached = async {
+            while self.backend.state().applied() < wanted {
+                tokio::time::sleep(WAIT_STEP).await;
+            }
+        };
+        tokio::time::timeout(wait, reached).await.map_err(|_| {
+            let applied = self.backend.state().applied();
+            let detail = format!(
+                "Timed out waiting for log index {wanted}; this node has applied {applied}."
+            );
+            Problem::new(&kinds::TIMED_OUT, detail).retry_after(WAIT_DEFAULT)
+        })
+    }
+
+    pub(crate) fn unready(&self, error: &ReadError) -> Problem {
+        let hint = "Retry with consistency=local to read the last known state.";
+        match error {
+            ReadError::NoLeader { .. } if self.backend.state().cluster().is_none() => {
+                Problem::not_initialised()
+            }
+            ReadError::NoLeader { last_contact } => {
+                let detail = format!("{error}; {}.", heard(*last_contact));
+                Problem::new(&kinds::NO_LEADER, detail).hint(hint).retry_after(RETRY)
+            }
+            ReadError::TimedOut => {
+                let detail = format!("{error}.");
+                Problem::new(&kinds::TIMED_OUT, detail).hint(hint).retry_after(RETRY)
+            }
+        }
+    }
+}
+
+/// When a leader was heard, in words.
+fn heard(last_contact: Option<Duration>) -> String {
+    last_contact.map_or_else(
+        || "no leader contact since this node started".to_owned(),
+        |since| format!("the last leader contact was {since:.1?} ago"),
+    )
+}
+
+/// Requests that wait for an index at a time: a part of all that are answered.
+pub(crate) const WAITING_MAX: usize = 128;
+
+/// An election takes a second or two.
+pub(crate) const RETRY: Duration = Duration::from_secs(2);
+
+fn consistency(parameters: &Parameters<'_>) -> Result<Option<Consistency>, Problem> {
+    let Some(text) = parameters.one("consistency")? else { return Ok(None) };
+    let known = Consistency::ALL.into_iter().find(|known| known.as_str() == text);
+    let cause = || not_among(text, &Consistencies::words());
+    known.map(Some).ok_or_else(|| Problem::parameter("consistency", cause()))
+}
+
+impl Fresh {
+    /// What sensors' last words are held against.
+    pub(crate) fn now(&self, view: &View<'_>) -> Now {
+        Now::of(view, self.last_contact)
+    }
+
+    /// What a list says of itself.
+    pub(crate) fn meta(&self, view: &View<'_>) -> Meta {
+        Meta {
+            as_of: time(view.at()),
+            applied_index: view.applied(),
+            consistency: self.consistency.as_str(),
+            staleness_ms: self.last_contact.map(millis),
+            partial_sites: partial_sites(view, self.now(view)),
+            since: None,
+            until: None,
+            history_from: None,
+            missing: Vec::new(),
+        }
+    }
+
+    /// The answer to a request for a list.
+    pub(crate) fn list<T: Serialize>(
+        &self,
+        asked: &Asked,
+        data: Vec<T>,
+        page: Page,
+        meta: Meta,
+    ) -> Response {
+        let (applied, link) = (meta.applied_index, link(asked, &page));
+        let mut response = self.one(applied, List { data, page, meta });
+        if let Some(link) = link {
+            response.headers_mut().insert(header::LINK, link);
+        }
+        response
+    }
+
+    /// The same, of items that are text already.
+    pub(crate) fn list_of(
+        &self,
+        asked: &Asked,
+        rows: Rows,
+        page: &Page,
+        meta: &Meta,
+    ) -> Result<Response, Problem> {
+        let text = rows.into_list(page, meta);
+        let text = text.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))?;
+        let mut response = self.text(meta.applied_index, text);
+        if let Some(link) = link(asked, page) {
+            response.headers_mut().insert(header::LINK, link);
+        }
+        Ok(response)
+    }
+
+    /// The answer to a request for one thing.
+    pub(crate) fn one(&self, applied: u64, body: impl Serialize) -> Response {
+        self.marked(applied, Json(body).into_response())
+    }
+
+    /// The same, of one that is JSON text already.
+    pub(crate) fn text(&self, applied: u64, text: Vec<u8>) -> Response {
+        let kind = [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))];
+        self.marked(applied, (kind, text).into_response())
+    }
+
+    fn marked(&self, applied: u64, mut response: Response) -> Response {
+        let headers = response.headers_mut();
+        headers.insert(APPLIED_INDEX, HeaderValue::from(applied));
+        if let Some(leader) = self.leader {
+            headers.insert(LEADER, HeaderValue::from(leader));
+        }
+        if let Some(since) = self.last_contact {
+            headers.insert(LAST_CONTACT, HeaderValue::from(millis(since)));
+        }
+        response
+    }
+}
+
+/// Names the log index that a write was agreed on at.
+pub(crate) fn applied_at(index: u64, mut response: Response) -> Response {
+    response.headers_mut().insert(APPLIED_INDEX, HeaderValue::from(index));
+    response
+}

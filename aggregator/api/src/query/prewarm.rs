@@ -1,0 +1,92 @@
+//! Keeps the search index and the exposure survey of console users current, so that no page waits for them.
+//!
+//! A node whose console nobody opens does none of this work and holds no index.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use wardmesh_common::id::{SiteId, TenantId};
+
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::http::problem::Problem;
+
+/// Smaller inventories are indexed on demand within a page's time.
+const DEVICES_MIN: u64 = 5_000;
+/// Scopes that are kept warm. The one visited longest ago makes room.
+const SCOPES_MAX: usize = 16;
+
+const TICK: Duration = Duration::from_secs(1);
+/// For this long after a visit, every tick refreshes the scope.
+const ACTIVE_FOR: Duration = Duration::from_secs(600);
+/// After that only the index follows, at this interval, for the length of a weekend.
+const IDLE_INTERVAL: Duration = Duration::from_secs(20);
+const KEPT_FOR: Duration = Duration::from_secs(3 * 86_400);
+
+type Scope = (TenantId, Option<Vec<SiteId>>);
+type LastVisit = Mutex<Instant>;
+
+/// Runs one task for each visited scope. Dropping it ends them.
+pub(crate) struct Warmer {
+    api: Api,
+    visits: Mutex<HashMap<Scope, Arc<LastVisit>>>,
+}
+
+impl Warmer {
+    pub(crate) fn new(api: Api) -> Arc<Self> {
+        Arc::new(Self { api, visits: Mutex::default() })
+    }
+
+    /// Starts on the default tenant while the first visitor signs in. Further anonymous requests cause no work.
+    pub(crate) fn anticipate(self: &Arc<Self>) {
+        let is_first = self.visits.lock().is_empty();
+        if is_first {
+            self.visit(&Principal::anyone());
+        }
+    }
+
+    pub(crate) fn visit(self: &Arc<Self>, principal: &Principal) {
+        let devices: u64 = self.api.view_of(principal).sites().map(|site| site.devices).sum();
+        if devices < DEVICES_MIN {
+            return;
+        }
+        let mut visits = self.visits.lock();
+        let last = visits
+            .entry((principal.tenant.clone(), principal.sites.clone()))
+            .or_insert_with(|| {
+                let last = Arc::new(Mutex::new(Instant::now()));
+                tokio::spawn(run(Arc::downgrade(self), Arc::downgrade(&last), principal.clone()));
+                last
+            });
+        *last.lock() = Instant::now();
+        if visits.len() > SCOPES_MAX {
+            let oldest = visits.values().map(|last| *last.lock()).min();
+            visits.retain(|_, last| Some(*last.lock()) != oldest);
+        }
+    }
+}
+
+async fn run(warmer: Weak<Warmer>, last_visit: Weak<LastVisit>, principal: Principal) {
+    let mut refreshed = Instant::now();
+    while let Some(idle) = last_visit.upgrade().map(|last| last.lock().elapsed()) {
+        let is_active = idle < ACTIVE_FOR;
+        if is_active || (idle < KEPT_FOR && refreshed.elapsed() > IDLE_INTERVAL) {
+            let Some(api) = warmer.upgrade().map(|warmer| warmer.api.clone()) else { return };
+            if let Err(cause) = refresh(&api, &principal, is_active).await {
+                tracing::debug!(?cause, "the console's caches were not refreshed");
+            }
+            refreshed = Instant::now();
+        }
+        tokio::time::sleep(TICK).await;
+    }
+}
+
+async fn refresh(api: &Api, principal: &Principal, is_active: bool) -> Result<(), Problem> {
+    api.warm_index(principal).await?;
+    if is_active {
+        api.warm_survey(principal).await?;
+    }
+    Ok(())
+}

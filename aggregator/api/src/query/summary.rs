@@ -1,0 +1,102 @@
+//! Refers to devices by name: summaries in responses, and identifiers in place of IDs in requests.
+
+use utoipa::ToSchema;
+use wardmesh_analysis::summary::DeviceSummary;
+use wardmesh_common::id::DeviceId;
+
+use super::search::Query;
+use super::view::View;
+use crate::Api;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, kinds};
+
+/// Devices that the error for an ambiguous name lists.
+const CANDIDATES_MAX: usize = 5;
+
+/// A device's ID, name and addresses.
+#[derive(ToSchema)]
+#[schema(as = DeviceSummary)]
+#[expect(dead_code, reason = "describes `DeviceSummary`")]
+pub(crate) struct DeviceSummarySchema {
+    /// Device ID.
+    id: String,
+    /// The assigned name, or else a host name, AE title, asset tag, serial number or address.
+    name: String,
+    /// Most recent IP address, preferring IPv4.
+    ip: Option<String>,
+    /// MAC address.
+    mac: Option<String>,
+    /// Device class.
+    class: Option<String>,
+}
+
+impl View<'_> {
+    /// `None` if the device is gone or outside the caller's scope.
+    pub(crate) fn summary(&self, id: DeviceId) -> Option<DeviceSummary> {
+        self.device(id).map(|device| DeviceSummary::of(&device))
+    }
+}
+
+impl Api {
+    /// Reads a device ID, or finds the only visible device with this name, address, serial number or asset tag.
+    pub(crate) async fn resolve_device(
+        &self,
+        asked: &Asked,
+        text: &str,
+    ) -> Result<DeviceId, Problem> {
+        self.resolve_device_at(asked, text, &[]).await
+    }
+
+    /// The same, where devices at `sites` take precedence over namesakes elsewhere.
+    pub(crate) async fn resolve_device_at(
+        &self,
+        asked: &Asked,
+        text: &str,
+        sites: &[&str],
+    ) -> Result<DeviceId, Problem> {
+        let text = text.trim();
+        let malformed = match text.parse() {
+            Ok(id) => return Ok(id),
+            Err(cause) => Problem::parameter("id", cause),
+        };
+        let name = text.to_owned();
+        let found = self.search(&asked.principal, Query::default(), move |_, inventory, _| {
+            inventory.index.identified_by(&name)
+        });
+        let text: String = text.chars().take(80).collect();
+        let mut found = found.await?;
+        let is_here = |id: &DeviceId| {
+            let view = self.view(asked);
+            view.device(*id).is_some_and(|device| {
+                device.sites.iter().any(|one| sites.contains(&one.site.as_str()))
+            })
+        };
+        if !sites.is_empty() && found.iter().any(is_here) {
+            found.retain(is_here);
+        }
+        match found.as_slice() {
+            [id] => Ok(*id),
+            [] if text.starts_with("dev_") || text.starts_with("fnd_") => Err(malformed),
+            [] => Err(Problem::new(
+                &kinds::NOT_FOUND,
+                format!(
+                    "No device has the ID, name, address, serial number or asset tag '{text}'."
+                ),
+            )
+            .hint("Search for a part of it with `wardmesh devices list --search`. For listed equipment \
+                 that no sensor has seen, use `wardmesh devices reconcile --search`.")),
+            several => Err(ambiguous(&self.view(asked), &text, several)),
+        }
+    }
+}
+
+fn ambiguous(view: &View<'_>, text: &str, ids: &[DeviceId]) -> Problem {
+    let devices = ids.iter().take(CANDIDATES_MAX).filter_map(|id| view.device(*id));
+    let described = devices.map(|device| {
+        format!("{} is {} at {}", device.id, DeviceSummary::of(&device), device.first_site)
+    });
+    let more = (ids.len() > CANDIDATES_MAX).then(|| "and more".to_owned());
+    let list = described.chain(more).collect::<Vec<_>>().join("; ");
+    let detail = format!("'{text}' is ambiguous: it matches {} devices. {list}.", ids.len());
+    Problem::new(&kinds::INVALID_PARAMETER, detail).hint("Use the device's ID.")
+}

@@ -1,0 +1,293 @@
+//! The agreed state as whoever asks may see it: one tenant, and of it the sites that the principal may look at.
+//!
+//! Routes read the state through it alone, and have commands agreed on that it lets through (tests/tidy holds both): no
+//! route can forget whose data it shows.
+
+use std::borrow::Cow;
+use std::cell::Cell;
+use std::collections::BTreeMap;
+
+use wardmesh_analysis::device_index::{Facet, Facets};
+use wardmesh_analysis::summary::is_called;
+use wardmesh_common::id::{ClusterId, DeviceId, SensorId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::profiling::Library;
+use wardmesh_domain::state::advisories::Advisory;
+use wardmesh_domain::state::audit::Deed;
+use wardmesh_domain::state::credentials::Credential;
+use wardmesh_domain::state::device_dispositions::Treatments;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::digest::Digest;
+use wardmesh_domain::state::enrolment::Token;
+use wardmesh_domain::state::kev::Exploited;
+use wardmesh_domain::state::oui::Block;
+use wardmesh_domain::state::retired_nodes::RetiredNode;
+use wardmesh_domain::state::sensors::Sensor;
+use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::suppressions::Suppression;
+use wardmesh_domain::state::{Scoped, State, Stored};
+
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Reading;
+use crate::http::parameters::Asked;
+
+mod changes;
+mod drills;
+mod feeds;
+mod findings;
+mod hunts;
+mod lists;
+mod networks;
+mod policies;
+mod risk;
+mod sessions;
+mod sites;
+mod traffic;
+mod vulnerabilities;
+mod write_scope;
+
+/// Devices that one list classifies ahead of the leader, in about 5 ms. Further ones show their committed answers.
+const UNANSWERED_MAX: usize = 256;
+
+/// What a principal may see of the state, for as long as one answer is made and never across an await.
+pub(crate) struct View<'a> {
+    state: Reading<'a>,
+    facets: Option<&'a Facets>,
+    principal: &'a Principal,
+    library: &'a Library,
+    /// Listed devices that the leader had not classified yet.
+    unanswered: Cell<usize>,
+}
+
+/// A device on its way into a list.
+pub(crate) struct Row<'a> {
+    /// Its id.
+    pub(crate) id: DeviceId,
+    /// The device as it is shown; `None` for a part of another, and for what is not to be seen.
+    pub(crate) device: Option<Cow<'a, Device>>,
+}
+
+impl Row<'_> {
+    /// The same as it was then.
+    pub(crate) fn then(self, at: Timestamp) -> Self {
+        let device = self.device.and_then(|device| device.as_of(at)).map(Cow::Owned);
+        Self { device, ..self }
+    }
+}
+
+impl Api {
+    /// What whoever asks may see.
+    pub(crate) fn view<'a>(&'a self, asked: &'a Asked) -> View<'a> {
+        self.view_of(&asked.principal)
+    }
+
+    /// The same for a principal.
+    pub(crate) fn view_of<'a>(&'a self, principal: &'a Principal) -> View<'a> {
+        View {
+            state: self.backend.state(),
+            facets: self.backend.facets(),
+            principal,
+            library: &self.library,
+            unanswered: Cell::new(0),
+        }
+    }
+}
+
+/// What is nobody's data.
+impl View<'_> {
+    pub(crate) fn at(&self) -> Timestamp {
+        self.state.at()
+    }
+
+    pub(crate) fn applied(&self) -> u64 {
+        self.state.applied()
+    }
+
+    pub(crate) fn apply_version(&self) -> u16 {
+        self.state.apply_version()
+    }
+
+    pub(crate) fn cluster(&self) -> Option<ClusterId> {
+        self.state.cluster()
+    }
+
+    pub(crate) fn digest(&self) -> Digest {
+        self.state.digest()
+    }
+
+    pub(crate) fn digest_at(&self, index: u64) -> Option<Digest> {
+        self.state.digest_at(index)
+    }
+
+    pub(crate) fn retired_nodes(&self) -> impl Iterator<Item = &RetiredNode> {
+        self.state.retired_nodes()
+    }
+}
+
+impl View<'_> {
+    fn tenant(&self) -> &TenantId {
+        &self.principal.tenant
+    }
+
+    /// The rows of a table that the caller may read, in key order.
+    pub(crate) fn rows<E: Stored + Scoped>(&self) -> impl DoubleEndedIterator<Item = &E> {
+        let all = E::all(&self.state);
+        all.filter(|row| row.tenant() == self.tenant() && self.principal.sees_all_of(row.sites()))
+    }
+
+    pub(crate) fn sites(&self) -> impl Iterator<Item = &Site> {
+        self.rows()
+    }
+
+    pub(crate) fn devices_by_site(&self) -> BTreeMap<SiteId, u64> {
+        let mut counts = self.state.devices_by_site(self.tenant());
+        counts.retain(|site, _| self.principal.sees(site));
+        counts
+    }
+
+    pub(crate) fn sensors(&self) -> impl Iterator<Item = &Sensor> {
+        self.rows()
+    }
+
+    pub(crate) fn sensor(&self, id: SensorId) -> Option<&Sensor> {
+        let sensor = self.state.sensor(id).filter(|sensor| sensor.tenant == *self.tenant());
+        sensor.filter(|sensor| self.principal.sees(&sensor.site))
+    }
+
+    /// Devices in the order of their ids, after one, with those of the groups of facets among them.
+    pub(crate) fn devices(
+        &self,
+        after: Option<DeviceId>,
+        mut groups: Vec<Vec<Facet>>,
+    ) -> Box<dyn Iterator<Item = Row<'_>> + '_> {
+        if self.principal.sites.is_some() {
+            // The other facets describe whole devices, of which this caller may see a different part.
+            let is_own =
+                |one: &Facet| matches!(one, Facet::Site(site) if self.principal.sees(site));
+            groups.retain(|group| group.iter().all(is_own));
+        }
+        let own = self.principal.sites.iter();
+        groups.extend(own.map(|sites| sites.iter().cloned().map(Facet::Site).collect::<Vec<_>>()));
+        let state: &State = &self.state;
+        let facets = self.facets;
+        match facets.and_then(|facets| facets.narrowed(state, self.tenant(), &groups, after)) {
+            None => Box::new(state.devices(self.tenant(), after).map(|device| self.row(device))),
+            Some(ids) => Box::new(
+                ids.filter_map(|id| state.device(self.tenant(), id)).map(|device| self.row(device)),
+            ),
+        }
+    }
+
+    fn row<'d>(&'d self, device: &'d Device) -> Row<'d> {
+        Row { id: device.id, device: self.shown(device) }
+    }
+
+    /// A device with its parts; where the id is a part's, that of its whole.
+    pub(crate) fn device(&self, id: DeviceId) -> Option<Cow<'_, Device>> {
+        let device = self.shown(self.state.device(self.tenant(), self.state.whole_of(id))?)?;
+        Some(if matches!(device, Cow::Borrowed(_)) { self.classified(device) } else { device })
+    }
+
+    /// A device with the answers that follow from what the caller can see of it now.
+    fn classified<'d>(&self, device: Cow<'d, Device>) -> Cow<'d, Device> {
+        if self.state.packs_hash().is_some() { self.library.refresh(device) } else { device }
+    }
+
+    fn shown<'d>(&'d self, device: &'d Device) -> Option<Cow<'d, Device>> {
+        let whole = self.state.shown(device)?;
+        let shown = match &self.principal.sites {
+            None => whole,
+            Some(sites) => Device::within(whole, sites)?,
+        };
+        let is_due = !shown.profile().is_answered
+            && self.unanswered.replace(self.unanswered.get() + 1) < UNANSWERED_MAX;
+        Some(if is_due || matches!(shown, Cow::Owned(_)) { self.classified(shown) } else { shown })
+    }
+
+    pub(crate) fn whole_of(&self, id: DeviceId) -> DeviceId {
+        self.state.whole_of(id)
+    }
+
+    pub(crate) fn parts_of(&self, device: &Device) -> Vec<DeviceId> {
+        let parts = self.state.parts_of(device).iter().copied();
+        let is_seen = |part: &DeviceId| match &self.principal.sites {
+            None => true,
+            Some(sites) => self
+                .state
+                .device(self.tenant(), *part)
+                .is_some_and(|part| sites.iter().any(|site| part.is_at(site))),
+        };
+        parts.filter(is_seen).collect()
+    }
+
+    /// The only member of a merged device that has this name or address.
+    pub(crate) fn member_called(&self, whole: DeviceId, name: &str) -> Option<DeviceId> {
+        let members = self.parts_of(&*self.device(whole)?).into_iter().filter_map(|id| {
+            let row = Cow::Borrowed(self.state.device(self.tenant(), id)?);
+            self.principal.sites.iter().try_fold(row, |row, sites| Device::within(row, sites))
+        });
+        let mut called = members.filter(|member| is_called(member, name)).map(|member| member.id);
+        called.next().filter(|_| called.next().is_none())
+    }
+
+    /// The count would tell a site-scoped caller of other sites.
+    pub(crate) fn sites_dropped(&self, device: &Device) -> u32 {
+        if self.principal.sites.is_none() { device.sites_dropped() } else { 0 }
+    }
+
+    pub(crate) fn hash_of(&self, device: &Device) -> u64 {
+        self.state.hash_of(device)
+    }
+
+    pub(crate) fn tokens(&self) -> impl DoubleEndedIterator<Item = &Token> {
+        self.rows()
+    }
+
+    pub(crate) fn suppressions(&self) -> impl DoubleEndedIterator<Item = &Suppression> {
+        self.rows()
+    }
+
+    fn sees_suppression(&self, one: &Suppression) -> bool {
+        self.principal.sees_all_of(one.what.scope.site.as_slice())
+    }
+
+    pub(crate) fn advisories(&self, after: Option<&str>) -> impl Iterator<Item = &Advisory> {
+        self.state.advisories(self.tenant(), after)
+    }
+
+    pub(crate) fn exploited(&self) -> Option<&Exploited> {
+        self.state.exploited(self.tenant())
+    }
+
+    pub(crate) fn treatments(&self) -> Treatments {
+        self.state.treatments()
+    }
+
+    pub(crate) fn next_list(&self) -> u64 {
+        self.state.next_list(self.tenant())
+    }
+
+    pub(crate) fn newer_blocks(&self, blocks: Vec<Block>) -> Vec<Block> {
+        self.state.newer_blocks(self.tenant(), blocks)
+    }
+
+    /// Who did what, the latest first, before the entry at a place.
+    pub(crate) fn deeds(&self, before: Option<u64>) -> impl Iterator<Item = &Deed> {
+        self.state.deeds(self.tenant(), before)
+    }
+
+    /// Credentials of the tenant that open no more than the principal's; who runs the cluster sees all tenants'.
+    pub(crate) fn credentials(&self) -> impl Iterator<Item = &Credential> {
+        let is_own = |one: &&Credential| {
+            one.tenant == *self.tenant() && self.principal.sees_all_of(&one.grant.sites)
+        };
+        let all = self.state.credentials();
+        all.filter(move |one| self.principal.runs_the_cluster() || is_own(one))
+    }
+
+    /// Whether there is such a site, and it may be looked at.
+    fn sees_site(&self, site: &SiteId) -> bool {
+        self.principal.sees(site) && self.state.site(self.tenant(), site).is_some()
+    }
+}

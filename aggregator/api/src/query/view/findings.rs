@@ -1,0 +1,107 @@
+//! Findings within the caller's scope.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use wardmesh_analysis::finding_query::FindingQuery;
+use wardmesh_analysis::findings::FindingFacts;
+use wardmesh_common::id::{DeviceId, FindingId};
+use wardmesh_domain::state::finding_devices::{Member, Role};
+use wardmesh_domain::state::findings::{Finding, Severity, Status};
+use wardmesh_domain::state::notes::Note;
+use wardmesh_domain::state::suppressions::Suppression;
+use wardmesh_domain::state::usage::Usage;
+
+use super::View;
+
+impl View<'_> {
+    /// Findings in the order of their ids. Of a cross-site finding, a site-scoped caller gets its own part.
+    pub(crate) fn findings(&self) -> impl DoubleEndedIterator<Item = Cow<'_, Finding>> {
+        self.state.findings(self.tenant(), None).filter_map(|finding| self.shown_finding(finding))
+    }
+
+    /// The findings that a query selects, in its order.
+    pub(crate) fn select_findings<'q>(
+        &'q self,
+        query: &'q FindingQuery<'_>,
+    ) -> impl Iterator<Item = Cow<'q, Finding>> {
+        // One pass for each severity, so that a first page needs no sort.
+        let passes = if query.by_severity { Severity::ALL.map(Some).to_vec() } else { vec![None] };
+        let ordered = passes.into_iter().rev().flat_map(move |severity| {
+            let all = self.state.findings(self.tenant(), None).rev();
+            all.filter(move |finding| severity.is_none_or(|wanted| finding.severity == wanted))
+        });
+        ordered.filter_map(|finding| self.shown_finding(finding)).filter(|finding| {
+            query.admits(finding)
+                && (query.statuses.is_empty()
+                    || query.statuses.contains(&self.status_of(finding).as_str()))
+                && (query.devices.is_empty()
+                    || query.devices.iter().any(|id| self.affects(finding, *id)))
+        })
+    }
+
+    fn shown_finding<'f>(&self, finding: &'f Finding) -> Option<Cow<'f, Finding>> {
+        match &self.principal.sites {
+            None => Some(Cow::Borrowed(finding)),
+            Some(sites) => self.state.finding_within(finding, sites),
+        }
+    }
+
+    /// A finding, and the hash of its row.
+    pub(crate) fn finding(&self, id: FindingId) -> Option<(Cow<'_, Finding>, u64)> {
+        let shown = self.shown_finding(self.state.finding(self.tenant(), id)?)?;
+        let hash = match &shown {
+            Cow::Borrowed(_) => self.state.finding_hash(self.tenant(), id)?,
+            Cow::Owned(cut) => self.state.hash_of_finding(cut),
+        };
+        Some((shown, hash))
+    }
+
+    /// Whether the caller sees all of a finding, which triage and its notes require.
+    pub(crate) fn owns_finding(&self, id: FindingId) -> bool {
+        let finding = self.state.finding(self.tenant(), id);
+        finding.is_some_and(|finding| self.principal.sees_all_of(&finding.sites))
+    }
+
+    pub(crate) fn finding_facts(&self, finding: &Finding) -> FindingFacts {
+        FindingFacts::seen_through(&self.state, finding, |id| {
+            self.shown(self.state.device(self.tenant(), self.whole_of(id))?)
+        })
+    }
+
+    pub(crate) fn members_of(
+        &self,
+        finding: &Finding,
+        role: Role,
+    ) -> BTreeMap<DeviceId, Cow<'_, Member>> {
+        self.state.members_of(finding, role)
+    }
+
+    /// Whether a finding is about a device.
+    pub(crate) fn affects(&self, finding: &Finding, device: DeviceId) -> bool {
+        self.state.involves(finding, Role::Affected, device)
+    }
+
+    pub(crate) fn notes_of(&self, finding: &Finding) -> Cow<'_, [Note]> {
+        if self.owns_finding(finding.id) { self.state.notes_of(finding) } else { Cow::default() }
+    }
+
+    pub(crate) fn status_of(&self, finding: &Finding) -> Status {
+        self.state.status_of(finding)
+    }
+
+    pub(crate) fn suppression_of(&self, finding: &Finding) -> Option<&Suppression> {
+        self.state.suppression_of(finding).filter(|one| self.sees_suppression(one))
+    }
+
+    pub(crate) fn linked(&self, finding: &Finding) -> Vec<FindingId> {
+        let mut linked = self.state.linked(finding);
+        linked.retain(|id| self.finding(*id).is_some());
+        linked
+    }
+
+    /// The fill of the tables, which all tenants share.
+    pub(crate) fn usage(&self) -> Vec<Usage> {
+        if self.principal.runs_the_cluster() { self.state.usage() } else { Vec::new() }
+    }
+}

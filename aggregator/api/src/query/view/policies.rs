@@ -1,0 +1,79 @@
+//! Segmentation policies as the caller may see them. Entries are shared by the tenant; addresses belong to their sites.
+
+use std::sync::Arc;
+
+use wardmesh_analysis::findings::traffic;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::state::alerts::Facts;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::segmentation::{Draft, Prefix, Revision, Rollout};
+use wardmesh_domain::state::v1::policies::PolicySet;
+
+use super::View;
+
+impl View<'_> {
+    pub(crate) fn latest_policies(&self) -> Vec<Arc<Revision>> {
+        self.state
+            .latest_policies(self.tenant())
+            .into_iter()
+            .filter_map(|one| self.shown_policy(one))
+            .collect()
+    }
+
+    /// The policies that select a device, and the patches and blocks that name it.
+    pub(crate) fn policies_of(&self, id: DeviceId) -> Vec<Arc<Revision>> {
+        let Some(device) = self.device(id) else { return Vec::new() };
+        let (mut policies, parts) = (self.latest_policies(), self.parts_of(&device));
+        policies.retain(|policy| {
+            let Draft { definition, target, .. } = &policy.content;
+            if target.is_policy() {
+                return definition.selects(&device);
+            }
+            target.devices.values().flatten().any(|id| *id == device.id || parts.contains(id))
+        });
+        policies
+    }
+
+    pub(crate) fn policy_revisions(&self, name: &str) -> Vec<Arc<Revision>> {
+        self.state
+            .policy_revisions(self.tenant(), name)
+            .into_iter()
+            .filter_map(|one| self.shown_policy(one))
+            .collect()
+    }
+
+    pub(crate) fn v1_policy(&self, name: &str) -> Option<&PolicySet> {
+        self.state.v1_policy(self.tenant(), name)
+    }
+
+    pub(crate) fn rollouts(&self, name: &str) -> Vec<Arc<Rollout>> {
+        self.state
+            .rollouts(self.tenant(), name)
+            .into_iter()
+            .filter(|one| self.principal.sees(&one.site))
+            .collect()
+    }
+
+    pub(crate) fn do_not_block(&self, site: &SiteId) -> &[Prefix] {
+        if self.sees_site(site) { self.state.do_not_block(self.tenant(), site) } else { &[] }
+    }
+
+    /// The traffic and the devices of a finding that this view returned.
+    pub(crate) fn offence(&self, finding: &Finding) -> (Facts, Vec<DeviceId>) {
+        (traffic(&self.state, finding), self.state.devices_of(finding))
+    }
+
+    fn shown_policy(&self, mut policy: Arc<Revision>) -> Option<Arc<Revision>> {
+        let Some(sites) = &self.principal.sites else { return Some(policy) };
+        let Draft { definition, target, warnings, .. } = &mut Arc::make_mut(&mut policy).content;
+        definition.bindings.retain(|site, _| sites.iter().any(|own| own.as_str() == site));
+        definition
+            .entries
+            .iter_mut()
+            .for_each(|entry| (entry.support, entry.review) = (None, None));
+        target.devices.retain(|site, _| sites.contains(site));
+        warnings.clear();
+        let is_shown = target.is_policy() || !target.devices.is_empty();
+        is_shown.then_some(policy)
+    }
+}

@@ -1,0 +1,183 @@
+//! `/advisories`: what makers and agencies published about the security of products.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::exposures::{Advised, InstalledCount};
+use wardmesh_domain::state::advisories::Notice;
+
+use super::exposures::{SiteCounts, counts};
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+mod details;
+mod import;
+
+pub(super) use details::{AdvisedView, cvss};
+use details::{AdvisoryPublication, AdvisoryRemediation, AdvisoryScore};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(one)).routes(routes!(import::import))
+}
+
+/// A vulnerability advisory.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Advisory)]
+struct AdvisoryRow {
+    /// Advisory ID assigned by the publisher.
+    #[schema(example = "ICSMA-22-174-01")]
+    id: String,
+    /// Advisory title.
+    title: String,
+    /// CVE IDs covered by the advisory.
+    cves: Vec<String>,
+    /// The advisory's CVEs that are known exploited, according to the latest imported KEV
+    /// catalogue.
+    known_exploited: Vec<String>,
+    /// Number of products listed.
+    products: usize,
+    /// Time of the latest import that created or changed the advisory.
+    imported_at: String,
+    #[serde(flatten)]
+    publication: AdvisoryPublication,
+}
+
+/// An advisory with its products.
+#[derive(Debug, Serialize, ToSchema)]
+struct AdvisoryDetail {
+    #[serde(flatten)]
+    row: AdvisoryRow,
+    /// Affected products as published.
+    affected: Vec<AdvisedView>,
+    /// Products that the advisory lists as fixed or not affected.
+    unaffected: Vec<AdvisedView>,
+    /// CVSS scores and vectors.
+    scores: Vec<AdvisoryScore>,
+    /// Remediations as published.
+    remediations: Vec<AdvisoryRemediation>,
+    /// Other advisories with the requested CVE or ID.
+    see_also: Vec<String>,
+    /// Highest EPSS probability of exploitation within 30 days among the CVEs, in parts per
+    /// million.
+    likelihood: Option<u32>,
+    /// Number of matching devices by site and exposure status.
+    #[schema(value_type = BTreeMap<String, BTreeMap<String, u32>>)]
+    sites: SiteCounts,
+    /// Product versions installed on matching devices.
+    installed: Vec<VersionView>,
+}
+
+/// Devices with one version of a product.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = InstalledVersion)]
+struct VersionView {
+    /// Product name reported by the devices.
+    name: String,
+    /// Product version, if observed.
+    version: Option<String>,
+    /// Exposure status.
+    state: &'static str,
+    /// Number of devices.
+    devices: u32,
+}
+
+impl VersionView {
+    fn of((installed, devices): (&InstalledCount, u32)) -> Self {
+        let InstalledCount { name, version, standing } = installed.clone();
+        Self { name, version, state: standing.as_str(), devices }
+    }
+}
+
+impl AdvisoryRow {
+    fn of(advised: &Advised) -> Self {
+        let Notice { id, title, cves, products } = &advised.notice;
+        Self {
+            id: id.clone(),
+            title: title.clone(),
+            known_exploited: advised.exploited.clone(),
+            cves: cves.clone(),
+            products: products.len(),
+            imported_at: time(advised.since.0),
+            publication: AdvisoryPublication::of(&advised.details),
+        }
+    }
+}
+
+/// List advisories
+///
+/// Sorted by ID.
+#[utoipa::path(get, path = "/advisories", tag = "advisories",
+    operation_id = "list_advisories",
+    params(("q" = Option<String>, Query, description = "Search IDs, CVEs, titles and products."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<AdvisoryRow>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["q"])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let query = parameters.one("q")?.unwrap_or_default();
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let catalogue = api.catalogue(&asked.principal).await?;
+    let taken = paging.take(
+        catalogue.search(query),
+        |one| one.notice.id.clone().into_bytes(),
+        |one| AdvisoryRow::of(one),
+    )?;
+    let page = paging.page(taken.last, None, None);
+    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&api.view(&asked))))
+}
+
+/// Get an advisory
+///
+/// Includes affected products and counts of matching devices by site and version.
+#[utoipa::path(get, path = "/advisories/{id}", tag = "advisories",
+    operation_id = "get_advisory",
+    params(("id" = String, Path, description = "Advisory ID or CVE."), ReadParameters),
+    responses((status = 200, body = AdvisoryDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let catalogue = &survey.catalogue;
+    let selected = catalogue
+        .select(&id)
+        .into_iter()
+        .filter_map(|at| Some((at, catalogue.advisory(at as usize)?)));
+    // Of several advisories with a CVE, one that matches devices is shown.
+    let found = catalogue
+        .find(&id)
+        .or_else(|| selected.clone().min_by_key(|(at, _)| survey.versions(*at).next().is_none()));
+    let (at, advised) = found.ok_or_else(|| Problem::no_such("advisory", format!("{id:.80}")))?;
+    let view = AdvisoryDetail {
+        row: AdvisoryRow::of(advised),
+        affected: advised.products().map(|product| AdvisedView::of(advised, product)).collect(),
+        unaffected: advised
+            .details
+            .unaffected
+            .iter()
+            .map(|(one, more)| AdvisedView::of(advised, (one, more)))
+            .collect(),
+        scores: details::scores(advised),
+        remediations: details::remediations(advised),
+        see_also: selected
+            .filter(|(other, _)| *other != at)
+            .map(|(_, one)| one.notice.id.clone())
+            .collect(),
+        likelihood: advised.likelihood,
+        sites: counts(&survey, at),
+        installed: survey.versions(at).map(VersionView::of).collect(),
+    };
+    Ok(fresh.one(api.view(&asked).applied(), view))
+}

@@ -1,0 +1,108 @@
+//! `/audit`: who changed what, when and why, and who was refused.
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::audit::Deed;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list))
+}
+
+/// An audit log entry.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Deed)]
+struct DeedView {
+    /// Tenant that owns the entry.
+    tenant: String,
+    /// Sequence number within the tenant, starting at 1.
+    number: u64,
+    /// Commit time, with nanosecond precision.
+    at: String,
+    /// Actor: the credential name, `admin`, or `host` for the node's own host; empty if unknown.
+    by: String,
+    /// Client IP address.
+    from: Option<String>,
+    /// Action, such as `label`, `merge`, `split` or `finding`; `unauthorized` or `denied` for
+    /// rejected requests.
+    what: String,
+    /// ID of the target resource.
+    about: String,
+    /// Details of the action.
+    detail: String,
+    /// Reason for the action.
+    reason: Option<String>,
+    /// SHA-256 of the entry, including the tenant and `previous`, as 64 hexadecimal digits. Check
+    /// it with `wardmesh audit verify`.
+    hash: String,
+    /// Hash of the previous entry; zeros for the first.
+    previous: String,
+}
+
+impl DeedView {
+    fn of(deed: &Deed) -> Self {
+        Self {
+            tenant: deed.tenant.to_string(),
+            number: deed.place,
+            at: deed.at.to_string(),
+            by: deed.by.clone(),
+            from: said(&deed.from),
+            what: deed.what.clone(),
+            about: deed.about.clone(),
+            detail: deed.detail.clone(),
+            reason: said(&deed.reason),
+            hash: digits(&deed.hash()),
+            previous: digits(&deed.previous),
+        }
+    }
+}
+
+fn said(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
+}
+
+fn digits(hash: &[u8]) -> String {
+    hash.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// List audit log entries
+///
+/// Returns changes and denied requests, newest first. The cluster retains the latest 65,536 entries
+/// across all tenants.
+#[utoipa::path(get, path = "/audit", tag = "audit",
+    operation_id = "list_audit_entries",
+    params(("about" = Option<Vec<String>>, Query, description = "Filter by target resource ID."),
+        ("by" = Option<Vec<String>>, Query, description = "Filter by actor."),
+        ("what" = Option<Vec<String>>, Query, description = "Filter by action, such as `denied`."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<DeedView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["about", "by", "what"])?;
+    let [about, by, what] =
+        ["about", "by", "what"].map(|name| parameters.all(name).collect::<Vec<_>>());
+    let any = |wanted: &[&str], is: &str| wanted.is_empty() || wanted.contains(&is);
+    let paging = Paging::read(&asked, &parameters)?;
+    let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let taken = take(
+        state.deeds(before),
+        (paging.limit, usize::MAX),
+        |deed| deed.place.to_be_bytes().to_vec(),
+        |deed| any(&about, &deed.about) && any(&by, &deed.by) && any(&what, &deed.what),
+        |deed| DeedView::of(deed),
+    );
+    let page = paging.page(taken.last, None, None);
+    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+}

@@ -1,0 +1,164 @@
+//! `GET /cluster/snapshot`: the asked node's snapshot as a file. It holds everything that the nodes agree
+//! on, the hashes of credentials too.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures::stream;
+use tokio::sync::OwnedSemaphorePermit;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::{Decision, Intent, Note};
+use wardmesh_store::rollups::Bundle;
+
+use super::members::built;
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::{Backup, Consistency};
+use crate::http::consistency::{RETRY, ReadParameters, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::query::exposures::aside;
+use crate::query::traffic::rebuilding;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(save))
+        .routes(routes!(save_rollups))
+        .routes(routes!(save_archive))
+}
+
+/// Download a snapshot for backup
+///
+/// Returns the latest snapshot of the node serving the request. With `min_index`, builds a new one
+/// if none includes that log index. Checksums in the file detect an incomplete download.
+#[utoipa::path(get, path = "/cluster/snapshot", tag = "cluster",
+    operation_id = "save",
+    params(ReadParameters),
+    responses((status = 200, body = String, content_type = "application/octet-stream"),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn save(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.read(&[])?;
+    api.freshen(&parameters, Consistency::Local).await?;
+    let index = parameters.read("min_index")?.unwrap_or(0);
+    let permit = api.scanner()?;
+    let backup = built(&api, api.backend.backup(index)).await?;
+    tell(api, asked.principal, "the agreed state");
+    Ok(download(backup, permit))
+}
+
+/// Download the traffic rollups for backup
+///
+/// Returns the rollups of the node serving the request, for all tenants, as one checksummed file.
+#[utoipa::path(get, path = "/cluster/rollups", tag = "cluster",
+    operation_id = "save_rollups",
+    params(ReadParameters),
+    responses((status = 200, body = String, content_type = "application/octet-stream"),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn save_rollups(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    if api.rollups()?.is_rebuilding() {
+        return Err(rebuilding());
+    }
+    let (permit, node, index) = (api.scanner()?, api.clone(), api.view(&asked).applied());
+    let cluster = api.view(&asked).cluster().ok_or_else(Problem::not_initialised)?;
+    let failed = |cause| {
+        Problem::new(&kinds::UNAVAILABLE, format!("The rollups cannot be written: {cause}."))
+    };
+    let bundle = aside(move || Bundle::of(node.rollups()?, cluster).map_err(failed)).await??;
+    tell(api, asked.principal, "the traffic rollups");
+    let length = bundle.length();
+    let file = Arc::new(move |buffer: &mut [u8], offset| bundle.read_at(buffer, offset));
+    Ok(download(Backup { index, length, file }, permit))
+}
+
+/// Download a file of the event archive for backup
+///
+/// Returns the oldest file with entries from `from` through `through` that the node serving the
+/// request has, for all tenants. The file states its own range and has checksums.
+#[utoipa::path(get, path = "/cluster/archive", tag = "cluster",
+    operation_id = "save_archive",
+    params(
+        ("from" = Option<u64>, Query, description = "First wanted log index; 0 by default."),
+        ("through" = Option<u64>, Query, description = "Last wanted log index. The node \
+            archives these entries if it has not yet, and answers 503 meanwhile."),
+        ReadParameters),
+    responses((status = 200, body = String, content_type = "application/octet-stream"),
+        (status = 204, description = "The archive has none of these entries."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn save_archive(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.read(&["from", "through"])?;
+    let (from, through) =
+        (parameters.read("from")?.unwrap_or(0), parameters.read::<u64>("through")?);
+    if through.is_some_and(|through| through < from) {
+        return Err(Problem::parameter("through", "must not be less than 'from'"));
+    }
+    api.freshen(&parameters, Consistency::Local).await?;
+    let (store, index) = (api.backend.store(), api.view(&asked).applied());
+    let later = |detail: String| Problem::new(&kinds::UNAVAILABLE, detail).retry_after(RETRY);
+    let found = store.and_then(|store| store.archive().file_from(from));
+    if let (None, Some(store), Some(through)) = (&found, store, through)
+        && store.history_from() <= through
+    {
+        store.want_archived(through.min(index));
+        return Err(later(format!("Log entry {from} is not archived yet.")));
+    }
+    let Some(found) = found.filter(|file| through.is_none_or(|last| file.first <= last)) else {
+        return Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()));
+    };
+    let permit = api.scanner()?;
+    let file = aside(move || File::open(found.path)).await?;
+    let file = file.map_err(|cause| later(format!("The archive file cannot be read: {cause}.")))?;
+    tell(
+        api,
+        asked.principal,
+        &format!("the archived entries {} to {}", found.first, found.through),
+    );
+    let file = Arc::new(move |buffer: &mut [u8], offset| file.read_at(buffer, offset));
+    Ok(download(Backup { index, length: found.bytes, file }, permit))
+}
+
+fn download(backup: Backup, permit: OwnedSemaphorePermit) -> Response {
+    let (index, length) = (backup.index, backup.length);
+    let mut response = Response::new(sent(backup, permit));
+    let kind = HeaderValue::from_static("application/octet-stream");
+    response.headers_mut().insert(header::CONTENT_TYPE, kind);
+    response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(length));
+    applied_at(index, response)
+}
+
+/// Has it remembered who takes all that the cluster knows, and waits for nobody: where a majority is lost, that is what has to be
+/// saved.
+fn tell(api: Api, principal: Principal, about: &str) {
+    let (what, about) = ("export".to_owned(), about.to_owned());
+    let intent = Intent::Note(Note { what, about, detail: String::new() });
+    let (tenant, by, reason) = (principal.tenant.clone(), principal.name.clone(), String::new());
+    let decision = Action::Decide(Decision { tenant, by, reason, intent });
+    tokio::spawn(async move {
+        if api.agree(&principal, decision).await.is_err() {
+            tracing::warn!(by = principal.name, "that the state was taken is not in the audit");
+        }
+    });
+}
+
+/// Reads the file as fast as it is taken.
+fn sent(backup: Backup, permit: OwnedSemaphorePermit) -> Body {
+    let begin = (Arc::new(backup), permit, 0);
+    Body::from_stream(stream::try_unfold(begin, |(backup, permit, offset)| async move {
+        if offset >= backup.length {
+            return Ok(None);
+        }
+        let reading = Arc::clone(&backup);
+        let part = tokio::task::spawn_blocking(move || reading.part(offset)).await;
+        let part = part.map_err(io::Error::other)??;
+        let next = offset + part.len() as u64;
+        Ok::<_, io::Error>(Some((part, (backup, permit, next))))
+    }))
+}

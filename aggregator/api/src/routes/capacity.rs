@@ -1,0 +1,58 @@
+//! `GET /capacity`: the fill of the cluster's bounded tables.
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::usage::Usage;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(capacity))
+}
+
+/// The fill of the cluster's bounded tables.
+#[derive(Debug, Serialize, ToSchema)]
+struct Capacity {
+    /// One entry for each table.
+    tables: Vec<TableUsage>,
+}
+
+/// The fill of one table.
+#[derive(Debug, Serialize, ToSchema)]
+struct TableUsage {
+    /// The table's contents, such as `findings`.
+    name: &'static str,
+    /// Entries that count towards the limit.
+    used: usize,
+    /// The limit.
+    limit: usize,
+    /// Whether at least 90% is used.
+    low: bool,
+}
+
+/// Get the fill of each bounded table
+#[utoipa::path(get, path = "/capacity", tag = "cluster",
+    operation_id = "get_capacity",
+    params(ReadParameters),
+    responses((status = 200, body = Capacity),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn capacity(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let view = |one: Usage| TableUsage {
+        name: one.name,
+        used: one.used,
+        limit: one.limit,
+        low: one.is_low(),
+    };
+    Ok(fresh
+        .one(state.applied(), Capacity { tables: state.usage().into_iter().map(view).collect() }))
+}

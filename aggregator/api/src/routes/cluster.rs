@@ -1,0 +1,292 @@
+//! `/cluster`: where this node and the others stand, the digest to compare them by, and the founding.
+//!
+//! Answers with what this node knows by itself unless more is asked for: it is read when things are
+//! broken.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::id::NodeId;
+use wardmesh_domain::state::digest::{DIGESTS_MAX, Digest};
+use wardmesh_domain::state::retired_nodes::RetiredNode;
+
+use crate::Api;
+use crate::backend::{ClusterStatus, Consistency, InitError, InitRequest, Member, MemberStatus};
+use crate::http::body::Body;
+use crate::http::consistency::{RETRY, ReadParameters};
+use crate::http::format::{hex, millis, time};
+use crate::http::page::{LIMIT_MAX, List, Page};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::query::view::View;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(cluster)).routes(routes!(members)).routes(routes!(init))
+}
+
+/// Cluster status as seen by one node.
+#[derive(Debug, Serialize, ToSchema)]
+struct ClusterView {
+    /// Cluster UUID; null before initialisation. Omitted with `digest_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster: Option<Option<String>>,
+    /// ID of the node serving the request.
+    node_id: NodeId,
+    /// ID of the current leader, if known.
+    leader: Option<NodeId>,
+    /// The Raft term.
+    term: u64,
+    /// Latest log index known to be committed. Omitted with `digest_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    committed: Option<u64>,
+    /// Latest log index applied on this node.
+    applied: u64,
+    /// Cluster members. Omitted with `digest_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    members: Option<Vec<MemberView>>,
+    /// Removed nodes, whose IDs cannot be reused. Omitted with `digest_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    retired: Option<Vec<RetiredView>>,
+    /// Digest of the replicated state.
+    digest: DigestView,
+}
+
+/// A node removed from the cluster.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = RetiredNode)]
+struct RetiredView {
+    /// Node ID.
+    id: NodeId,
+    /// Removal time.
+    at: String,
+}
+
+impl From<&RetiredNode> for RetiredView {
+    fn from(node: &RetiredNode) -> Self {
+        Self { id: node.id, at: time(node.at) }
+    }
+}
+
+/// Digest of the replicated state at a log index, equal on all nodes.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Digest)]
+struct DigestView {
+    /// The log index.
+    index: u64,
+    /// The sum of the keyed hashes of all entities: 16 hexadecimal digits.
+    value: String,
+}
+
+impl From<Digest> for DigestView {
+    fn from(digest: Digest) -> Self {
+        Self { index: digest.index, value: hex(digest.value) }
+    }
+}
+
+/// A cluster member.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Member)]
+pub(super) struct MemberView {
+    /// Node ID, never reused after removal.
+    id: NodeId,
+    /// Display name.
+    name: String,
+    /// Raft address, used by other nodes.
+    raft_address: String,
+    /// Ingest address, used by sensors.
+    ingest_address: String,
+    /// HTTP API address.
+    http_address: String,
+    /// Whether the node is a voter.
+    voter: bool,
+}
+
+impl From<Member> for MemberView {
+    fn from(member: Member) -> Self {
+        Self {
+            id: member.id,
+            name: member.name,
+            raft_address: member.raft_address,
+            ingest_address: member.ingest_address,
+            http_address: member.http_address,
+            voter: member.voter,
+        }
+    }
+}
+
+/// Get cluster status
+///
+/// With `digest_at`, returns only the fields needed to compare replicas.
+#[utoipa::path(get, path = "/cluster", tag = "cluster",
+    operation_id = "cluster",
+    params(
+        ("digest_at" = Option<String>, Query,
+            description = "A log index, or `latest`. Selects the latest digest at or before that \
+                index, which is equal on all nodes. A node retains its latest 1,024 digests."),
+        ReadParameters),
+    responses((status = 200, body = ClusterView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn cluster(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.read(&["digest_at"])?;
+    let wanted = parameters.one("digest_at")?;
+    let fresh = api.freshen(&parameters, Consistency::Local).await?;
+    let ClusterStatus { node_id, leader, term, committed, members, .. } = api.backend.status();
+    let state = api.view(&asked);
+    let digest = digest(&state, wanted)?.into();
+    let applied = state.applied();
+    let whole = wanted.is_none();
+    let view = ClusterView {
+        cluster: whole.then(|| state.cluster().map(|id| id.to_string())),
+        node_id,
+        leader,
+        term,
+        // Read before the state, which may have gone on since.
+        committed: whole.then(|| committed.max(applied)),
+        applied,
+        members: whole.then(|| members.into_iter().map(MemberView::from).collect()),
+        retired: whole.then(|| state.retired_nodes().map(RetiredView::from).collect()),
+        digest,
+    };
+    Ok(fresh.one(applied, view))
+}
+
+fn digest(state: &View<'_>, wanted: Option<&str>) -> Result<Digest, Problem> {
+    let Some(text) = wanted.filter(|text| *text != "latest") else { return Ok(state.digest()) };
+    let cause = "expected a log index or 'latest'";
+    let index = text.parse().map_err(|_| Problem::parameter("digest_at", cause))?;
+    state.digest_at(index).ok_or_else(|| {
+        let applied = state.applied();
+        let detail = format!(
+            "No digest for log index {index}: this node has applied {applied} and retains its \
+             latest {DIGESTS_MAX} digests."
+        );
+        let problem = Problem::new(&kinds::DIGEST_NOT_KEPT, detail).at("digest_at");
+        if index > applied {
+            problem.hint("Add min_index to wait for that index.")
+        } else {
+            problem
+        }
+    })
+}
+
+/// A cluster member and its replication progress.
+#[derive(Debug, Serialize, ToSchema)]
+struct MemberStatusView {
+    #[serde(flatten)]
+    member: MemberView,
+    /// Raft role: `leader`, `follower` or `learner`.
+    role: &'static str,
+    /// Latest log index known to be on the member; null if unknown.
+    matched: Option<u64>,
+    /// Number of entries behind the leader's commit index.
+    lag: Option<u64>,
+    /// Milliseconds since the last contact; null if the member is unreachable.
+    last_contact_ms: Option<u64>,
+    /// Software version.
+    version: Option<String>,
+    /// Clock offset from the node serving the request, in milliseconds; positive if ahead.
+    clock_offset_ms: Option<i64>,
+}
+
+impl MemberStatusView {
+    fn of(status: MemberStatus, committed: u64) -> Self {
+        let role = match (status.leads, status.member.voter) {
+            (true, _) => "leader",
+            (false, true) => "follower",
+            (false, false) => "learner",
+        };
+        Self {
+            member: status.member.into(),
+            role,
+            matched: status.matched,
+            lag: status.matched.map(|matched| committed.saturating_sub(matched)),
+            last_contact_ms: status.last_contact.map(millis),
+            version: status.version,
+            clock_offset_ms: status.clock_offset,
+        }
+    }
+}
+
+/// List cluster members and their replication status
+#[utoipa::path(get, path = "/cluster/members", tag = "cluster",
+    operation_id = "members",
+    params(ReadParameters),
+    responses((status = 200, body = List<MemberStatusView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn members(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    let committed = api.backend.status().committed;
+    let members = api.backend.members().await;
+    let views = members.into_iter().map(|member| MemberStatusView::of(member, committed)).collect();
+    let state = api.view(&asked);
+    let page = Page { next: None, limit: LIMIT_MAX };
+    Ok(fresh.list(&asked, views, page, fresh.meta(&state)))
+}
+
+/// Cluster initialisation settings.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+struct NewCluster {
+    /// Number of nodes that must be reachable before initialisation.
+    #[schema(example = 3)]
+    expect: Option<u32>,
+    /// Raft addresses (`host:port`) of all nodes, including this one; empty for this node alone.
+    seeds: Vec<String>,
+}
+
+/// A newly initialised cluster.
+#[derive(Serialize, ToSchema)]
+struct ClusterFounded {
+    /// Cluster UUID.
+    cluster: String,
+    /// Admin token, shown once and not stored; null if `http.admin_token` is configured.
+    admin_token: Option<String>,
+}
+
+/// What to do where a cluster is there and nobody has its admin token.
+const NO_TOKEN: &str = "If an earlier init ended without showing the admin token, send the same \
+    request to the same node before it restarts.";
+
+/// Initialise the cluster
+///
+/// Call once, on one node; a cluster never initialises itself. If no response arrives, it is safe
+/// to send the same request to the same node.
+#[utoipa::path(post, path = "/cluster/init", tag = "cluster",
+    operation_id = "init",
+    request_body = NewCluster,
+    responses((status = 201, body = ClusterFounded),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn init(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewCluster>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let request = InitRequest { expect: new.expect, seeds: new.seeds };
+    let founded = api.backend.initialise(request).await.map_err(|error| {
+        let detail = format!("{error}.");
+        match error {
+            InitError::Exists { .. } => {
+                Problem::new(&kinds::ALREADY_INITIALISED, detail).hint(NO_TOKEN)
+            }
+            InitError::Refused(_) => Problem::new(&kinds::REFUSED, detail),
+            InitError::Unknown(_) => {
+                let problem = Problem::new(&kinds::FOUNDING_UNKNOWN, detail).retry_after(RETRY);
+                problem.hint("Send the same request to this node again before it restarts.")
+            }
+            InitError::Unreachable(_) => {
+                Problem::new(&kinds::UNAVAILABLE, detail).retry_after(RETRY)
+            }
+        }
+    })?;
+    let (cluster, admin_token) = (founded.cluster.to_string(), founded.admin_token);
+    if let Err(problem) = api.note(&asked, "found", cluster.clone()).await {
+        tracing::warn!(?problem, "who founded the cluster is not in its audit");
+    }
+    let body = axum::Json(ClusterFounded { cluster, admin_token });
+    Ok((StatusCode::CREATED, body).into_response())
+}

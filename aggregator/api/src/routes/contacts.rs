@@ -1,0 +1,154 @@
+//! `/sites/{id}/contacts`: the desks that response cards name.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::contacts::{Contact, Team};
+use wardmesh_domain::state::intents::Intent;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::{Teams, not_among};
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::decided;
+use crate::query::view::View;
+
+/// Contacts of one site: as many as fit on a printed card.
+const CONTACTS_MAX: usize = 25;
+
+/// Characters of a name, phone number or e-mail address.
+const TEXT_MAX: usize = 120;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(get, set))
+}
+
+/// A desk or person to call. At least one of `phone` and `email` is required.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SiteContact {
+    /// Staff group.
+    #[schema(inline, value_type = Teams)]
+    role: String,
+    /// Name of the desk or person.
+    name: String,
+    /// Phone, extension or pager number.
+    phone: Option<String>,
+    /// E-mail address.
+    email: Option<String>,
+}
+
+/// All contacts of a site.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SiteContacts {
+    /// Site ID. Optional in a request, where it must match the path.
+    site: Option<String>,
+    /// At most 25 contacts, in calling order.
+    contacts: Vec<SiteContact>,
+}
+
+impl SiteContact {
+    fn of(contact: &Contact) -> Self {
+        let Contact { team, name, phone, email } = contact.clone();
+        Self { role: team.to_string(), name, phone, email }
+    }
+
+    pub(super) fn at_site(view: &View<'_>, id: &str) -> Result<Vec<Self>, Problem> {
+        let site = view.sites().find(|site| site.id.as_str() == id);
+        let site = site.ok_or_else(|| Problem::no_such("site", id))?;
+        Ok(view.contacts(site).iter().map(Self::of).collect())
+    }
+
+    fn validate(&self, position: usize) -> Result<Contact, Problem> {
+        let invalid = |member: &str, why: &str| {
+            Problem::field(&format!("/contacts/{position}/{member}"), why)
+        };
+        let text = |member: &str, text: Option<&str>| match text.unwrap_or_default().trim() {
+            "" => Ok(None),
+            text if text.chars().count() > TEXT_MAX || text.contains(char::is_control) => {
+                Err(invalid(
+                    member,
+                    &format!("'{member}' must be one line of at most {TEXT_MAX} characters"),
+                ))
+            }
+            text => Ok(Some(text.to_owned())),
+        };
+        let team = Team::ALL.iter().find(|team| team.as_str() == self.role);
+        let team = *team.ok_or_else(|| invalid("role", &not_among(&self.role, &Teams::words())))?;
+        let name = text("name", Some(&self.name))?
+            .ok_or_else(|| invalid("name", "a contact needs a name"))?;
+        match (text("phone", self.phone.as_deref())?, text("email", self.email.as_deref())?) {
+            (None, None) => Err(invalid(
+                "phone",
+                &format!("'{name}' needs a phone number or an e-mail address"),
+            )),
+            (_, Some(email)) if !is_email(&email) => {
+                Err(invalid("email", &format!("'{email}' is not an e-mail address")))
+            }
+            (phone, email) => Ok(Contact { team, name, phone, email }),
+        }
+    }
+}
+
+fn is_email(text: &str) -> bool {
+    let is_part = |part: &str| !part.is_empty() && !part.contains([' ', '@']);
+    text.split_once('@').is_some_and(|(user, host)| is_part(user) && is_part(host))
+}
+
+/// Get a site's contacts
+#[utoipa::path(get, path = "/sites/{id}/contacts", tag = "sites",
+    operation_id = "get_site_contacts",
+    params(("id" = String, Path, description = "Site ID."), ReadParameters),
+    responses((status = 200, body = SiteContacts),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn get(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    let contacts = SiteContact::at_site(&view, &id)?;
+    Ok(fresh.one(view.applied(), SiteContacts { site: Some(id), contacts }))
+}
+
+/// Replace a site's contacts
+#[utoipa::path(put, path = "/sites/{id}/contacts", tag = "sites",
+    operation_id = "set_site_contacts",
+    params(("id" = String, Path, description = "Site ID.")),
+    request_body = SiteContacts,
+    responses((status = 200, body = SiteContacts),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn set(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(new): Body<SiteContacts>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let site = id.parse().map_err(|_| Problem::no_such("site", &id))?;
+    if new.site.is_some_and(|named| named != id) {
+        return Err(Problem::field("/site", format!("'site' must be '{id}' or omitted")));
+    }
+    if new.contacts.len() > CONTACTS_MAX {
+        return Err(Problem::field(
+            "/contacts",
+            format!("a site has at most {CONTACTS_MAX} contacts"),
+        ));
+    }
+    let valid = new.contacts.iter().enumerate().map(|(position, one)| one.validate(position));
+    let valid = valid.collect::<Result<Vec<_>, _>>()?;
+    let contacts = valid.iter().map(SiteContact::of).collect();
+    let (receipt, index) =
+        api.decide(&asked, String::new(), Intent::SetContacts((site, valid))).await?;
+    decided(receipt, "site", &id)?;
+    Ok(applied_at(index, Json(SiteContacts { site: Some(id), contacts }).into_response()))
+}

@@ -1,0 +1,280 @@
+//! `/credentials` and `/whoami`: who may ask this API, and as whom one does.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::time::{Timestamp, span};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::credentials::{Credential, Grant, Role};
+use wardmesh_domain::state::intents::{Decision, Intent};
+
+use crate::Api;
+use crate::access::draw;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::{Roles, not_among};
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::format::{time, time_of};
+use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::parameters::Asked;
+use crate::http::permits::operations;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+
+/// How long a token holds where nobody says.
+const TTL_DEFAULT: &str = "90d";
+
+/// Days for which a token holds at most: what is never renewed is forgotten by all but who finds it.
+const TTL_DAYS_MAX: u64 = 3_660;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(whoami))
+        .routes(routes!(list, create))
+        .routes(routes!(revoke))
+}
+
+/// The authenticated caller.
+#[derive(Debug, Serialize, ToSchema)]
+struct WhoAmI {
+    /// Name recorded in the audit log; `host` for the node's own host.
+    name: String,
+    /// RBAC roles.
+    roles: Vec<&'static str>,
+    /// The caller's tenant.
+    tenant: String,
+    /// Site scope; null for all sites.
+    sites: Option<Vec<String>>,
+    /// Token expiry time; null if there is none.
+    until: Option<String>,
+    /// The operations that the roles and scope allow, such as `GET /api/v1/sites`.
+    operations: Vec<String>,
+}
+
+/// Get the caller's identity, roles and scope
+#[utoipa::path(get, path = "/whoami", tag = "access",
+    operation_id = "whoami",
+    params(ReadParameters),
+    responses((status = 200, body = WhoAmI),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn whoami(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    let who = &asked.principal;
+    let body = WhoAmI {
+        name: who.name.clone(),
+        roles: who.roles.iter().map(|role| role.as_str()).collect(),
+        tenant: who.tenant.to_string(),
+        sites: who.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
+        until: time_of(who.until),
+        operations: operations(who),
+    };
+    Ok(fresh.one(api.view(&asked).applied(), body))
+}
+
+/// Metadata of an API token, without the secret.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Credential)]
+struct CredentialView {
+    /// Credential ID.
+    #[schema(example = "crd_5feceb66ffc86f38")]
+    id: String,
+    /// Token status: `active`, `expired` or `revoked`.
+    state: &'static str,
+    /// Name of the token holder.
+    name: String,
+    /// RBAC role.
+    role: &'static str,
+    /// Tenant that the token can access.
+    tenant: String,
+    /// Site scope; empty for all sites.
+    sites: Vec<String>,
+    /// Expiry time.
+    until: String,
+    /// Time of last use, accurate to one hour.
+    used_at: Option<String>,
+    /// User who created the token.
+    by: String,
+    /// Creation time.
+    at: String,
+}
+
+impl CredentialView {
+    fn of(one: &Credential, now: Timestamp) -> Self {
+        let Credential { tenant, grant, by, at, revoked_at, used_at } = one;
+        Self {
+            id: format!("crd_{:016x}", grant.id()),
+            state: match (revoked_at, one.holds(now)) {
+                (Some(_), _) => "revoked",
+                (None, true) => "active",
+                (None, false) => "expired",
+            },
+            name: grant.name.clone(),
+            role: grant.role.as_str(),
+            tenant: tenant.to_string(),
+            sites: grant.sites.iter().map(ToString::to_string).collect(),
+            until: time(grant.until),
+            used_at: time_of(*used_at),
+            by: by.clone(),
+            at: time(*at),
+        }
+    }
+}
+
+/// List API tokens
+///
+/// Includes expired and revoked tokens. Cluster administrators see the tokens of all tenants.
+#[utoipa::path(get, path = "/credentials", tag = "access",
+    operation_id = "list_credentials",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<CredentialView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let after = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let taken = take(
+        state.credentials().filter(|one| after.is_none_or(|after| one.grant.id() > after)),
+        (paging.limit, usize::MAX),
+        |one| one.grant.id().to_be_bytes().to_vec(),
+        |_| true,
+        |one| CredentialView::of(one, state.at()),
+    );
+    let page = paging.page(taken.last, None, None);
+    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+}
+
+/// Settings of a new API token.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewCredential {
+    /// Name of the user or service, at most 128 bytes. Recorded in the audit log.
+    #[schema(example = "grafana")]
+    name: String,
+    /// RBAC role.
+    #[schema(value_type = Roles, inline)]
+    role: String,
+    /// Site scope. Defaults to the caller's scope.
+    #[serde(default)]
+    sites: Vec<String>,
+    /// Tenant. Defaults to the caller's; only cluster administrators may choose another.
+    #[serde(default)]
+    tenant: Option<String>,
+    /// Token lifetime. Defaults to 90 days.
+    #[serde(default)]
+    #[schema(example = "30d")]
+    ttl: Option<String>,
+}
+
+/// A new API token with its secret.
+#[derive(Serialize, ToSchema)]
+struct CredentialCreated {
+    /// Secret token, shown once and not stored.
+    token: String,
+    #[serde(flatten)]
+    credential: CredentialView,
+}
+
+/// Create an API token
+///
+/// The secret appears only in this response.
+#[utoipa::path(post, path = "/credentials", tag = "access",
+    operation_id = "create_credential",
+    request_body = NewCredential,
+    responses((status = 201, body = CredentialCreated),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn create(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewCredential>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let at = api.view(&asked).at();
+    let (tenant, mut grant) = read(&asked, new, at)?;
+    let token = draw("wmc_").map_err(|cause| Problem::new(&kinds::INTERNAL, cause))?;
+    grant.hash = Sha256::digest(&token).into();
+    let by = asked.principal.name.clone();
+    let credential = Credential {
+        tenant: tenant.clone(),
+        grant: grant.clone(),
+        by: by.clone(),
+        at,
+        revoked_at: None,
+        used_at: None,
+    };
+    let decision = Decision { tenant, by, reason: String::new(), intent: Intent::Grant(grant) };
+    let (receipt, index) = api.agree(&asked.principal, Action::Decide(decision)).await?;
+    decided(receipt, "site or tenant of credential", &credential.grant.name)?;
+    let body = CredentialCreated { token, credential: CredentialView::of(&credential, at) };
+    Ok(applied_at(index, (StatusCode::CREATED, Json(body)).into_response()))
+}
+
+fn read(asked: &Asked, new: NewCredential, now: Timestamp) -> Result<(TenantId, Grant), Problem> {
+    let name = new.name.trim().to_owned();
+    // Those are said of who has no token of this kind.
+    let is_taken = matches!(name.as_str(), "admin" | "host") || name.starts_with("oidc:");
+    if is_taken {
+        let cause = "the names 'admin' and 'host' and the prefix 'oidc:' are reserved";
+        return Err(Problem::field("/name", cause));
+    }
+    if !(1..=128).contains(&name.len()) {
+        return Err(Problem::field("/name", "'name' must be 1 to 128 bytes long"));
+    }
+    let role = Role::ALL.iter().find(|role| role.as_str() == new.role).copied();
+    let role =
+        role.ok_or_else(|| Problem::field("/role", not_among(&new.role, &Roles::words())))?;
+    let sites = new.sites.iter().map(|site| site.parse::<SiteId>()).collect::<Result<Vec<_>, _>>();
+    let mut sites = sites.map_err(|cause| Problem::field("/sites", cause))?;
+    if sites.is_empty() {
+        sites = asked.principal.sites.clone().unwrap_or_default();
+    }
+    sites.sort_unstable();
+    sites.dedup();
+    let tenant = new.tenant.map(|tenant| tenant.parse::<TenantId>()).transpose();
+    let tenant = tenant.map_err(|cause| Problem::field("/tenant", cause))?;
+    let ttl = span(new.ttl.as_deref().unwrap_or(TTL_DEFAULT));
+    let ttl = ttl.filter(|ttl| !ttl.is_zero() && ttl.as_secs() <= TTL_DAYS_MAX * 86_400);
+    let what =
+        format!("'ttl' must be a positive duration such as 12h or 30d, at most {TTL_DAYS_MAX}d");
+    let ttl = ttl.ok_or_else(|| Problem::field("/ttl", what))?;
+    let tenant = tenant.unwrap_or_else(|| asked.principal.tenant.clone());
+    Ok((tenant, Grant { hash: [0; 32], role, sites, name, until: now.plus(ttl) }))
+}
+
+/// Revoke an API token with immediate effect
+#[utoipa::path(delete, path = "/credentials/{id}", tag = "access",
+    operation_id = "revoke_credential",
+    params(("id" = String, Path, description = "Credential ID.")),
+    responses((status = 204, description = "The token is revoked."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn revoke(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let number = id.strip_prefix("crd_").filter(|digits| digits.len() == 16);
+    let number = number.and_then(|digits| u64::from_str_radix(digits, 16).ok());
+    let number = number.ok_or_else(|| {
+        Problem::parameter("id", "expected 'crd_' followed by 16 hexadecimal digits")
+    })?;
+    let whose = {
+        let state = api.view(&asked);
+        let known = state.credentials().find(|one| one.grant.id() == number);
+        known.map(|one| one.tenant.clone())
+    };
+    let tenant = whose.ok_or_else(|| Problem::no_such("credential", &id))?;
+    let (by, reason) = (asked.principal.name.clone(), String::new());
+    let decision = Decision { tenant, by, reason, intent: Intent::Rescind(number) };
+    let (receipt, index) = api.agree(&asked.principal, Action::Decide(decision)).await?;
+    decided(receipt, "credential", &id)?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

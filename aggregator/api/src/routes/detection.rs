@@ -1,0 +1,256 @@
+//! `/detection`: learning periods and authorised hosts.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::span;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::settings::{
+    Authorisation, DetectionSettings, HostRole, LearningPeriod,
+};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::{decided, reason};
+
+const LEARNING_MAX: Duration = Duration::from_hours(365 * 24);
+
+/// The shortest IPv4 and IPv6 prefixes. A wider one would switch detection off for whole departments.
+const LENGTH_MIN: (u8, u8) = (24, 64);
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(set_learning))
+        .routes(routes!(list, authorise))
+        .routes(routes!(revoke))
+}
+
+/// The site that a setting is for; `None` for all.
+fn scope(asked: &Asked, site: Option<&str>) -> Result<Option<SiteId>, Problem> {
+    if site.is_none() && asked.principal.sites.is_some() {
+        return Err(Problem::new(
+            &kinds::FORBIDDEN,
+            "The token is site-scoped, so 'site' is required.",
+        ));
+    }
+    site.map(|site| site.parse::<SiteId>().map_err(|cause| Problem::field("/site", cause)))
+        .transpose()
+}
+
+/// Commits an intent. `thing` and `id` name what may turn out not to exist.
+async fn commit(
+    api: &Api,
+    asked: &Asked,
+    why: &str,
+    intent: Intent,
+    (thing, id): (&str, String),
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let (receipt, index) = api.decide(asked, reason(why, false)?, intent).await?;
+    decided(receipt, thing, id)?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
+
+/// A learning period.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewLearningPeriod {
+    /// Site ID. Without it, the period applies to every site that has none of its own.
+    site: Option<String>,
+    /// A duration from `0s` to `365d`, or `null` for the default.
+    #[schema(example = "14d")]
+    period: Option<String>,
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+/// Set the learning period
+///
+/// The site list shows the period in effect at each site.
+#[utoipa::path(put, path = "/detection/learning-period", tag = "findings",
+    operation_id = "set_learning_period",
+    request_body = NewLearningPeriod,
+    responses((status = 204, description = "The period is set."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn set_learning(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewLearningPeriod>,
+) -> Result<Response, Problem> {
+    let read = |text: &str| {
+        let period = span(text).or((text == "0").then_some(Duration::ZERO));
+        let fault = || {
+            Problem::field(
+                "/period",
+                format!("'{text:.80}' is not a duration from 0s to 365d, such as 36h"),
+            )
+        };
+        period
+            .filter(|period| *period <= LEARNING_MAX)
+            .map(|period| period.as_secs())
+            .ok_or_else(fault)
+    };
+    let period = LearningPeriod {
+        site: scope(&asked, new.site.as_deref())?,
+        seconds: new.period.as_deref().map(read).transpose()?,
+    };
+    commit(
+        &api,
+        &asked,
+        &new.reason,
+        Intent::SetLearningPeriod(period),
+        ("site", new.site.unwrap_or_default()),
+    )
+    .await
+}
+
+/// A host and its role.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct HostAuthorisation {
+    /// Site ID. Without it, the address has the role at every site.
+    site: Option<String>,
+    /// An IP address, or a prefix no wider than /24 (IPv6: /64).
+    #[schema(example = "10.80.0.20")]
+    address: String,
+    /// `scanner`, `monitoring`, `proxy`, `dhcp-server`, `dns-server`, `router` or `pump-server`.
+    #[schema(example = "scanner")]
+    role: String,
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+impl HostAuthorisation {
+    fn read(&self, asked: &Asked) -> Result<Authorisation, Problem> {
+        let role =
+            HostRole::ALL.iter().find(|role| role.as_str() == self.role).ok_or_else(|| {
+                let all: Vec<_> = HostRole::ALL.iter().map(|role| role.as_str()).collect();
+                Problem::field(
+                    "/role",
+                    format!("'{:.80}' is not one of {}", self.role, all.join(", ")),
+                )
+            })?;
+        let fault =
+            |fault: &str| Problem::field("/address", format!("'{:.80}' {fault}", self.address));
+        let prefix =
+            self.address.parse::<IpAddr>().map(IpNet::from).or_else(|_| self.address.parse());
+        let prefix = prefix.map_err(|_| fault("is not an IP address or prefix"))?;
+        let least = if prefix.addr().is_ipv4() { LENGTH_MIN.0 } else { LENGTH_MIN.1 };
+        if prefix.prefix_len() < least {
+            return Err(fault(&format!("is wider than /{least}")));
+        }
+        if prefix != prefix.trunc() {
+            return Err(fault(&format!(
+                "has host bits set: give {} or {}",
+                prefix.addr(),
+                prefix.trunc()
+            )));
+        }
+        Ok(Authorisation { site: scope(asked, self.site.as_deref())?, role: *role, prefix })
+    }
+}
+
+/// Authorise a scanner or server
+///
+/// The acts that belong to its role raise only informational findings from now on.
+#[utoipa::path(post, path = "/detection/hosts", tag = "findings",
+    operation_id = "authorise_host",
+    request_body = HostAuthorisation,
+    responses((status = 204, description = "The host is authorised."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn authorise(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(host): Body<HostAuthorisation>,
+) -> Result<Response, Problem> {
+    let intent = Intent::AuthoriseHost(host.read(&asked)?);
+    commit(&api, &asked, &host.reason, intent, ("site", host.site.unwrap_or_default())).await
+}
+
+/// Revoke the authorisation of a host
+#[utoipa::path(post, path = "/detection/hosts/revoke", tag = "findings",
+    operation_id = "revoke_host",
+    request_body = HostAuthorisation,
+    responses((status = 204, description = "The authorisation is revoked."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn revoke(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(host): Body<HostAuthorisation>,
+) -> Result<Response, Problem> {
+    let intent = Intent::RevokeHost(host.read(&asked)?);
+    let name = format!(
+        "{} as {} at {}",
+        host.address,
+        host.role,
+        host.site.as_deref().unwrap_or("all sites")
+    );
+    commit(&api, &asked, &host.reason, intent, ("authorisation", name)).await
+}
+
+/// An authorised host.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = AuthorisedHost)]
+struct HostView {
+    /// Site ID; `null` for every site.
+    site: Option<String>,
+    /// Prefix in CIDR notation.
+    address: String,
+    /// The job that the host may do.
+    role: &'static str,
+    /// The user or token that authorised it.
+    by: String,
+    /// The reason given.
+    reason: String,
+}
+
+impl HostView {
+    fn key(&self) -> Vec<u8> {
+        format!("{} {} {}", self.site.as_deref().unwrap_or_default(), self.role, self.address)
+            .into_bytes()
+    }
+}
+
+/// List authorised hosts
+///
+/// Sorted by site, role and address. A site-scoped caller sees only the entries of its sites.
+#[utoipa::path(get, path = "/detection/hosts", tag = "findings",
+    operation_id = "list_authorised_hosts",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<HostView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let hosts = state.rows::<DetectionSettings>().flat_map(|settings| {
+        settings.hosts.iter().map(|host| HostView {
+            site: settings.site.as_ref().map(SiteId::to_string),
+            address: host.prefix.to_string(),
+            role: host.role.as_str(),
+            by: host.by.clone(),
+            reason: host.reason.clone(),
+        })
+    });
+    let mut hosts: Vec<_> = hosts.collect();
+    hosts.sort_by_cached_key(HostView::key);
+    let taken = paging.take(hosts.into_iter(), HostView::key, HostView::clone)?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}

@@ -1,0 +1,121 @@
+//! `/devices`: the inventory in the order of discovery, and why it says what it says.
+
+use std::borrow::Cow;
+use std::hash::BuildHasher;
+
+use axum::extract::{Path, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::devices::Device;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::conditional::Tag;
+use crate::http::consistency::ReadParameters;
+use crate::http::page::{LIMIT_MAX, List, Page};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::view::View;
+
+mod assembly;
+mod change;
+mod classification;
+mod facets;
+pub(super) mod filter;
+mod history;
+mod import;
+mod list;
+mod lists;
+mod lookup;
+mod reconciliation;
+mod row;
+mod view;
+
+use view::{DeviceDetail, EvidenceView};
+
+/// Devices looked at for one page without the index: a few milliseconds, during which the state is not changed.
+/// Filters that few match together give short pages.
+const LOOKS_MAX: usize = 10_000;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list::list))
+        .routes(routes!(list::counts))
+        .routes(routes!(facets::facets))
+        .routes(routes!(lookup::resolve))
+        .routes(routes!(lookup::classes))
+        .routes(routes!(one, change::change))
+        .routes(routes!(evidence))
+        .routes(routes!(classification::classification))
+        .routes(routes!(history::history))
+        .routes(routes!(assembly::merge))
+        .routes(routes!(assembly::split))
+        .routes(routes!(import::import))
+        .routes(routes!(lists::all))
+        .routes(routes!(lists::remove))
+        .routes(routes!(reconciliation::reconciliation))
+}
+
+/// Get a device
+///
+/// Includes site presence and services. The ID of a member of a merged device returns the merged
+/// device.
+#[utoipa::path(get, path = "/devices/{id}", tag = "devices",
+    operation_id = "get_device",
+    params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters,
+        ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
+    responses((status = 200, body = DeviceDetail, headers(("ETag" = String,
+            description = "Resource version: `\"<revision>-<hash>\"`."))),
+        (status = 304, description = "The cached copy is current."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let (detail, tag) = detail(&api, &asked, api.resolve_device(&asked, &id).await?).await?;
+    Ok(tag.on(fresh.one(api.view(&asked).applied(), detail), &headers))
+}
+
+/// List the evidence for a device's attributes
+///
+/// Sorted by field, then by descending weight.
+#[utoipa::path(get, path = "/devices/{id}/evidence", tag = "devices",
+    operation_id = "evidence",
+    params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
+    responses((status = 200, body = List<EvidenceView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn evidence(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let id = api.resolve_device(&asked, &id).await?;
+    let state = api.view(&asked);
+    let views = EvidenceView::all_of(&*find(&state, id)?);
+    let page = Page { next: None, limit: LIMIT_MAX };
+    Ok(fresh.list(&asked, views, page, fresh.meta(&state)))
+}
+
+/// A device with its parts; where the id is a part's, that of its whole.
+pub(super) fn find<'a>(state: &'a View<'_>, id: DeviceId) -> Result<Cow<'a, Device>, Problem> {
+    state.device(id).ok_or_else(|| Problem::no_such("device", id))
+}
+
+/// A device's details and their version.
+async fn detail(api: &Api, asked: &Asked, id: DeviceId) -> Result<(DeviceDetail, Tag), Problem> {
+    let assessor = api.assessor(&asked.principal).await?;
+    let state = api.view(asked);
+    let device = find(&state, id)?;
+    let detail =
+        assessor.scorer().assess(&device, None, |risk| DeviceDetail::of(&state, &device, risk));
+    let network = state.network_of(&device).map(|one| (one.prefix, &one.name, &one.zone));
+    let hash = state.hash_key().hash_one((state.hash_of(&device), network, &detail.risk));
+    Ok((detail, Tag { revision: device.revision, hash }))
+}

@@ -1,0 +1,120 @@
+//! `POST /devices/merge` and `/devices/{id}/split`: which devices are one, as people know better.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::merging::{Assembly, PARTS_MAX};
+
+use super::detail;
+use super::view::DeviceDetail;
+use crate::Api;
+use crate::http::body::Body;
+use crate::http::consistency::{WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::{decided, reason};
+
+/// Devices to merge.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct MergeRequest {
+    /// ID of the device that represents the merged device.
+    device: String,
+    /// IDs of the devices to merge into `device`, at most 32.
+    parts: Vec<String>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[schema(example = "Wired and wireless interface of one pump")]
+    reason: String,
+}
+
+/// Members to split from a merged device.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SplitRequest {
+    /// IDs of the members to split off; empty for all.
+    #[serde(default)]
+    parts: Vec<String>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    reason: String,
+}
+
+/// Merge devices
+///
+/// The original records are kept, so a split can undo the merge.
+#[utoipa::path(post, path = "/devices/merge", tag = "devices",
+    operation_id = "merge",
+    request_body = MergeRequest,
+    responses((status = 200, body = DeviceDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn merge(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(request): Body<MergeRequest>,
+) -> Result<Response, Problem> {
+    if request.parts.is_empty() {
+        return Err(Problem::field("/parts", "'parts' must list at least one device"));
+    }
+    let assembly = assembly(&api, &asked, &request.device, &request.parts).await?;
+    let why = reason(&request.reason, true)?;
+    carry_out(&api, &asked, (assembly.device, why), Intent::Merge(assembly)).await
+}
+
+/// Split members from a merged device
+///
+/// Later evidence does not merge them again.
+#[utoipa::path(post, path = "/devices/{id}/split", tag = "devices",
+    operation_id = "split",
+    request_body = SplitRequest,
+    params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
+    responses((status = 200, body = DeviceDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn split(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(request): Body<SplitRequest>,
+) -> Result<Response, Problem> {
+    let assembly = assembly(&api, &asked, &id, &request.parts).await?;
+    let why = reason(&request.reason, true)?;
+    carry_out(&api, &asked, (assembly.device, why), Intent::Split(assembly)).await
+}
+
+async fn assembly(
+    api: &Api,
+    asked: &Asked,
+    device: &str,
+    parts: &[String],
+) -> Result<Assembly, Problem> {
+    if parts.len() > PARTS_MAX {
+        return Err(Problem::field(
+            "/parts",
+            format!("'parts' must list at most {PARTS_MAX} devices"),
+        ));
+    }
+    let mut assembly =
+        Assembly { device: api.resolve_device(asked, device).await?, parts: Vec::new() };
+    for part in parts {
+        let id = api.resolve_device(asked, part).await?;
+        // The names of members resolve to their merged device.
+        let member = (id == assembly.device).then(|| api.view(asked).member_called(id, part));
+        assembly.parts.push(member.flatten().unwrap_or(id));
+    }
+    Ok(assembly)
+}
+
+async fn carry_out(
+    api: &Api,
+    asked: &Asked,
+    (id, why): (DeviceId, String),
+    intent: Intent,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let (receipt, index) = api.decide(asked, why, intent).await?;
+    decided(receipt, "device", id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(applied_at(index, Json(detail(api, asked, id).await?.0).into_response()))
+}

@@ -1,0 +1,187 @@
+//! `PATCH /devices/{id}`: what people say of a device, which no observation overwrites.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use wardmesh_domain::state::evidence::{Field, VALUE_LENGTH_MAX};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::labels::{CategoryLabel, Label, Speaker};
+use wardmesh_domain::state::profile::Category;
+
+use super::detail;
+use super::view::DeviceDetail;
+use crate::Api;
+use crate::http::body::{Body, Change, given, text};
+use crate::http::choices::{Categories, Criticalities, LifecycleLabels, not_among};
+use crate::http::conditional::expected;
+use crate::http::consistency::{WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::{decided, reason};
+
+/// Manual labels as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null` removes
+/// a label. Each label is at most 256 bytes.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct DeviceChange {
+    /// Display name.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "Pump 7, bed 3")]
+    name: Change<String>,
+    /// Responsible person or department.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "biomed")]
+    owner: Change<String>,
+    /// Physical location.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "ward 7, room 12")]
+    location: Change<String>,
+    /// Clinical care area.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "intensive care")]
+    care_area: Change<String>,
+    /// Assigned criticality: `low`, `medium`, `high` or `critical`.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<Criticalities>, inline)]
+    criticality: Change<String>,
+    /// Whether the device is labelled as life-support equipment.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<bool>)]
+    life_support: Change<bool>,
+    /// Device class, overriding automatic classification.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "infusion-pump")]
+    class: Change<String>,
+    /// Manufacturer.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    vendor: Change<String>,
+    /// Model name.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    model: Change<String>,
+    /// Serial number.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    serial: Change<String>,
+    /// Category: `medical`, `it`, `network`, `building` or `personal`. Requires apply version 2.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<Categories>, inline)]
+    category: Change<String>,
+    /// Operating system.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    os: Change<String>,
+    /// Firmware version.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    firmware: Change<String>,
+    /// Hospital asset tag.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    asset_tag: Change<String>,
+    /// Lifecycle stage; `null` resets to `discovered`.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<LifecycleLabels>, inline)]
+    lifecycle: Change<String>,
+    /// Reason for the audit log, at most 1,000 bytes. Do not include patient names.
+    #[serde(default)]
+    reason: String,
+}
+
+impl DeviceChange {
+    fn category(&self) -> Result<Change<Category>, Problem> {
+        let Some(name) = &self.category else { return Ok(None) };
+        let read = |name| {
+            Category::named(name)
+                .ok_or_else(|| Problem::field("/category", not_among(name, &Categories::words())))
+        };
+        name.as_deref().filter(|name| !name.is_empty()).map(read).transpose().map(Some)
+    }
+
+    /// Each field that is named with its value, empty where it is taken back.
+    fn values(self) -> Result<Vec<(Field, String)>, Problem> {
+        let (criticality, lifecycle) = (Criticalities::words(), LifecycleLabels::words());
+        let life_support = self
+            .life_support
+            .map(|value| value.map(|supports| if supports { "yes" } else { "no" }.to_owned()));
+        let members = [
+            (Field::Name, self.name, &[][..]),
+            (Field::Owner, self.owner, &[]),
+            (Field::Location, self.location, &[]),
+            (Field::CareArea, self.care_area, &[]),
+            (Field::Criticality, self.criticality, &criticality),
+            (Field::LifeSupport, life_support, &[]),
+            (Field::Class, self.class, &[]),
+            (Field::Vendor, self.vendor, &[]),
+            (Field::Model, self.model, &[]),
+            (Field::Serial, self.serial, &[]),
+            (Field::Platform, self.os, &[]),
+            (Field::Software, self.firmware, &[]),
+            (Field::AssetTag, self.asset_tag, &[]),
+            (Field::Lifecycle, self.lifecycle, &lifecycle),
+        ];
+        let mut values = Vec::new();
+        for (field, value, known) in members {
+            let pointer = match field {
+                Field::Platform => "/os".to_owned(),
+                Field::Software => "/firmware".to_owned(),
+                _ => format!("/{field}"),
+            };
+            let Some(value) = text(&pointer, value, VALUE_LENGTH_MAX)? else { continue };
+            if !known.is_empty() && !value.is_empty() && !known.contains(&value.as_str()) {
+                return Err(Problem::field(&pointer, not_among(&value, known)));
+            }
+            values.push((field, value));
+        }
+        Ok(values)
+    }
+}
+
+/// Set manual labels on a device
+///
+/// Manual labels override observed values and are never overwritten by them.
+#[utoipa::path(patch, path = "/devices/{id}", tag = "devices",
+    operation_id = "update_device",
+    request_body(content(
+        (DeviceChange = "application/json"), (DeviceChange = "application/merge-patch+json"))),
+    params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
+        ("If-Match" = String, Header, description = "The device's ETag, a quoted revision, or \
+            `*` for any. Only the revision is compared, which counts manual changes.")),
+    responses((status = 200, body = DeviceDetail, headers(("ETag" = String,
+            description = "Version of the returned resource."))),
+        (status = 412, body = ProblemBody, content_type = "application/problem+json",
+            description = "`stale`: the resource has changed; `revision` has the current revision."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn change(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    asked: Asked,
+    Body(change): Body<DeviceChange>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let (device, expected) = (api.resolve_device(&asked, &id).await?, expected(&headers)?);
+    let why = reason(&change.reason, false)?;
+    let (category, values) = (change.category()?, change.values()?);
+    if values.is_empty() && category.is_none() {
+        return Err(Problem::new(
+            &kinds::INVALID_BODY,
+            "The request body must set or remove at least one label.",
+        ));
+    }
+    let label = Label { device, expected, speaker: Speaker::People, values };
+    let intent = match category {
+        Some(category) => Intent::Categorise(CategoryLabel { label, category }),
+        None => Intent::Label(label),
+    };
+    let (receipt, index) = api.decide(&asked, why, intent).await?;
+    decided(receipt, "device", &id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let (detail, tag) = detail(&api, &asked, device).await?;
+    // If-None-Match is for reads (RFC 9110 section 13.1.2).
+    Ok(applied_at(index, tag.on(Json(detail).into_response(), &HeaderMap::new())))
+}

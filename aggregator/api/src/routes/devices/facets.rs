@@ -1,0 +1,101 @@
+//! `GET /devices/facets`: several independent counts in one pass over the search index.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::search::{Attribute, Breakdown};
+use wardmesh_store::rollups::DAY;
+
+use super::filter::{self, FilterParameters};
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::choices::DeviceAttributes;
+use crate::http::consistency::ReadParameters;
+use crate::http::page::Paging;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::search::Query;
+
+/// Counts of the devices that pass the filters.
+#[derive(Serialize, ToSchema)]
+struct DeviceFacets {
+    /// Number of devices.
+    total: usize,
+    /// Number of devices first seen in the last 24 hours.
+    new: usize,
+    /// Number of devices whose operating system is past its end of life.
+    end_of_life: usize,
+    /// The values of each requested attribute.
+    facets: BTreeMap<String, DeviceFacet>,
+}
+
+/// The values of one attribute.
+#[derive(Serialize, ToSchema)]
+struct DeviceFacet {
+    /// The most frequent values.
+    values: Vec<DeviceFacetValue>,
+    /// Number of values beyond `limit`.
+    more: usize,
+}
+
+/// The devices that share a value.
+#[derive(Serialize, ToSchema)]
+struct DeviceFacetValue {
+    /// The value; null for devices without one.
+    value: Option<String>,
+    /// Number of devices.
+    count: u64,
+    /// Highest risk score among them.
+    max_risk: u8,
+}
+
+impl DeviceFacets {
+    fn of(breakdown: Breakdown<'_>, names: &[&str], limit: usize) -> Self {
+        let Breakdown { total, new, end_of_life, facets } = breakdown;
+        let facets = names.iter().zip(facets).map(|(name, all)| {
+            let values = all.iter().take(limit).map(|(value, tally)| DeviceFacetValue {
+                value: (!value.is_empty()).then(|| (*value).to_owned()),
+                count: tally.count,
+                max_risk: tally.max_score,
+            });
+            let facet =
+                DeviceFacet { values: values.collect(), more: all.len().saturating_sub(limit) };
+            ((*name).to_owned(), facet)
+        });
+        Self { total, new, end_of_life, facets: facets.collect() }
+    }
+}
+
+/// Count devices under each of several attributes
+///
+/// An attribute's counts ignore the filter on that attribute.
+#[utoipa::path(get, path = "/devices/facets", tag = "devices",
+    operation_id = "get_device_facets",
+    params(("facet" = inline(Option<Vec<DeviceAttributes>>), Query, description = "Attributes to count by."),
+        ("limit" = Option<u32>, Query, description = "Values for each attribute, from 1 to 1,000 (default 100)."),
+        FilterParameters, ReadParameters),
+    responses((status = 200, body = DeviceFacets),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn facets(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.read(&filter::names(&["facet", "limit"]))?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let wanted = parameters.all_of("facet", &DeviceAttributes::words())?;
+    let (by, names): (Vec<_>, Vec<_>) =
+        Attribute::ALL.into_iter().filter(|one| wanted.contains(&one.1)).unzip();
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let now = api.view(&asked).at();
+    let mut query = Query { filter: filter::read(&parameters, &paging, now)?, ..Query::default() };
+    query.filter.external.get_or_insert(false);
+    let counting = api.search(&asked.principal, query, move |_, inventory, query| {
+        DeviceFacets::of(
+            inventory.index.breakdown(&query.filter, &by, now.minus(DAY)),
+            &names,
+            paging.limit,
+        )
+    });
+    let body = counting.await?;
+    Ok(fresh.one(api.view(&asked).applied(), body))
+}

@@ -1,0 +1,161 @@
+//! The query parameters that select devices, for the list, the counts and the risk ranking.
+
+use std::net::IpAddr;
+use std::ops::RangeInclusive;
+
+use ipnet::IpNet;
+use utoipa::IntoParams;
+use wardmesh_analysis::risk::LEVELS;
+use wardmesh_analysis::search::{Attribute, Filter, Test};
+use wardmesh_common::id::SiteId;
+use wardmesh_common::net::MacAddress;
+use wardmesh_common::time::Timestamp;
+
+use crate::http::choices::{Categories, Criticalities, Lifecycles};
+use crate::http::page::Paging;
+use crate::http::parameters::{Asked, Parameters};
+use crate::http::problem::Problem;
+
+const SEARCH_BYTES_MAX: usize = 256;
+
+/// Device filters.
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "describes what `read` takes")]
+pub(crate) struct FilterParameters {
+    /// Search for any part of a name, address, serial number, asset tag, AE title, vendor, model, class,
+    /// operating system or location (case-insensitive, at most 256 bytes).
+    q: Option<String>,
+    /// Filter by site.
+    site: Option<Vec<String>>,
+    /// Filter by device class, or `unknown` for none.
+    class: Option<Vec<String>>,
+    /// Filter by vendor (case-insensitive).
+    vendor: Option<Vec<String>>,
+    /// Filter by model (case-insensitive).
+    model: Option<Vec<String>>,
+    /// Filter by category.
+    #[param(inline)]
+    category: Option<Vec<Categories>>,
+    /// Filter by operating system or its first words: `Windows` matches `Windows XP`.
+    os: Option<Vec<String>>,
+    /// Filter by firmware version.
+    firmware: Option<Vec<String>>,
+    /// Filter by serial number.
+    serial: Option<Vec<String>>,
+    /// Filter by asset tag.
+    asset_tag: Option<Vec<String>>,
+    /// Filter by display name.
+    name: Option<Vec<String>>,
+    /// Filter by host name, with or without its domain.
+    hostname: Option<Vec<String>>,
+    /// Filter by MAC address.
+    mac: Option<Vec<String>>,
+    /// Filter by observed IP address or subnet.
+    ip: Option<Vec<String>>,
+    /// Filter by subnet, such as `10.20.1.0/24`.
+    subnet: Option<Vec<String>>,
+    /// Filter by observed VLAN ID, or else that of the device's network.
+    vlan: Option<Vec<u16>>,
+    /// Filter by the zone of the device's network.
+    zone: Option<Vec<String>>,
+    /// Filter by location.
+    location: Option<Vec<String>>,
+    /// Filter by owner.
+    owner: Option<Vec<String>>,
+    /// Filter by assigned criticality.
+    #[param(inline)]
+    criticality: Option<Vec<Criticalities>>,
+    /// Filter by lifecycle stage.
+    #[param(inline)]
+    lifecycle: Option<Vec<Lifecycles>>,
+    /// Filter by risk: a minimum score, a range such as `20-60`, or a level such as `high`.
+    risk: Option<Vec<String>>,
+    /// Only devices whose operating system is past its end of life, or none of them.
+    end_of_life: Option<bool>,
+    /// Only devices seen at or after this time: RFC 3339, or relative such as `-24h`.
+    seen_since: Option<String>,
+    /// Only external hosts, or none of them. By default only the device list includes them.
+    external: Option<bool>,
+}
+
+/// The parameters of a list that takes the filters and some of its own.
+pub(crate) fn parameters<'a>(asked: &'a Asked, own: &[&str]) -> Result<Parameters<'a>, Problem> {
+    asked.list(&names(own))
+}
+
+/// The names of the filters, followed by `own`.
+pub(super) fn names<'a>(own: &[&'a str]) -> Vec<&'a str> {
+    let others = ["q", "end_of_life", "seen_since", "external"];
+    [Attribute::ALL.map(|one| one.1).as_slice(), &others, own].concat()
+}
+
+pub(crate) fn read(
+    parameters: &Parameters<'_>,
+    paging: &Paging,
+    now: Timestamp,
+) -> Result<Filter, Problem> {
+    parameters.all_read::<SiteId>("site")?;
+    parameters.all_of("category", &Categories::words())?;
+    parameters.all_of("criticality", &Criticalities::words())?;
+    parameters.all_of("lifecycle", &Lifecycles::words())?;
+    let search = parameters.one("q")?.map(str::trim).filter(|text| !text.is_empty());
+    if search.is_some_and(|text| text.len() > SEARCH_BYTES_MAX) {
+        return Err(Problem::parameter("q", format!("must have at most {SEARCH_BYTES_MAX} bytes")));
+    }
+    let mut conditions = Vec::new();
+    for (attribute, name) in Attribute::ALL.into_iter().filter(|one| one.0 != Attribute::Risk) {
+        let tests = parameters.all(name).map(|value| test(attribute, value.trim()));
+        let tests: Vec<_> =
+            tests.collect::<Result<_, _>>().map_err(|cause| Problem::parameter(name, cause))?;
+        let tested = if attribute == Attribute::Subnet { Attribute::Ip } else { attribute };
+        conditions.extend((!tests.is_empty()).then_some((tested, tests)));
+    }
+    let seen_since = parameters.time("seen_since", now)?;
+    Ok(Filter {
+        search: search.map(str::to_owned),
+        conditions,
+        scores: parameters.all("risk").map(scores).collect::<Result<_, _>>()?,
+        end_of_life: parameters.read("end_of_life")?,
+        external: parameters.read("external")?,
+        seen_since: paging.cursor.as_ref().map_or(seen_since, |cursor| cursor.since),
+        with_unseen: false,
+        without_seen: false,
+    })
+}
+
+fn test(attribute: Attribute, value: &str) -> Result<Test, String> {
+    let invalid = |expected| format!("'{value:.80}' is not {expected}");
+    Ok(match attribute {
+        Attribute::Ip | Attribute::Subnet => {
+            let subnet =
+                value.parse().ok().or_else(|| value.parse::<IpAddr>().ok().map(IpNet::from));
+            Test::Within(
+                subnet.ok_or_else(|| invalid("an IP address or a subnet such as 10.20.1.0/24"))?,
+            )
+        }
+        Attribute::Mac => {
+            Test::Is(value.parse::<MacAddress>().map_err(|cause| cause.to_string())?.to_string())
+        }
+        Attribute::Vlan => {
+            let id = value.parse::<u16>().ok().filter(|id| *id < 4_096);
+            Test::Is(id.ok_or_else(|| invalid("a VLAN ID from 0 to 4095"))?.to_string())
+        }
+        Attribute::Os => Test::StartsWithWords(value.to_owned()),
+        Attribute::Hostname => Test::IsHost(value.to_owned()),
+        _ => Test::Is(value.to_owned()),
+    })
+}
+
+fn scores(text: &str) -> Result<RangeInclusive<u8>, Problem> {
+    let level = LEVELS.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(text));
+    let (least, most) = text.split_once('-').unwrap_or((text, "100"));
+    let range = level.map(|one| one.1).or_else(|| Some(least.parse().ok()?..=most.parse().ok()?));
+    range.filter(|range| !range.is_empty() && *range.end() <= 100).ok_or_else(|| {
+        let levels = LEVELS.map(|one| one.0).join(", ");
+        let cause = format!(
+            "'{text:.80}' is not a score from 0 to 100, a range such as 20-60 or a level ({levels})"
+        );
+        Problem::parameter("risk", cause)
+    })
+}

@@ -1,0 +1,121 @@
+//! `GET /devices/{id}/history`: what became known of a device, who said or decided what, and what was found.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::devices::Device;
+
+use super::find;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::moment;
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::view::View;
+
+/// An entry in a device's history.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DeviceChanged)]
+pub(super) struct ChangeView {
+    /// Time of the change.
+    #[serde(serialize_with = "moment")]
+    #[schema(value_type = String)]
+    at: Timestamp,
+    /// Change type: an evidence field such as `class`; `site`, `ip`, `service` or `finding`; or a
+    /// user action (`label`, `merge`, `split`).
+    what: String,
+    /// New value.
+    value: String,
+    /// Source attribute or finding ID.
+    source: Option<String>,
+    /// Site of the observation.
+    site: Option<String>,
+    /// User who made the change.
+    by: Option<String>,
+    /// Reason given by the user.
+    reason: Option<String>,
+}
+
+/// List a device's history
+///
+/// Returns observed changes, user actions and findings, newest first.
+#[utoipa::path(get, path = "/devices/{id}/history", tag = "devices",
+    operation_id = "history",
+    params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
+        FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<ChangeView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn history(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let id = api.resolve_device(&asked, &id).await?;
+    let state = api.view(&asked);
+    let device = find(&state, id)?;
+    let mut changes = observed(&device);
+    changes.extend(decided(&state, &device));
+    changes.extend(found(&state, &device));
+    changes.sort_by_key(|change| std::cmp::Reverse(change.at));
+    // Changes have no id: the key is the time, newest first, and the position among equal times.
+    let rows =
+        changes.chunk_by(|one, other| one.at == other.at).flat_map(|same| (0_u128..).zip(same));
+    let taken = paging.take(
+        rows,
+        |(position, change)| (u128::from(!change.at.as_nanos()) << 64 | position).to_be_bytes(),
+        |(_, change)| *change,
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+fn observed(device: &Device) -> Vec<ChangeView> {
+    let changes = device.history().into_iter().map(|change| ChangeView {
+        at: change.at,
+        what: change.what.to_owned(),
+        value: change.value.into_owned(),
+        source: change.source.map(str::to_owned),
+        site: change.site.map(ToString::to_string),
+        by: None,
+        reason: None,
+    });
+    changes.collect()
+}
+
+/// What people did to it or to one of its parts.
+fn decided(state: &View<'_>, device: &Device) -> Vec<ChangeView> {
+    let ids = std::iter::once(device.id).chain(state.parts_of(device));
+    let ids: Vec<_> = ids.map(|id| id.to_string()).collect();
+    let deeds = state.deeds(None).filter(|deed| ids.contains(&deed.about));
+    let changes = deeds.map(|deed| ChangeView {
+        at: deed.at,
+        what: deed.what.clone(),
+        value: deed.detail.clone(),
+        source: None,
+        site: None,
+        by: Some(deed.by.clone()),
+        reason: Some(deed.reason.clone()).filter(|reason| !reason.is_empty()),
+    });
+    changes.collect()
+}
+
+fn found(state: &View<'_>, device: &Device) -> Vec<ChangeView> {
+    let findings = state.findings();
+    let findings = findings.filter(|finding| state.affects(finding, device.id));
+    let changes = findings.map(|finding| ChangeView {
+        at: finding.raised_at,
+        what: "finding".to_owned(),
+        value: finding.title.clone(),
+        source: Some(finding.id.to_string()),
+        site: None,
+        by: None,
+        reason: None,
+    });
+    changes.collect()
+}

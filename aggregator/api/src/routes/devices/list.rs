@@ -1,0 +1,154 @@
+//! `GET /devices` and `GET /devices/counts`.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::risk::Risk;
+use wardmesh_analysis::search::{Attribute, Order, Position};
+use wardmesh_domain::state::devices::Device;
+
+use super::LOOKS_MAX;
+use super::filter::{self, FilterParameters};
+use super::row::{DeviceRow, ROW_LENGTH_MAX};
+use super::view::DeviceDetail;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::choices::{DeviceAttributes, Expansions};
+use crate::http::consistency::ReadParameters;
+use crate::http::page::{List, PageParameters, Paging, Rows, take};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::search::Query;
+use crate::query::view::{Row, View};
+
+/// Attributes of one count. Those with several values multiply.
+const GROUPS_MAX: usize = 4;
+
+/// List and search devices
+///
+/// Values of a repeated filter combine with OR, different filters with AND.
+#[utoipa::path(get, path = "/devices", tag = "devices",
+    operation_id = "list_devices",
+    params(FilterParameters,
+        ("sort" = Option<String>, Query, description = "A filter's name, `first_seen` or `last_seen`, \
+            with an optional `:asc`, `:desc` or leading `-`. Only `risk` descends by default. \
+            Without it, devices are in discovery order."),
+        ("expand" = inline(Option<Expansions>), Query,
+            description = "Return each device as `GET /devices/{id}` does."),
+        ("at" = Option<String>, Query,
+            description = "Return the inventory as of this time, as far as history is retained. \
+                Risk uses today's advisories and findings."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<DeviceRow>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = filter::parameters(&asked, &["sort", "expand", "at"])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let (after, limit) = (paging.after(Position::from_bytes)?, paging.limit);
+    let is_detailed = !parameters.all_of("expand", &Expansions::words())?.is_empty();
+    let order: Order = parameters.read("sort")?.unwrap_or_default();
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let now = api.view(&asked).at();
+    let (filter, at) = (filter::read(&parameters, &paging, now)?, parameters.time("at", now)?);
+    let (since, mut rows) = (filter.seen_since, Rows::with_room(limit * 2 * ROW_LENGTH_MAX));
+    let write =
+        move |rows: &mut Rows, view: &View<'_>, device: &Device, risk: &Risk<'_>| match is_detailed
+        {
+            true => rows.push(&DeviceDetail::of(view, device, risk)),
+            false => rows.push(&DeviceRow::of(device, view.network_of(device), risk.into())),
+        };
+    // Pages in discovery order that the facets can serve need no index.
+    // They describe whole devices, so they narrow nothing for a site-scoped caller.
+    let is_served = asked.principal.sites.is_none() || filter.conditions.is_empty() || at.is_some();
+    let facets = filter.facets().filter(|_| is_served && order == Order::default());
+    let (rows, last, meta) = if let Some(groups) = facets {
+        let assessor = api.assessor(&asked.principal).await?;
+        let (view, mut scorer) = (api.view(&asked), assessor.scorer());
+        // The facets know only the present.
+        let devices = view
+            .devices(after.map(|after| after.1), at.map_or_else(|| groups.clone(), |_| Vec::new()));
+        let devices = devices.map(|row| at.into_iter().fold(row, Row::then));
+        let matches =
+            |row: &Row<'_>| row.device.as_ref().is_some_and(|one| filter.accepts(&groups, one));
+        let show = |row: &Row<'_>| {
+            if let Some(device) = &row.device {
+                scorer.assess(device, None, |risk| write(&mut rows, &view, device, risk));
+            }
+        };
+        let key = |row: &Row<'_>| row.id.0.0.to_be_bytes().to_vec();
+        let last = take(devices, (limit, LOOKS_MAX), key, matches, show).last;
+        (rows, last, fresh.meta(&view))
+    } else {
+        let meta = fresh.meta(&api.view(&asked));
+        let found = api.search(
+            &asked.principal,
+            Query { filter, order, at },
+            move |api, inventory, query| {
+                let (ids, last) = inventory.index.select(&query.filter).page(order, after, limit);
+                inventory
+                    .show(api, &ids, |view, device, risk| write(&mut rows, view, device, risk));
+                (rows, last.map(Position::to_bytes), meta)
+            },
+        );
+        found.await?
+    };
+    fresh.list_of(&asked, rows, &paging.page(last, since, None), &meta)
+}
+
+/// The devices that share some values.
+#[derive(Serialize, ToSchema)]
+struct DeviceCount {
+    /// The value of each `by` attribute; null for devices without one.
+    values: BTreeMap<String, Option<String>>,
+    /// Number of devices.
+    count: u64,
+    /// Highest risk score among them.
+    max_risk: u8,
+}
+
+/// Count devices by their attributes
+///
+/// Largest group first. A device with several sites, addresses or VLANs counts under each.
+#[utoipa::path(get, path = "/devices/counts", tag = "devices",
+    operation_id = "count_devices",
+    params(("by" = inline(Option<Vec<DeviceAttributes>>), Query,
+            description = "Up to four attributes to group by. Without any, one row has the total."),
+        FilterParameters, PageParameters, ReadParameters),
+    responses((status = 200, body = List<DeviceCount>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn counts(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = filter::parameters(&asked, &["by"])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let names = parameters.all_of("by", &DeviceAttributes::words())?;
+    let (by, names): (Vec<_>, Vec<_>) =
+        Attribute::ALL.into_iter().filter(|one| names.contains(&one.1)).unzip();
+    if by.len() > GROUPS_MAX {
+        return Err(Problem::parameter("by", format!("takes at most {GROUPS_MAX} attributes")));
+    }
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let mut filter = filter::read(&parameters, &paging, api.view(&asked).at())?;
+    filter.external.get_or_insert(false);
+    let counted = api.search(
+        &asked.principal,
+        Query { filter, ..Query::default() },
+        move |_, inventory, query| {
+            let groups = (0_u64..).zip(inventory.index.select(&query.filter).counts(&by));
+            let taken = paging.take(
+                groups,
+                |(rank, _)| rank.to_be_bytes(),
+                |(_, (values, tally))| {
+                    let values =
+                        values.iter().map(|value| (!value.is_empty()).then(|| (*value).to_owned()));
+                    let values = names.iter().map(|name| (*name).to_owned()).zip(values).collect();
+                    DeviceCount { values, count: tally.count, max_risk: tally.max_score }
+                },
+            );
+            taken.map(|taken| (taken.items, paging.page(taken.last, query.filter.seen_since, None)))
+        },
+    );
+    let (rows, page) = counted.await??;
+    Ok(fresh.list(&asked, rows, page, fresh.meta(&api.view(&asked))))
+}

@@ -1,0 +1,131 @@
+//! `/devices/lists`: the stored equipment lists, and committing changes to them.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::cmms::import::Plan;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::cmms::{List as Stored, ListChange, Lists};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::{Decision, Intent};
+
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Consistency;
+use crate::http::consistency::{RETRY, ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::exposures::aside;
+
+/// Retries for all parts of one import, enough to outlast a change of leader.
+const TRIES: u32 = 30;
+
+/// An imported equipment list.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct EquipmentList {
+    /// `default`, a given name, `site:SITE` or `site:SITE:NAME`.
+    name: String,
+    /// The site that it was imported for.
+    site: Option<String>,
+    /// Number of entries.
+    entries: u64,
+    /// Number of entries matched to a device.
+    matched: u64,
+    /// Time of the latest import that changed it.
+    changed_at: String,
+}
+
+/// List equipment lists
+///
+/// Sorted by name. Empty at apply version 1.
+#[utoipa::path(get, path = "/devices/lists", tag = "devices",
+    operation_id = "list_equipment_lists",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<EquipmentList>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn all(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let view = |list: &&Stored| EquipmentList {
+        name: list.name.clone(),
+        site: list.site.as_ref().map(ToString::to_string),
+        entries: list.entries,
+        matched: list.matched,
+        changed_at: time(list.changed_at),
+    };
+    let taken = paging.take(state.rows::<Stored>(), |list| list.name.as_bytes().to_vec(), view)?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+/// Delete an equipment list
+///
+/// Devices keep their labels. Returns 409 at apply version 1.
+#[utoipa::path(delete, path = "/devices/lists/{name}", tag = "devices",
+    operation_id = "delete_equipment_list",
+    params(("name" = String, Path, description = "Name of the list.")),
+    responses((status = 204, description = "The list was deleted."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn remove(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let current = api.backend.ready_to_read(Consistency::Linearizable).await;
+    current.map_err(|cause| api.unready(&cause))?;
+    api.check_version(&asked, Intent::ChangeList(ListChange::default()))?;
+    let (lists, tenant, name) =
+        (api.view(&asked).lists(), asked.principal.tenant.clone(), name.to_lowercase());
+    lists.list(&tenant, &name).ok_or_else(|| Problem::no_such("list", format!("{name:.160}")))?;
+    let intents = aside(move || {
+        Plan::removal(&lists, &tenant, &name).intents(&template(&lists, &tenant, &name), 0)
+    })
+    .await?;
+    Ok(applied_at(commit(&api, &asked, intents).await?, StatusCode::NO_CONTENT.into_response()))
+}
+
+/// An empty change to the list as it is in `lists`.
+pub(super) fn template(lists: &Lists, tenant: &TenantId, name: &str) -> ListChange {
+    let (site, base) =
+        lists.list(tenant, name).map(|list| (list.site.clone(), list.revision)).unwrap_or_default();
+    let import = getrandom::u64().unwrap_or(base);
+    ListChange { list: name.to_owned(), site, import, base, ..ListChange::default() }
+}
+
+/// Commits every part, even if the caller disconnects. Returns a log index that includes them.
+pub(super) async fn commit(api: &Api, asked: &Asked, intents: Vec<Intent>) -> Result<u64, Problem> {
+    let task = tokio::spawn(propose_all(api.clone(), asked.principal.clone(), intents));
+    let index = task.await.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))??;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(index)
+}
+
+async fn propose_all(api: Api, principal: Principal, intents: Vec<Intent>) -> Result<u64, Problem> {
+    let (mut index, mut tries) = (api.view_of(&principal).applied(), 0);
+    for (done, intent) in intents.into_iter().enumerate() {
+        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
+        let action = Action::Decide(Decision { tenant, by, reason: String::new(), intent });
+        let receipt;
+        (receipt, index) = loop {
+            match api.agree(&principal, action.clone()).await {
+                Err(problem) if problem.kind().status >= 500 && tries < TRIES => tries += 1,
+                Err(problem) if done > 0 => {
+                    return Err(
+                        problem.hint("Part of the list was changed. Repeat the request to finish.")
+                    );
+                }
+                agreed => break agreed?,
+            }
+            tokio::time::sleep(RETRY).await;
+        };
+        decided(receipt, "list", "")?;
+    }
+    Ok(index)
+}

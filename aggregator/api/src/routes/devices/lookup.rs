@@ -1,0 +1,63 @@
+//! Checks what a user typed: a device's name, or a class.
+
+use std::collections::BTreeSet;
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::search::{Attribute, UNKNOWN};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::search::Query;
+use crate::query::summary::DeviceSummarySchema;
+
+/// Find the one device that a name or address identifies
+///
+/// Returns 404 if no device matches, and 400 with the candidates if several do.
+#[utoipa::path(get, path = "/devices/resolve", tag = "devices",
+    operation_id = "resolve_device",
+    params(("name" = String, Query, description = "An ID, name, host name, AE title, IP or MAC \
+        address, serial number or asset tag (case-insensitive)."),
+        ("site" = Option<Vec<String>>, Query, description = "Sites whose devices are preferred if several match."),
+        ReadParameters),
+    responses((status = 200, body = DeviceSummarySchema),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn resolve(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.read(&["name", "site"])?;
+    let name = parameters.one("name")?.ok_or_else(|| Problem::parameter("name", "is required"))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let id = api.resolve_device_at(&asked, name, &Vec::from_iter(parameters.all("site"))).await?;
+    let view = api.view(&asked);
+    Ok(fresh.one(view.applied(), view.summary(id).ok_or_else(|| Problem::no_such("device", id))?))
+}
+
+/// The valid values of the `class` filter.
+#[derive(Serialize, ToSchema)]
+struct DeviceClasses {
+    /// The classes that a pack defines or a device has, and `unknown`.
+    classes: BTreeSet<String>,
+}
+
+/// List device classes
+#[utoipa::path(get, path = "/devices/classes", tag = "devices",
+    operation_id = "list_device_classes",
+    params(ReadParameters),
+    responses((status = 200, body = DeviceClasses),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn classes(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let packs = api.packs(&asked).await?;
+    let classes = api.search(&asked.principal, Query::default(), move |_, inventory, all| {
+        let counts = inventory.index.select(&all.filter).counts(&[Attribute::Class]);
+        let used =
+            counts.into_iter().flat_map(|(class, _)| class).filter(|class| !class.is_empty());
+        packs.knowledge.class_names().chain(used).chain([UNKNOWN]).map(str::to_owned).collect()
+    });
+    let classes = DeviceClasses { classes: classes.await? };
+    Ok(fresh.one(api.view(&asked).applied(), classes))
+}

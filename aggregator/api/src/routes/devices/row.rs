@@ -1,0 +1,257 @@
+//! A device as a list shows it: what tells it from others, within a bound of bytes.
+
+use std::cmp::Reverse;
+use std::net::IpAddr;
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::summary::unit_id;
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::net::MacAddress;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::profile::Category;
+
+use crate::http::format::{displayed, displayed_all, moment};
+use crate::routes::risks::RiskView;
+
+/// Bytes of a row beyond which its lists are cut. The values of `category`, `os`, `firmware`, `serial`,
+/// `asset_tag`, `unit_id`, `network`, `zone` and `risk` come on top, so that they never displace a site or an address.
+pub(super) const ROW_LENGTH_MAX: usize = 573;
+
+/// Bytes of a row whose texts are null and lists empty, with ten digits of events.
+const BARE_LENGTH: usize = 339;
+
+/// A device summary; get the device for full details. Unknown values are null or empty.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct DeviceRow<'a> {
+    /// Device ID.
+    #[serde(serialize_with = "displayed")]
+    #[schema(value_type = String)]
+    id: DeviceId,
+    /// Device class.
+    class: Option<&'a str>,
+    /// Manufacturer.
+    vendor: Option<&'a str>,
+    /// Model name.
+    model: Option<&'a str>,
+    /// Category: `medical`, `it`, `network`, `building` or `personal`.
+    category: Option<&'a str>,
+    /// Operating system.
+    os: Option<&'a str>,
+    /// Firmware version.
+    firmware: Option<&'a str>,
+    /// Serial number.
+    serial: Option<&'a str>,
+    /// Hospital asset tag, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    asset_tag: Option<&'a str>,
+    /// Display name, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<&'a str>,
+    /// Physical location, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    location: Option<&'a str>,
+    /// Criticality, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    criticality: Option<&'a str>,
+    /// Lifecycle stage, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lifecycle: Option<&'a str>,
+    /// Sites where the device was seen, in discovery order.
+    sites: Vec<&'a str>,
+    /// MAC addresses.
+    #[serde(serialize_with = "displayed_all")]
+    #[schema(value_type = Vec<String>)]
+    macs: Vec<MacAddress>,
+    /// Observed IP addresses, most recent first.
+    #[serde(serialize_with = "displayed_all")]
+    #[schema(value_type = Vec<String>)]
+    ips: Vec<IpAddr>,
+    /// Hostnames.
+    hostnames: Vec<&'a str>,
+    /// DICOM application entity (AE) titles.
+    ae_titles: Vec<&'a str>,
+    /// HL7 equipment identifier, if that is the device's identity.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit_id: Option<&'a str>,
+    /// Whether sites, addresses or names were truncated in this summary.
+    more: bool,
+    /// Whether the device forwards the packets of other hosts.
+    router: bool,
+    /// Whether this is a host outside the tenant's networks, which counts in no total.
+    external: bool,
+    /// Prefix of the configured network that the device is in, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    network: Option<String>,
+    /// Zone of that network, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    zone: Option<&'a str>,
+    /// Time of the earliest event at any site.
+    #[serde(serialize_with = "moment")]
+    #[schema(value_type = String)]
+    first_seen: Timestamp,
+    /// Time of the latest event.
+    #[serde(serialize_with = "moment")]
+    #[schema(value_type = String)]
+    last_seen: Timestamp,
+    /// Number of events, deduplicated across sensors.
+    events: u64,
+    /// Risk score and its reasons.
+    risk: RiskView,
+}
+
+impl<'a> DeviceRow<'a> {
+    pub(super) fn of(device: &'a Device, network: Option<&'a Network>, risk: RiskView) -> Self {
+        let mut addresses: Vec<_> = device.ips.iter().collect();
+        addresses.sort_by_key(|address| Reverse(address.last_seen));
+        let mut row = Self {
+            id: device.id,
+            class: device.value(Field::Class),
+            vendor: device.value(Field::Vendor),
+            model: device.value(Field::Model),
+            category: device.category().map(Category::as_str),
+            os: device.os(),
+            firmware: device.firmware(),
+            serial: device.value(Field::Serial),
+            asset_tag: device.value(Field::AssetTag),
+            name: device.value(Field::Name),
+            location: device.value(Field::Location),
+            criticality: device.value(Field::Criticality),
+            lifecycle: device.value(Field::Lifecycle),
+            sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
+            macs: device.macs().collect(),
+            ips: addresses.into_iter().map(|address| address.ip).collect(),
+            hostnames: device.hostnames(),
+            ae_titles: device.ae_titles(),
+            unit_id: unit_id(device),
+            more: false,
+            router: device.router,
+            external: device.is_external(),
+            network: network.map(|network| network.prefix.to_string()),
+            zone: network.map(|network| network.zone.as_str()).filter(|zone| !zone.is_empty()),
+            first_seen: device.first_seen,
+            last_seen: device.last_seen,
+            events: device.events,
+            risk,
+        };
+        row.cut();
+        row
+    }
+
+    /// Leaves out the last of the longest list until the row fits; one of each stays.
+    fn cut(&mut self) {
+        let mut length = self.length();
+        while length > ROW_LENGTH_MAX {
+            let lists =
+                [self.sites.len(), self.ips.len(), self.hostnames.len(), self.ae_titles.len()];
+            let longest = lists.iter().enumerate().max_by_key(|(_, count)| **count);
+            let Some((at, 2..)) = longest.map(|(at, count)| (at, *count)) else { return };
+            let left_out = match at {
+                0 => self.sites.pop().map(quoted),
+                1 => self.ips.pop().map(shown),
+                2 => self.hostnames.pop().map(quoted),
+                _ => self.ae_titles.pop().map(quoted),
+            };
+            self.more = true;
+            length -= left_out.unwrap_or(length);
+        }
+    }
+
+    /// Bytes that count towards [`ROW_LENGTH_MAX`], or a few more.
+    fn length(&self) -> usize {
+        let words = [self.class, self.vendor, self.model].into_iter().flatten();
+        let lists = [&self.sites, &self.hostnames, &self.ae_titles].into_iter().flatten().copied();
+        let texts: usize = words.chain(lists).map(quoted).sum();
+        let macs = self.macs.len() * "\"00:00:00:00:00:00\",".len();
+        let given = [
+            ("name", self.name),
+            ("location", self.location),
+            ("criticality", self.criticality),
+            ("lifecycle", self.lifecycle),
+        ];
+        let given = given.into_iter().filter_map(|(key, value)| Some(quoted(key) + quoted(value?)));
+        BARE_LENGTH
+            + texts
+            + macs
+            + given.sum::<usize>()
+            + self.ips.iter().copied().map(shown).sum::<usize>()
+    }
+}
+
+/// A text in quotes, with a comma; what has to be escaped takes more.
+fn quoted(text: &str) -> usize {
+    let escaped =
+        |byte: u8| if byte < b' ' { 5 } else { usize::from(matches!(byte, b'"' | b'\\')) };
+    text.len() + text.bytes().map(escaped).sum::<usize>() + 3
+}
+
+/// An address in quotes, with a comma, at most.
+const fn shown(ip: IpAddr) -> usize {
+    match ip {
+        IpAddr::V4(_) => "\"255.255.255.255\",".len(),
+        IpAddr::V6(_) => "\"ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff\",".len(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+
+    use wardmesh_domain::state::testkit::{Fleet, from_ip, says, sighting};
+
+    use super::*;
+
+    fn written(device: &Device) -> String {
+        without_risk(&DeviceRow::of(device, None, RiskView::default()))
+    }
+
+    fn without_risk(row: &DeviceRow<'_>) -> String {
+        let mut row = serde_json::to_value(row).unwrap();
+        row.as_object_mut().unwrap().remove("risk").unwrap();
+        row.to_string()
+    }
+
+    #[test]
+    fn a_bare_row_is_as_long_as_it_is_taken_for() {
+        let mut fleet = Fleet::at(&["north"]);
+        let mut feed = fleet.feed(1);
+        fleet.hear(&mut feed, &[sighting("00:09:fb:00:00:01", 5)]);
+        let mut device = fleet.device("00:09:fb:00:00:01").clone();
+        (device.evidence, device.sites, device.events) = (Vec::new(), Vec::new(), 1_234_567_890);
+        let row = DeviceRow {
+            macs: Vec::new(),
+            class: None,
+            vendor: None,
+            category: None,
+            ..DeviceRow::of(&device, None, RiskView::default())
+        };
+        assert_eq!(without_risk(&row).len(), BARE_LENGTH);
+    }
+
+    #[test]
+    fn what_does_not_fit_is_left_out_and_said() {
+        let mut fleet = Fleet::at(&["north"]);
+        let (mut feed, station) = (fleet.feed(1), "00:09:fb:00:00:01");
+        fleet.hear(&mut feed, &[from_ip(sighting(station, 5), [10, 0, 0, 1])]);
+        let short: serde_json::Value =
+            serde_json::from_str(&written(fleet.device(station))).unwrap();
+        assert_eq!((&short["ips"][0], &short["more"]), (&"10.0.0.1".into(), &false.into()));
+        for number in 2..30 {
+            let name = format!("dhcp.hostname=\"station\" number {number} of many");
+            let claim = format!("arp.ip=10.0.0.{number}");
+            let event =
+                from_ip(says(station, 5 + number, &[&name, &claim]), [10, 0, 0, number as u8]);
+            fleet.hear(&mut feed, &[event]);
+        }
+        let device = fleet.device(station);
+        let (text, all) = (written(device), (device.ips.len(), device.hostnames().len()));
+        assert!(text.len() <= ROW_LENGTH_MAX && text.len() > ROW_LENGTH_MAX - 80, "{text}");
+        let row: serde_json::Value = serde_json::from_str(&text).unwrap();
+        let shown = [&row["ips"], &row["hostnames"]].map(|list| list.as_array().unwrap().len());
+        assert!(shown[0] < all.0 && shown[1] < all.1 && shown.iter().all(|count| *count > 0));
+        assert_eq!((&row["ips"][0], &row["more"]), (&"10.0.0.29".into(), &true.into()));
+    }
+}

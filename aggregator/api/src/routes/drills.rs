@@ -1,0 +1,207 @@
+//! `/drills`: timed exercises for staff.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::drills::{Drill, DrillAnswer, DrillStart};
+use wardmesh_domain::state::intents::Intent;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::drill_scripts::{self, Exercise};
+use crate::http::body::Body;
+use crate::http::choices::{Exercises, not_among};
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::page::{List, PageParameters, Paging, descending};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::view::View;
+
+mod view;
+
+use view::{DrillDetail, DrillExercise, DrillSummary};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list_exercises))
+        .routes(routes!(list, start))
+        .routes(routes!(one))
+        .routes(routes!(answer))
+}
+
+/// A drill to start.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewDrill {
+    /// Exercise name.
+    #[schema(inline, value_type = Exercises)]
+    exercise: String,
+}
+
+/// A participant's choice.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewDrillAnswer {
+    /// Step number, from 1.
+    #[schema(example = 1)]
+    step: u8,
+    /// Letter of the choice.
+    #[schema(example = "a")]
+    choice: String,
+}
+
+impl NewDrillAnswer {
+    fn validate(&self, view: &View<'_>, id: &str) -> Result<DrillAnswer, Problem> {
+        let (drill, exercise) = find(view, id)?;
+        if !view.is_participant(drill) {
+            return Err(Problem::new(
+                &kinds::FORBIDDEN,
+                "Only the participant can answer a drill.",
+            ));
+        }
+        let step = self.step.wrapping_sub(1);
+        let script = exercise.steps.get(usize::from(step)).ok_or_else(|| {
+            Problem::field("/step", format!("'step' must be from 1 to {}", exercise.steps.len()))
+        })?;
+        let letters: Vec<_> = script.lettered().map(|(letter, _)| letter).collect();
+        let letters: Vec<_> = letters.iter().map(String::as_str).collect();
+        let choice = letters.iter().position(|letter| *letter == self.choice);
+        let choice =
+            choice.ok_or_else(|| Problem::field("/choice", not_among(&self.choice, &letters)))?;
+        Ok(DrillAnswer { drill: drill.id, step, choice: choice as u8 })
+    }
+}
+
+fn with_exercise(drill: &Drill) -> Option<(&Drill, &'static Exercise)> {
+    Some((drill, drill_scripts::named(&drill.start.exercise)?))
+}
+
+fn find<'a>(view: &'a View<'_>, id: &str) -> Result<(&'a Drill, &'static Exercise), Problem> {
+    let number = id.parse().ok();
+    let drill = view.drills().find(|drill| Some(drill.id) == number).and_then(with_exercise);
+    drill.ok_or_else(|| Problem::no_such("drill", format!("{id:.80}")))
+}
+
+fn detail(view: &View<'_>, id: &str) -> Result<DrillDetail, Problem> {
+    find(view, id)
+        .map(|(drill, exercise)| DrillDetail::of(drill, exercise, view.is_participant(drill)))
+}
+
+/// List the exercises
+#[utoipa::path(get, path = "/drills/exercises", tag = "drills",
+    operation_id = "list_drill_exercises",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<DrillExercise>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list_exercises(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Local).await?;
+    let all = (0_u64..).zip(drill_scripts::all());
+    let taken = paging.take(
+        all,
+        |(position, _)| position.to_be_bytes(),
+        |(_, one)| DrillExercise::of(one),
+    )?;
+    Ok(fresh.list(
+        &asked,
+        taken.items,
+        paging.page(taken.last, None, None),
+        fresh.meta(&api.view(&asked)),
+    ))
+}
+
+/// List drills
+///
+/// Newest first. Auditors and administrators also see other participants within their site scope.
+/// The latest 200 drills of a participant and 20,000 of a tenant are kept.
+#[utoipa::path(get, path = "/drills", tag = "drills",
+    operation_id = "list_drills",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<DrillSummary>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    let drills = view.drills().filter_map(with_exercise);
+    let taken = paging.take(
+        drills,
+        |(drill, _)| descending(drill.id),
+        |(drill, exercise)| DrillSummary::of(drill, exercise),
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+}
+
+/// Start a drill
+///
+/// A drill creates no device, finding, audit entry or notification.
+#[utoipa::path(post, path = "/drills", tag = "drills",
+    operation_id = "start_drill",
+    request_body = NewDrill,
+    responses((status = 201, body = DrillDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn start(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(NewDrill { exercise }): Body<NewDrill>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    if drill_scripts::named(&exercise).is_none() {
+        return Err(Problem::field("/exercise", not_among(&exercise, &Exercises::words())));
+    }
+    let start = DrillStart { exercise, sites: asked.principal.sites.clone().unwrap_or_default() };
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::StartDrill(start)).await?;
+    decided(receipt, "drill", index)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let drill = detail(&api.view(&asked), &index.to_string())?;
+    let location = [(header::LOCATION, format!("/api/v1/drills/{index}"))];
+    Ok(applied_at(index, (StatusCode::CREATED, location, Json(drill)).into_response()))
+}
+
+/// Get a drill's current step, or its debrief
+#[utoipa::path(get, path = "/drills/{id}", tag = "drills",
+    operation_id = "get_drill",
+    params(("id" = String, Path, description = "Drill ID."), ReadParameters),
+    responses((status = 200, body = DrillDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    Ok(fresh.one(view.applied(), detail(&view, &id)?))
+}
+
+/// Answer a step of a drill
+///
+/// Steps are answered in order. An answer can be repeated but not changed.
+#[utoipa::path(post, path = "/drills/{id}/answers", tag = "drills",
+    operation_id = "answer_drill",
+    params(("id" = String, Path, description = "Drill ID.")),
+    request_body = NewDrillAnswer,
+    responses((status = 200, body = DrillDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn answer(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(new): Body<NewDrillAnswer>,
+) -> Result<Response, Problem> {
+    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    let answer = new.validate(&api.view(&asked), &id)?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::AnswerDrill(answer)).await?;
+    decided(receipt, "drill", &id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let drill = detail(&api.view(&asked), &id)?;
+    Ok(applied_at(index, Json(drill).into_response()))
+}

@@ -1,0 +1,159 @@
+//! `/events`: what the sensors saw, in log order, each event once; and one by the id that evidence
+//! names.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::time::Timestamp;
+use wardmesh_store::{EventPage, EventQuery, EventRef, NotAnEventRef};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging, Rows};
+use crate::http::parameters::{Asked, Parameters};
+use crate::http::problem::{Problem, ProblemBody, kinds};
+
+mod view;
+
+use view::EventSchema;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(one))
+}
+
+/// How far back a scan goes that names no time, sensor or device: a whole fleet's history is asked
+/// for on purpose or not at all.
+const SPAN_DEFAULT: std::time::Duration = std::time::Duration::from_secs(86_400);
+
+const FILTERS: &[&str] = &["device", "site", "sensor", "since", "until", "after"];
+
+/// List events
+///
+/// Sorted by commit order, which can differ from observation order. Defaults to the last 24 hours
+/// unless `since`, `sensor` or `device` is given.
+#[utoipa::path(get, path = "/events", tag = "events",
+    operation_id = "list_events",
+    params(
+        ("device" = Option<String>, Query, description = "Filter by device ID."),
+        ("site" = Option<String>, Query, description = "Filter by site."),
+        ("sensor" = Option<String>, Query, description = "Filter by sensor ID."),
+        ("since" = Option<String>, Query,
+            description = "Only events observed at or after this time: RFC 3339, or relative \
+                such as `-24h`."),
+        ("until" = Option<String>, Query, description = "Only events observed before this time."),
+        ("after" = Option<String>, Query, description = "Only events after this event ID in \
+            commit order."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<EventSchema>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(FILTERS)?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let now = api.view(&asked).at();
+    let query = query(&asked, &parameters, &paging, now)?;
+    let (since, until) = (query.since, query.until);
+    let found = api.scan(&asked, query).await?;
+    let EventPage { events, next, history_from } = found.page;
+    let state = api.view(&asked);
+    let mut meta = fresh.meta(&state);
+    (meta.since, meta.until) = (since.map(time), until.map(time));
+    meta.history_from = Some(history_from);
+    meta.missing = found.missing.into_iter().map(Into::into).collect();
+    let page = paging.page(next.map(key), since, until);
+    let mut rows = Rows::default();
+    events.iter().for_each(|event| rows.push_by(|text| view::write(event, text)));
+    fresh.list_of(&asked, rows, &page, &meta)
+}
+
+/// Get an event
+///
+/// Event IDs appear in the `evidence` of findings and sensor forks.
+#[utoipa::path(get, path = "/events/{id}", tag = "events",
+    operation_id = "get_event",
+    params(("id" = String, Path, description = "Event ID."), ReadParameters),
+    responses((status = 200, body = EventSchema),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.read(&[])?;
+    let read = id.parse();
+    let id: EventRef = read.map_err(|cause: NotAnEventRef| Problem::parameter("id", cause))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let stored = api.event(&asked, id).await?.ok_or_else(|| {
+        Problem::no_such("event", id)
+            .hint("The event may be older than this node's retention period.")
+    })?;
+    let mut text = Vec::new();
+    view::write(&stored, &mut text)
+        .map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))?;
+    Ok(fresh.text(api.view(&asked).applied(), text))
+}
+
+fn query(
+    asked: &Asked,
+    parameters: &Parameters<'_>,
+    paging: &Paging,
+    now: Timestamp,
+) -> Result<EventQuery, Problem> {
+    let mut query = EventQuery {
+        tenant: asked.principal.tenant.clone(),
+        site: parameters.read("site")?,
+        within: asked.principal.sites.clone(),
+        sensor: parameters.read("sensor")?,
+        device: parameters.read("device")?,
+        since: parameters.time("since", now)?,
+        until: parameters.time("until", now)?,
+        after: after(parameters)?,
+        limit: paging.limit,
+    };
+    if let Some(cursor) = &paging.cursor {
+        (query.since, query.until) = (cursor.since, cursor.until);
+        query.after = paging.after(read_key)?;
+    } else if query.since.is_none() && query.sensor.is_none() && query.device.is_none() {
+        query.since = Some(query.until.unwrap_or(now).minus(SPAN_DEFAULT));
+    }
+    if query.until.is_some_and(|until| query.since.is_some_and(|since| until <= since)) {
+        return Err(Problem::parameter("until", "must be later than 'since'"));
+    }
+    Ok(query)
+}
+
+fn after(parameters: &Parameters<'_>) -> Result<Option<EventRef>, Problem> {
+    let Some(text) = parameters.one("after")? else { return Ok(None) };
+    let read = text.parse();
+    read.map(Some).map_err(|cause: NotAnEventRef| Problem::parameter("after", cause))
+}
+
+pub(super) fn key(at: EventRef) -> Vec<u8> {
+    let (index, ordinal, position) = (at.index, at.ordinal, at.position);
+    [&index.to_be_bytes()[..], &ordinal.to_be_bytes(), &position.to_be_bytes()].concat()
+}
+
+pub(super) fn read_key(key: &[u8]) -> Option<EventRef> {
+    let (index, rest) = key.split_first_chunk::<8>()?;
+    let (ordinal, rest) = rest.split_first_chunk::<4>()?;
+    Some(EventRef {
+        index: u64::from_be_bytes(*index),
+        ordinal: u32::from_be_bytes(*ordinal),
+        position: u32::from_be_bytes(rest.try_into().ok()?),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cursor_reads_back() {
+        let at = EventRef { index: 412, ordinal: 0, position: 17 };
+        assert_eq!(read_key(&key(at)), Some(at));
+        assert_eq!(read_key(&[0; 15]), None);
+    }
+}

@@ -1,0 +1,97 @@
+//! Names the device or CMMS entry of an exposure or recall, so that an engineer can find it.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::exposures::{Equipment, Survey};
+use wardmesh_analysis::summary::DeviceSummary;
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::evidence::Field;
+
+use crate::Api;
+use crate::access::principal::Principal;
+
+/// A device, or listed equipment that no sensor has seen.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = MatchedEquipment)]
+pub(in crate::routes) struct EquipmentView {
+    /// Device ID. If `seen` is false, an ID that starts with `asset_` and names the CMMS entry.
+    pub(super) device: String,
+    /// Whether a sensor has seen the equipment on the network.
+    seen: bool,
+    /// Display name.
+    name: String,
+    /// Sites where the device was seen, or the site of the CMMS entry.
+    sites: Vec<String>,
+    /// Latest IP address.
+    ip: Option<String>,
+    /// MAC address.
+    mac: Option<String>,
+    /// Asset tag.
+    asset_tag: Option<String>,
+    /// Serial number.
+    serial: Option<String>,
+    /// Location within the site.
+    location: Option<String>,
+    /// CMMS list of equipment that has not been seen.
+    list: Option<String>,
+}
+
+impl EquipmentView {
+    pub(in crate::routes) fn of(equipment: Equipment<'_>) -> Self {
+        let (device, name, ip, mac, list, texts) = match equipment {
+            Equipment::Seen(device) => {
+                let DeviceSummary { name, ip, mac, .. } = DeviceSummary::of(device);
+                let texts = [Field::AssetTag, Field::Serial, Field::Location]
+                    .map(|field| device.value(field));
+                (device.id.to_string(), name, ip, mac, None, texts)
+            }
+            Equipment::Unseen(unseen) => {
+                let listed = &unseen.listed;
+                let texts = [
+                    Some(listed.asset_tag.as_str()),
+                    Some(listed.serial.as_str()),
+                    listed.value(Field::Location),
+                ];
+                (
+                    unseen.reference(),
+                    unseen.name(),
+                    None,
+                    listed.mac,
+                    Some(unseen.list.clone()),
+                    texts,
+                )
+            }
+        };
+        let [asset_tag, serial, location] =
+            texts.map(|text| text.filter(|text| !text.is_empty()).map(str::to_owned));
+        let (ip, mac) = (ip.map(|ip| ip.to_string()), mac.map(|mac| mac.to_string()));
+        let sites = equipment.sites().iter().map(ToString::to_string).collect();
+        Self {
+            device,
+            seen: list.is_none(),
+            name,
+            sites,
+            ip,
+            mac,
+            asset_tag,
+            serial,
+            location,
+            list,
+        }
+    }
+}
+
+/// Calls `read` with a survey's equipment, without the state's lock. `None` if the device is gone.
+pub(in crate::routes) fn with_equipment<T>(
+    api: &Api,
+    principal: &Principal,
+    survey: &Survey,
+    id: DeviceId,
+    read: impl FnOnce(Equipment<'_>) -> T,
+) -> Option<T> {
+    if let Some(unseen) = survey.unseen(id) {
+        return Some(read(Equipment::Unseen(unseen)));
+    }
+    let device = api.view_of(principal).device(id)?.into_owned();
+    Some(read(Equipment::Seen(&device)))
+}

@@ -1,0 +1,206 @@
+//! `/dispositions`: one decision for every unit of a model, including units that appear later.
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use wardmesh_analysis::advisories::range::Range;
+use wardmesh_analysis::exposures::Survey;
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::dispositions::{Dispose, Target};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::sboms::Model;
+
+use super::treat::{find_advisory, read_remedy, read_time};
+use super::view::TreatmentView;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::Dispositions;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::{decided, reason};
+
+/// Bytes of a vendor, model or firmware.
+const NAME_BYTES_MAX: usize = 80;
+
+/// A disposition for a model.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ModelDispositionRequest {
+    /// Advisory ID.
+    advisory: String,
+    /// Model name, in any spelling that the product catalogue knows.
+    model: String,
+    /// Manufacturer. Omit for any.
+    vendor: Option<String>,
+    /// Firmware version or range. Omit for all.
+    firmware: Option<String>,
+    /// Site. Omit for all; a site-scoped caller must give one.
+    site: Option<String>,
+    /// Disposition; `null` clears the current one.
+    #[schema(value_type = Option<Dispositions>, inline)]
+    state: Option<String>,
+    /// Expiry date or time (RFC 3339). Omit for no expiry.
+    until: Option<String>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    reason: String,
+}
+
+/// The equipment that a disposition covers.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct DispositionScope {
+    /// Advisory ID.
+    advisory: String,
+    /// Manufacturer; empty for any.
+    vendor: String,
+    /// Model name.
+    model: String,
+    /// Firmware version or range; empty for all.
+    firmware: String,
+    /// Site; null for all.
+    site: Option<String>,
+    /// Number of units that the advisory matches now.
+    devices: usize,
+}
+
+/// A disposition for a model that is in force.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct ModelDisposition {
+    #[serde(flatten)]
+    scope: DispositionScope,
+    /// The decision.
+    treatment: TreatmentView,
+}
+
+impl DispositionScope {
+    fn of(survey: &Survey, advisory: &str, model: &Model, site: Option<&SiteId>) -> Self {
+        let devices = survey
+            .catalogue
+            .find(advisory)
+            .map_or(0, |(at, _)| survey.count_model(at, model, site));
+        let Model { vendor, name, firmware } = model.clone();
+        Self {
+            advisory: advisory.to_owned(),
+            vendor,
+            model: name,
+            firmware,
+            site: site.map(ToString::to_string),
+            devices,
+        }
+    }
+}
+
+/// Checks a model that a user names. An error has the name of the faulty value.
+pub(in crate::routes) fn read_model(
+    vendor: Option<&str>,
+    name: &str,
+    firmware: Option<&str>,
+) -> Result<Model, (&'static str, String)> {
+    let read = |member, text: Option<&str>| match text.map(str::trim) {
+        Some(text) if text.len() > NAME_BYTES_MAX || !text.contains(char::is_alphanumeric) => {
+            Err((
+                member,
+                format!("'{member}' needs a letter or digit, and at most {NAME_BYTES_MAX} bytes"),
+            ))
+        }
+        text => Ok(text.unwrap_or_default().to_owned()),
+    };
+    let model = Model {
+        vendor: read("vendor", vendor)?,
+        name: read("model", Some(name))?,
+        firmware: read("firmware", firmware)?,
+    };
+    if model.firmware.contains(['<', '>', '|']) && !Range::read(&model.firmware).is_complete {
+        return Err((
+            "firmware",
+            format!("'{}' is not a version or a range such as '>=2.0 <3.0'", model.firmware),
+        ));
+    }
+    Ok(model)
+}
+
+/// List the dispositions for models
+///
+/// Sorted by advisory. Expired and outdated dispositions are left out.
+#[utoipa::path(get, path = "/dispositions", tag = "advisories", operation_id = "list_dispositions",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<ModelDisposition>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let taken = paging.take(
+        api.view(&asked).model_dispositions(),
+        |(_, row)| format!("{}\0{}", row.treatment.treat.advisory, row.id).into_bytes(),
+        |&(model, row)| (model.clone(), row.clone()),
+    )?;
+    let views = taken.items.iter().map(|(model, row)| ModelDisposition {
+        scope: DispositionScope::of(
+            &survey,
+            &row.treatment.treat.advisory,
+            model,
+            row.site.as_ref(),
+        ),
+        treatment: TreatmentView::of(&row.treatment, Some(&row.target)),
+    });
+    Ok(fresh.list(
+        &asked,
+        views.collect(),
+        paging.page(taken.last, None, None),
+        fresh.meta(&api.view(&asked)),
+    ))
+}
+
+/// Set the disposition of a model
+///
+/// A device's own disposition takes precedence.
+#[utoipa::path(post, path = "/dispositions", tag = "advisories", operation_id = "set_disposition",
+    request_body = ModelDispositionRequest,
+    responses((status = 200, body = DispositionScope),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn set(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(request): Body<ModelDispositionRequest>,
+) -> Result<Response, Problem> {
+    let model = read_model(request.vendor.as_deref(), &request.model, request.firmware.as_deref());
+    let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
+    let site: Option<SiteId> = request
+        .site
+        .as_deref()
+        .map(str::parse)
+        .transpose()
+        .map_err(|cause| Problem::field("/site", cause))?;
+    if site.is_none() && asked.principal.sites.is_some() {
+        return Err(Problem::field("/site", "'site' is required with a site-scoped token"));
+    }
+    let remedy = request.state.as_deref().map(read_remedy).transpose()?;
+    let (until, why) =
+        (request.until.as_deref().map(read_time).transpose()?, reason(&request.reason, true)?);
+    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    if let Some(until) = until.filter(|until| *until <= api.view(&asked).at()) {
+        return Err(Problem::field("/until", format!("{until} is in the past")));
+    }
+    let survey = api.survey(&asked).await?;
+    let advisory = find_advisory(&survey.catalogue, &request.advisory)?.notice.id.clone();
+    let scope = DispositionScope::of(&survey, &advisory, &model, site.as_ref());
+    if scope.devices == 0 && remedy.is_some() {
+        let problem = Problem::new(
+            &kinds::NOT_FOUND,
+            format!("{advisory} matches no selected unit of the model '{}'.", model.name),
+        );
+        return Err(
+            problem.hint("'wardmesh advisories get' lists the matching models and versions.")
+        );
+    }
+    let change = Dispose { advisory, target: Target::Model(model), site, remedy, until };
+    let (receipt, index) = api.decide(&asked, why, Intent::Dispose(Box::new(change))).await?;
+    decided(receipt, "disposition for the model", &scope.model)?;
+    Ok(applied_at(index, Json(scope).into_response()))
+}

@@ -1,0 +1,132 @@
+//! `PATCH /exposures/{id}`: what people do about a device that an advisory means.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::exposures::{Advised, Catalogue, Equipment, Matcher, Unseen};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::device_dispositions::{Remedy, Treat};
+use wardmesh_domain::state::dispositions::{Dispose, Target};
+use wardmesh_domain::state::intents::Intent;
+
+use super::view::ExposureView;
+use crate::Api;
+use crate::http::body::Body;
+use crate::http::choices::{Dispositions, not_among};
+use crate::http::consistency::{WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::{decided, reason};
+
+/// The disposition of an exposure.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TreatmentRequest {
+    /// Disposition; `null` clears the current one.
+    #[schema(value_type = Option<Dispositions>, inline)]
+    state: Option<String>,
+    /// Expiry date or time (RFC 3339). Omit for no expiry.
+    #[serde(default)]
+    #[schema(example = "2027-06-30T00:00:00Z")]
+    until: Option<String>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[schema(example = "The pump's network has a filter in front of it")]
+    reason: String,
+}
+
+/// Set the disposition of an exposure
+///
+/// Marks the exposure as mitigated, accepted or fixed, optionally until a given time.
+#[utoipa::path(patch, path = "/exposures/{id}", tag = "advisories",
+    operation_id = "treat",
+    request_body = TreatmentRequest,
+    params(("id" = String, Path, description = "Exposure ID.")),
+    responses((status = 200, body = ExposureView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn treat(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(request): Body<TreatmentRequest>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let no_such = || Problem::no_such("exposure", id.chars().take(120).collect::<String>());
+    let (device, advisory) = id.split_once('~').ok_or_else(no_such)?;
+    let catalogue = api.catalogue(&asked.principal).await?;
+    let entry = Unseen::parse_reference(device);
+    let device = entry
+        .map_or_else(|| device.parse(), Ok)
+        .map_err(|cause| Problem::parameter("id", cause))?;
+    let remedy = request.state.as_deref().map(read_remedy).transpose()?;
+    let until = request.until.as_deref().map(read_time).transpose()?;
+    let why = reason(&request.reason, true)?;
+    let advisory = &find_advisory(&catalogue, advisory)?.notice.id;
+    let unseen = match entry {
+        Some(id) => Some(api.survey(&asked).await?.unseen(id).ok_or_else(no_such)?.clone()),
+        None => None,
+    };
+    let intent = match (&unseen, advisory.clone()) {
+        (None, advisory) => Intent::Treat(Treat { device, advisory, remedy, until }),
+        (Some(unseen), advisory) => Intent::Dispose(Box::new(Dispose {
+            advisory,
+            target: Target::Entry(device),
+            site: unseen.site.clone(),
+            remedy,
+            until,
+        })),
+    };
+    let view = || {
+        let treatments = api.view(&asked).treatments();
+        let seen = api.view(&asked).device(device).map(|device| device.into_owned());
+        let equipment =
+            seen.as_ref().map(Equipment::Seen).or(unseen.as_ref().map(Equipment::Unseen))?;
+        ExposureView::find(
+            &Matcher::new(&catalogue, &treatments)
+                .assess_equipment(&asked.principal.tenant, equipment),
+            advisory,
+        )
+    };
+    // Before anything is decided about what is none.
+    view().ok_or_else(no_such)?;
+    let (receipt, index) = api.decide(&asked, why, intent).await?;
+    decided(receipt, "exposure", &id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(applied_at(index, Json(view().ok_or_else(no_such)?).into_response()))
+}
+
+/// An advisory by its ID. A CVE will do if it is the only CVE of only one advisory.
+pub(super) fn find_advisory<'a>(
+    catalogue: &'a Catalogue,
+    id: &str,
+) -> Result<&'a Advised, Problem> {
+    let selected: Vec<_> =
+        catalogue.select(id).into_iter().filter_map(|at| catalogue.advisory(at as usize)).collect();
+    let problem = Problem::no_such("advisory", format!("{id:.80}"));
+    match (catalogue.find(id), &selected[..]) {
+        (Some((_, exact)), _) => Ok(exact),
+        (None, [only]) if only.has_id(id) || only.notice.cves.len() == 1 => Ok(only),
+        (None, []) => Err(problem),
+        (None, several) => {
+            let ids: Vec<_> = several.iter().map(|one| one.notice.id.as_str()).collect();
+            Err(problem.hint(format!(
+                "A disposition covers a whole advisory. Name one of: {}.",
+                ids.join(", ")
+            )))
+        }
+    }
+}
+
+pub(super) fn read_remedy(word: &str) -> Result<Remedy, Problem> {
+    let known = Remedy::ALL.iter().find(|remedy| remedy.as_str() == word);
+    known.copied().ok_or_else(|| Problem::field("/state", not_among(word, &Dispositions::words())))
+}
+
+/// A date means its start in UTC.
+pub(super) fn read_time(text: &str) -> Result<Timestamp, Problem> {
+    let time = format!("{text}T00:00:00Z").parse().or_else(|_| text.parse());
+    time.map_err(|cause| {
+        Problem::field("/until", format!("{cause}; a date such as 2027-06-30 is also accepted"))
+    })
+}

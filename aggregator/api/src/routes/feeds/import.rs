@@ -1,0 +1,147 @@
+//! The KEV and EPSS part of `POST /advisories/import`.
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use wardmesh_analysis::feeds::freshness::{is_older, undated_version};
+use wardmesh_analysis::feeds::read;
+use wardmesh_common::advisory::{Document, KnownExploited, Scored, cve};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::epss::Scores;
+use wardmesh_domain::state::feeds::Feed;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::kev::Exploited;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::applied_at;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, kinds};
+use crate::http::propose::decided;
+use crate::query::exposures::aside;
+
+#[derive(Debug, Default, Serialize)]
+struct Imported {
+    kind: &'static str,
+    id: String,
+    cves: usize,
+    products: usize,
+    not_understood: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    skipped: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<String>,
+}
+
+/// Imports a KEV catalogue or EPSS scores. Returns `None` for any other JSON object.
+pub(in crate::routes) async fn import(
+    api: &Api,
+    asked: &Asked,
+    bytes: &Bytes,
+) -> Result<Option<Response>, Problem> {
+    let force = asked.known(&["force"])?.read("force")?.unwrap_or(false);
+    let bytes = bytes.clone();
+    let document = aside(move || read(&bytes)).await?;
+    let (index, imported) =
+        match document.map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))? {
+            Some(Document::KnownExploited(known)) => kev(api, asked, known, force).await?,
+            Some(Document::Scored(scored)) => epss(api, asked, scored, force).await?,
+            Some(Document::Advisory(_)) | None => return Ok(None),
+        };
+    Ok(Some(applied_at(index, Json(imported).into_response())))
+}
+
+/// Compares a file's version with the stored one.
+async fn admit(
+    api: &Api,
+    asked: &Asked,
+    feed: Feed,
+    version: &str,
+    force: bool,
+) -> Result<Imported, Problem> {
+    let current = api.backend.ready_to_read(Consistency::Linearizable).await;
+    current.map_err(|cause| api.unready(&cause))?;
+    let stored = api.view(asked).freshness(feed);
+    if version.is_empty() {
+        let remarks = vec!["the file has no date, so it counts as today's".to_owned()];
+        return Ok(Imported { id: undated_version(stored.now), remarks, ..Imported::default() });
+    }
+    let newer = stored.version.filter(|stored| !force && is_older(version, stored));
+    let skipped = newer.map(|newer| {
+        format!("version {version:.80} is older than the stored one; the newer {newer} is kept (--force replaces it)")
+    });
+    Ok(Imported { id: version.to_owned(), skipped, ..Imported::default() })
+}
+
+async fn kev(
+    api: &Api,
+    asked: &Asked,
+    known: KnownExploited,
+    force: bool,
+) -> Result<(u64, Imported), Problem> {
+    let cves: Vec<_> = known.cves.into_iter().collect();
+    Exploited::check(&known.version, &cves)
+        .map_err(|why| Problem::new(&kinds::BODY_TOO_LARGE, format!("{why}.")))?;
+    let admitted = admit(api, asked, Feed::Kev, &known.version, force).await?;
+    let mut imported = Imported { kind: "known_exploited", cves: cves.len(), ..admitted };
+    let mut invalid = cves.iter().filter(|id| cve(id).is_none());
+    let first = invalid.next();
+    imported.remarks.extend(first.map(|id| {
+        format!("'{id}' and {} other entries are not CVE IDs and match nothing", invalid.count())
+    }));
+    let is_dropped = |cve: &&String| cves.binary_search(cve).is_err();
+    let dropped = api
+        .view(asked)
+        .exploited()
+        .map_or(0, |stored| stored.cves.iter().filter(is_dropped).count());
+    if dropped > 0 && known.version.is_empty() && !force {
+        imported.remarks.clear();
+        imported.skipped = Some(format!(
+            "the file has no date and lacks {dropped} CVEs of the stored catalogue, which is kept (--force replaces it)"
+        ));
+    }
+    if imported.skipped.is_some() {
+        return Ok((api.view(asked).applied(), imported));
+    }
+    imported
+        .remarks
+        .extend((dropped > 0).then(|| format!("{dropped} CVEs are no longer listed as exploited")));
+    let (tenant, version) = (asked.principal.tenant.clone(), imported.id.clone());
+    Ok((api.propose(asked, Action::ListExploited { tenant, version, cves }).await?, imported))
+}
+
+/// Commits one year of CVE IDs at a time, which keeps each command short.
+async fn epss(
+    api: &Api,
+    asked: &Asked,
+    scored: Scored,
+    force: bool,
+) -> Result<(u64, Imported), Problem> {
+    let admitted = admit(api, asked, Feed::Epss, &scored.version, force).await?;
+    let mut imported =
+        Imported { kind: "epss", cves: scored.years.values().map(Vec::len).sum(), ..admitted };
+    let mut index = api.view(asked).applied();
+    if imported.skipped.is_some() {
+        return Ok((index, imported));
+    }
+    let dropped_from = |old: &Scores| {
+        let new = scored.years.get(&old.year)?;
+        Some(
+            old.scores
+                .iter()
+                .filter(|(number, _)| new.binary_search_by_key(number, |one| one.0).is_err())
+                .count(),
+        )
+    };
+    let dropped: usize = api.view(asked).epss().filter_map(dropped_from).sum();
+    imported
+        .remarks
+        .extend((dropped > 0).then(|| format!("{dropped} CVEs no longer have a score")));
+    for scores in Scores::of(Scored { version: imported.id.clone(), ..scored }) {
+        let receipt;
+        (receipt, index) = api.decide(asked, String::new(), Intent::Score(scores)).await?;
+        decided(receipt, "list", &imported.id)?;
+    }
+    Ok((index, imported))
+}

@@ -1,0 +1,137 @@
+//! `/findings`: what the rules raised, newest first.
+
+use std::hash::{BuildHasher, Hasher};
+
+use axum::extract::{Path, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::finding_query::FindingQuery;
+use wardmesh_common::id::FindingId;
+use wardmesh_common::map::HashKey;
+use wardmesh_common::time::Timestamp;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::choices::{FindingOrders, FindingStatuses, Rules, Severities};
+use crate::http::conditional::Tag;
+use crate::http::consistency::ReadParameters;
+use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::parameters::{Asked, Parameters};
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::view::View;
+
+mod change;
+mod counts;
+mod devices;
+mod triage;
+mod view;
+
+use view::FindingView;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list))
+        .routes(routes!(counts::counts))
+        .routes(routes!(one, change::change))
+        .routes(routes!(devices::list))
+        .routes(routes!(triage::triage))
+}
+
+fn query<'a>(
+    parameters: &Parameters<'a>,
+    paging: &Paging,
+    now: Timestamp,
+) -> Result<FindingQuery<'a>, Problem> {
+    parameters.all_of("sort", &FindingOrders::words())?;
+    let since = parameters.time("since", now)?;
+    Ok(FindingQuery {
+        sites: parameters.all_read("site")?,
+        devices: parameters.all_read("device")?,
+        rules: parameters.all_of("rule", &Rules::words())?,
+        severities: parameters.all_of("severity", &Severities::words())?,
+        statuses: parameters.all_of("status", &FindingStatuses::words())?,
+        since: paging.cursor.as_ref().map_or(since, |cursor| cursor.since),
+        by_severity: parameters.one("sort")? == Some("severity"),
+    })
+}
+
+/// List findings
+///
+/// A site-scoped caller gets its own part of a finding that spans further sites.
+#[utoipa::path(get, path = "/findings", tag = "findings",
+    operation_id = "list_findings",
+    params(
+        ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
+        ("device" = Option<Vec<String>>, Query, description = "Filter by device ID."),
+        ("rule" = inline(Option<Vec<Rules>>), Query,
+            description = "Filter by detection rule."),
+        ("severity" = inline(Option<Vec<Severities>>), Query,
+            description = "Filter by severity."),
+        ("status" = inline(Option<Vec<FindingStatuses>>), Query,
+            description = "Filter by triage status."),
+        ("since" = Option<String>, Query, description = "Only findings raised or last seen at or \
+            after this time: RFC 3339, or relative such as `-24h`."),
+        ("sort" = inline(Option<FindingOrders>), Query,
+            description = "Newest first, or most severe first."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<FindingView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters =
+        asked.list(&["site", "device", "rule", "severity", "status", "since", "sort"])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let query = query(&parameters, &paging, state.at())?;
+    let length = size_of::<FindingId>() + usize::from(query.by_severity);
+    let before = paging.after(|key| (key.len() == length).then(|| key.to_vec()))?;
+    let rows = state.select_findings(&query);
+    let taken = take(
+        rows.skip_while(|finding| before.as_ref().is_some_and(|key| query.key(finding) >= *key)),
+        (paging.limit, usize::MAX),
+        |finding| query.key(finding),
+        |_| true,
+        |finding| FindingView::of(&state, finding),
+    );
+    let page = paging.page(taken.last, query.since, None);
+    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+}
+
+/// Get a finding
+///
+/// The `ETag` header identifies the version, for use in `If-Match`.
+#[utoipa::path(get, path = "/findings/{id}", tag = "findings",
+    operation_id = "get_finding",
+    params(("id" = String, Path, description = "Finding ID."), ReadParameters,
+        ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
+    responses((status = 200, body = FindingView, headers(("ETag" = String,
+            description = "Resource version: `\"<revision>-<hash>\"`."))),
+        (status = 304, description = "The cached copy is current."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let id = read_id(&id)?;
+    let state = api.view(&asked);
+    let (view, tag) = find(&state, id)?;
+    Ok(tag.on(fresh.one(state.applied(), view), &headers))
+}
+
+fn read_id(id: &str) -> Result<FindingId, Problem> {
+    id.parse().map_err(|cause| Problem::parameter("id", cause))
+}
+
+fn find(state: &View<'_>, id: FindingId) -> Result<(FindingView, Tag), Problem> {
+    let (finding, hash) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
+    let view = FindingView::of(state, &finding);
+    // Names and reached devices change without the finding's row.
+    let mut hasher = HashKey([0; 16]).build_hasher();
+    hasher.write(&serde_json::to_vec(&view).unwrap_or_default());
+    Ok((view, Tag { revision: finding.revision, hash: hash ^ hasher.finish() }))
+}

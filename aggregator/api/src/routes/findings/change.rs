@@ -1,0 +1,121 @@
+//! `PATCH /findings/{id}`: what people decide about a finding, against the revision that they saw.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use wardmesh_common::id::FindingId;
+use wardmesh_domain::state::command::{Action, UpdateFinding};
+use wardmesh_domain::state::findings::{ASSIGNEE_LENGTH_MAX, NOTE_LENGTH_MAX, Status, Triage};
+
+use super::view::FindingView;
+use super::{find, read_id};
+use crate::Api;
+use crate::http::body::{Body, Change, given, text};
+use crate::http::choices::{FindingStatuses, not_among};
+use crate::http::conditional::expected;
+use crate::http::consistency::{WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::view::View;
+
+/// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
+/// clears the assignee or note.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FindingChange {
+    /// Triage status: `open`, `ack`, `in_progress`, `suppressed` or `resolved`.
+    #[serde(default)]
+    #[schema(value_type = Option<FindingStatuses>, inline)]
+    pub(super) status: Option<String>,
+    /// Assignee, at most 128 bytes.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "biomed on call")]
+    pub(super) assignee: Change<String>,
+    /// A note to add to the thread, at most 2,000 bytes. Do not include patient names.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>, example = "The pump was moved to ward 7 on purpose.")]
+    pub(super) note: Change<String>,
+}
+
+/// Update a finding's status, assignee or note
+///
+/// Succeeds only if `If-Match` matches the current revision. Resolving a campaign also resolves its
+/// open and acknowledged parts.
+#[utoipa::path(patch, path = "/findings/{id}", tag = "findings",
+    operation_id = "update_finding",
+    request_body(content(
+        (FindingChange = "application/json"), (FindingChange = "application/merge-patch+json"))),
+    params(("id" = String, Path, description = "Finding ID."),
+        ("If-Match" = String, Header, description = "The finding's ETag, a quoted revision, or \
+            `*` for any. Only the revision is compared, so counter updates cause no conflict.")),
+    responses((status = 200, body = FindingView, headers(("ETag" = String,
+            description = "Version of the returned resource."))),
+        (status = 412, body = ProblemBody, content_type = "application/problem+json",
+            description = "`stale`: the resource has changed; `revision` has the current revision."),
+        (status = 428, body = ProblemBody, content_type = "application/problem+json",
+            description = "`precondition-required`: the If-Match header is missing."),
+        (status = 503, body = ProblemBody, content_type = "application/problem+json",
+            description = "After `timed-out` the update may still take effect; check before \
+                retrying."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn change(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    asked: Asked,
+    Body(change): Body<FindingChange>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let id = read_id(&id)?;
+    let expected = expected(&headers)?;
+    let Triage { status, assignee, note, .. } = change.read(vec![id])?;
+    check_ownership(&api.view(&asked), &[id])?;
+    let (tenant, by) = (asked.principal.tenant.clone(), asked.principal.name.clone());
+    let update = UpdateFinding { tenant, finding: id, expected, status, assignee, note, by };
+    let (receipt, index) = api.agree(&asked.principal, Action::UpdateFinding(update)).await?;
+    decided(receipt, "finding", id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let (view, tag) = find(&api.view(&asked), id)?;
+    // If-None-Match is for reads (RFC 9110 section 13.1.2).
+    Ok(applied_at(index, tag.on(Json(view).into_response(), &HeaderMap::new())))
+}
+
+impl FindingChange {
+    pub(super) fn read(self, findings: Vec<FindingId>) -> Result<Triage, Problem> {
+        let Self { status, assignee, note } = self;
+        if status.is_none() && assignee.is_none() && note.is_none() {
+            let detail = "At least one of 'status', 'assignee' or 'note' is required.";
+            return Err(Problem::new(&kinds::INVALID_BODY, detail));
+        }
+        let mut triage = Triage::default();
+        triage.findings = findings;
+        triage.status = status.as_deref().map(read_status).transpose()?;
+        triage.assignee = text("/assignee", assignee, ASSIGNEE_LENGTH_MAX)?;
+        triage.note = text("/note", note, NOTE_LENGTH_MAX)?;
+        Ok(triage)
+    }
+}
+
+/// Fails for the first finding that the caller cannot triage.
+pub(super) fn check_ownership(state: &View<'_>, ids: &[FindingId]) -> Result<(), Problem> {
+    match ids.iter().find(|id| !state.owns_finding(**id)) {
+        None => Ok(()),
+        Some(id) if state.finding(*id).is_none() => Err(Problem::no_such("finding", id)),
+        Some(id) => Err(Problem::new(
+            &kinds::FORBIDDEN,
+            format!("The finding '{id}' is read-only for this token."),
+        )
+        .hint("Triage its linked findings, or hide your part with a suppression for your site.")),
+    }
+}
+
+fn read_status(word: &str) -> Result<Status, Problem> {
+    let known = Status::ALL.iter().find(|status| status.as_str() == word);
+    known
+        .copied()
+        .ok_or_else(|| Problem::field("/status", not_among(word, &FindingStatuses::words())))
+}

@@ -1,0 +1,56 @@
+//! `GET /findings/counts`.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::choices::{FindingStatuses, Rules, Severities};
+use crate::http::consistency::ReadParameters;
+use crate::http::page::Paging;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+/// Counts of the findings that pass the filters.
+#[derive(Default, Serialize, ToSchema)]
+struct FindingCounts {
+    /// Number of findings.
+    total: u64,
+    /// Number of findings of each severity.
+    by_severity: BTreeMap<String, u64>,
+    /// Number of findings at each site. A cross-site finding counts at each of its sites.
+    by_site: BTreeMap<String, u64>,
+}
+
+/// Count findings by severity and site
+#[utoipa::path(get, path = "/findings/counts", tag = "findings",
+    operation_id = "count_findings",
+    params(
+        ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
+        ("device" = Option<Vec<String>>, Query, description = "Filter by device ID."),
+        ("rule" = inline(Option<Vec<Rules>>), Query, description = "Filter by detection rule."),
+        ("severity" = inline(Option<Vec<Severities>>), Query, description = "Filter by severity."),
+        ("status" = inline(Option<Vec<FindingStatuses>>), Query, description = "Filter by triage status."),
+        ("since" = Option<String>, Query, description = "Only findings raised or last seen at or after this time."),
+        ReadParameters),
+    responses((status = 200, body = FindingCounts),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn counts(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.read(&["site", "device", "rule", "severity", "status", "since"])?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let query = super::query(&parameters, &Paging::read(&asked, &parameters)?, state.at())?;
+    let mut counts = FindingCounts::default();
+    for finding in state.select_findings(&query) {
+        counts.total += 1;
+        *counts.by_severity.entry(finding.severity.as_str().to_owned()).or_default() += 1;
+        for site in &finding.sites {
+            *counts.by_site.entry(site.as_str().to_owned()).or_default() += 1;
+        }
+    }
+    Ok(fresh.one(state.applied(), counts))
+}

@@ -1,0 +1,81 @@
+//! `GET /findings/{id}/devices`: every device of a finding.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::findings::Host;
+use wardmesh_domain::state::finding_devices::Role;
+
+use super::read_id;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::choices::FindingRoles;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+/// A device of a finding.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct FindingDevice {
+    #[serde(flatten)]
+    #[schema(value_type = super::view::FindingHost)]
+    host: Host,
+    /// `affected`, or `reached` by the finding's source.
+    role: &'static str,
+    /// Whether a reached device is known to have answered.
+    answered: bool,
+    /// The device's latest observation, such as a protocol and port.
+    detail: Option<String>,
+    /// Time of the device's first occurrence.
+    first_seen: String,
+    /// Time of its latest occurrence.
+    last_seen: String,
+}
+
+/// List the devices of a finding
+///
+/// Affected devices come first, then those that the source reached.
+#[utoipa::path(get, path = "/findings/{id}/devices", tag = "findings",
+    operation_id = "list_finding_devices",
+    params(("id" = String, Path, description = "Finding ID."),
+        ("role" = inline(Option<Vec<FindingRoles>>), Query, description = "Filter by role."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<FindingDevice>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.list(&["role"])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let (id, wanted) = (read_id(&id)?, parameters.all_of("role", &FindingRoles::words())?);
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let (finding, _) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
+    let roles =
+        Role::ALL.iter().filter(|role| wanted.is_empty() || wanted.contains(&role.as_str()));
+    let key = |role: Role, id: u128| [&[role as u8][..], &id.to_be_bytes()].concat();
+    let after = paging.cursor.as_ref().map(|cursor| &cursor.key);
+    let rows = roles
+        .flat_map(|role| state.members_of(&finding, *role))
+        .map(|(id, member)| (key(member.role, id.0.0), id, member))
+        .filter(|(key, ..)| Some(key) > after)
+        .filter_map(|(key, id, member)| Some((key, state.device(id)?, member)));
+    let taken = paging.take(
+        rows,
+        |(key, ..)| key.clone(),
+        |(_, device, member)| FindingDevice {
+            host: Host::of(device),
+            role: member.role.as_str(),
+            answered: member.answered,
+            detail: Some(member.detail.clone()).filter(|text| !text.is_empty()),
+            first_seen: time(member.first_seen),
+            last_seen: time(member.last_seen),
+        },
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}

@@ -1,0 +1,83 @@
+//! `POST /findings/triage`: one change to several findings.
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use wardmesh_common::id::FindingId;
+use wardmesh_domain::state::findings::TRIAGE_MAX;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::receipt::Receipt;
+
+use super::change::{FindingChange, check_ownership};
+use crate::Api;
+use crate::http::body::{Body, Change, given};
+use crate::http::choices::FindingStatuses;
+use crate::http::consistency::{WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::refused;
+
+/// A change to several findings. Omitted fields are unchanged.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct BulkTriage {
+    /// 1 to 1,000 finding IDs.
+    ids: Vec<String>,
+    /// Triage status.
+    #[serde(default)]
+    #[schema(value_type = Option<FindingStatuses>, inline)]
+    status: Option<String>,
+    /// Assignee, at most 128 bytes; `null` unassigns.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    assignee: Change<String>,
+    /// A note to add to each, at most 2,000 bytes. Do not include patient names.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    note: Change<String>,
+}
+
+/// The result of a bulk triage.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct Triaged {
+    /// Number of named findings that were updated.
+    updated: usize,
+}
+
+/// Update several findings at once
+///
+/// Changes all of them or none, whichever revisions they have. Each gets its own audit entry.
+#[utoipa::path(post, path = "/findings/triage", tag = "findings",
+    operation_id = "triage_findings",
+    request_body = BulkTriage,
+    responses((status = 200, body = Triaged),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn triage(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(body): Body<BulkTriage>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let BulkTriage { ids, status, assignee, note } = body;
+    if !(1..=TRIAGE_MAX).contains(&ids.len()) {
+        return Err(Problem::field(
+            "/ids",
+            format!("1 to {TRIAGE_MAX} IDs are required, got {}", ids.len()),
+        ));
+    }
+    let ids: Result<Vec<FindingId>, _> = ids.iter().map(|id| id.parse()).collect();
+    let mut ids = ids.map_err(|cause| Problem::field("/ids", cause))?;
+    ids.sort_unstable();
+    ids.dedup();
+    let triage = FindingChange { status, assignee, note }.read(ids)?;
+    check_ownership(&api.view(&asked), &triage.findings)?;
+    let updated = triage.findings.len();
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::Triage(triage)).await?;
+    if receipt != Receipt::Accepted {
+        return Err(refused(receipt));
+    }
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(applied_at(index, Json(Triaged { updated }).into_response()))
+}

@@ -1,0 +1,192 @@
+//! A finding as the API shows it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::findings::Host;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::notes::Note;
+
+use crate::http::format::{time, time_of};
+use crate::query::view::View;
+
+/// A host that a finding names.
+#[derive(ToSchema)]
+#[expect(dead_code, reason = "describes `Host`")]
+pub(super) struct FindingHost {
+    /// Device ID; null for a host outside the inventory.
+    device: Option<String>,
+    /// Name label, hostname or DICOM AE title.
+    name: Option<String>,
+    /// IP address.
+    ip: Option<String>,
+    /// MAC address.
+    mac: Option<String>,
+    /// Device class.
+    class: Option<String>,
+    /// Whether it is a medical device.
+    medical: bool,
+}
+
+/// A finding raised by a detection rule.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Finding)]
+pub(super) struct FindingView {
+    /// Finding ID.
+    id: String,
+    /// Detection rule. New evidence can change the rule, for example from `identity-moved` to
+    /// `identity-concurrent`.
+    rule: String,
+    /// Severity: `informational`, `low`, `medium`, `high` or `critical`.
+    severity: &'static str,
+    /// Triage status: `open`, `ack`, `in_progress`, `suppressed` or `resolved`.
+    status: &'static str,
+    /// ID of the suppression that hides the finding.
+    suppression: Option<u64>,
+    /// One-sentence summary.
+    title: String,
+    /// The host that acted; null for a grouped finding.
+    #[schema(value_type = Option<FindingHost>)]
+    source: Option<Host>,
+    /// The other end of the latest occurrence.
+    #[schema(value_type = Option<FindingHost>)]
+    peer: Option<Host>,
+    /// Transport protocol, such as `tcp`.
+    transport: Option<String>,
+    /// Destination port, if there is exactly one.
+    port: Option<u16>,
+    /// All destination ports.
+    ports: Vec<u16>,
+    /// Application protocol of the latest occurrence.
+    protocol: Option<String>,
+    /// MITRE ATT&CK technique IDs.
+    techniques: Vec<String>,
+    /// Number of affected devices.
+    device_count: usize,
+    /// The latest 8 affected devices. For a campaign these are its sources.
+    #[schema(value_type = Vec<FindingHost>)]
+    named_devices: Vec<Host>,
+    /// Number of inventory devices that the source sent traffic to.
+    reached_count: usize,
+    /// Number of medical devices among them.
+    medical_reached_count: usize,
+    /// Up to 64 of those medical devices.
+    #[schema(value_type = Vec<FindingHost>)]
+    medical_reached: Vec<Host>,
+    /// Whether a limit dropped ports or devices.
+    truncated: bool,
+    /// Subject of the finding, such as a MAC address or sensor.
+    subject: String,
+    /// Affected sites.
+    sites: Vec<String>,
+    /// IDs of up to 64 affected devices. `/findings/{id}/devices` lists all.
+    devices: Vec<String>,
+    /// Number of occurrences, as defined by the rule.
+    count: u64,
+    /// Time of the earliest supporting event.
+    first_seen: String,
+    /// Time of the latest supporting event.
+    last_seen: String,
+    /// Time the finding was raised.
+    raised_at: String,
+    /// Time the finding's content last changed.
+    changed_at: String,
+    /// For a campaign, its member findings; for other findings, their campaigns.
+    linked: Vec<String>,
+    /// IDs of up to 32 supporting events, in commit order.
+    evidence: Vec<String>,
+    /// Rule-specific details.
+    detail: BTreeMap<String, String>,
+    /// Revision, starting at 1. Incremented by triage and by changes to the rule, severity, sites,
+    /// devices or status, but not to `count`, `last_seen`, `evidence` or `detail`.
+    revision: u64,
+    /// Assigned person or team.
+    assignee: Option<String>,
+    /// Latest triage note.
+    note: Option<String>,
+    /// The latest 256 triage notes, oldest first.
+    notes: Vec<FindingNote>,
+    /// Whether this is only the caller's part of a finding, which it cannot triage.
+    read_only: bool,
+    /// User who last updated the finding; `host` for the node's own host.
+    updated_by: Option<String>,
+    /// Time of the last update by a user.
+    updated_at: Option<String>,
+}
+
+/// A triage note.
+#[derive(Debug, Serialize, ToSchema)]
+struct FindingNote {
+    /// Position in the thread, from 1.
+    number: u64,
+    /// Time the note was added.
+    at: String,
+    /// Author.
+    by: String,
+    /// The note.
+    text: String,
+}
+
+impl FindingNote {
+    fn of(note: &Note) -> Self {
+        Self {
+            number: note.number,
+            at: time(note.at),
+            by: note.by.clone(),
+            text: note.text.clone(),
+        }
+    }
+}
+
+impl FindingView {
+    pub(super) fn of(state: &View<'_>, finding: &Finding) -> Self {
+        let facts = state.finding_facts(finding);
+        let mut devices: Vec<_> = finding.devices.iter().map(|id| state.whole_of(*id)).collect();
+        let mut seen = BTreeSet::new();
+        devices.retain(|id| seen.insert(*id));
+        Self {
+            id: finding.id.to_string(),
+            rule: finding.rule.clone(),
+            severity: finding.severity.as_str(),
+            status: state.status_of(finding).as_str(),
+            suppression: state.suppression_of(finding).map(|one| one.number),
+            title: facts.title,
+            source: facts.source,
+            peer: facts.peer,
+            transport: facts.transport,
+            port: facts.port,
+            ports: facts.ports,
+            protocol: facts.protocol,
+            techniques: facts.techniques,
+            device_count: facts.device_count,
+            named_devices: facts.named_devices,
+            reached_count: facts.reached_count,
+            medical_reached_count: facts.medical_reached_count,
+            medical_reached: facts.medical_reached,
+            truncated: facts.truncated,
+            subject: finding.cause.subject.clone(),
+            sites: finding.sites.iter().map(ToString::to_string).collect(),
+            devices: devices.iter().map(ToString::to_string).collect(),
+            count: finding.count,
+            first_seen: time(finding.first_seen),
+            last_seen: time(finding.last_seen),
+            raised_at: time(finding.raised_at),
+            changed_at: time(finding.changed_at),
+            linked: state.linked(finding).iter().map(ToString::to_string).collect(),
+            evidence: finding.evidence.iter().map(|at| at.to_string()).collect(),
+            detail: finding.detail.clone(),
+            revision: finding.revision,
+            assignee: said(&finding.assignee),
+            note: said(&finding.note),
+            notes: state.notes_of(finding).iter().map(FindingNote::of).collect(),
+            read_only: !state.owns_finding(finding.id),
+            updated_by: said(&finding.updated_by),
+            updated_at: time_of(finding.updated_at),
+        }
+    }
+}
+
+fn said(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
+}

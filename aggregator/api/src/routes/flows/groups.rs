@@ -1,0 +1,220 @@
+//! `/flows/matrix` and `/devices/{id}/dependents`: traffic totalled over a whole span.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::flows::dependents::Dependents;
+use wardmesh_analysis::flows::matrix::{Axis, Matrix};
+use wardmesh_analysis::flows::services::Services;
+use wardmesh_common::id::DeviceId;
+use wardmesh_store::rollups::{Counts, Query};
+
+use super::span;
+use super::view::{HostView, Hosts, direction};
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Consistency;
+use crate::http::choices::FlowAxes;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{FullPageParameters, List, Meta, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::traffic::{SpanParameters, ranked, searched};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(matrix)).routes(routes!(dependents))
+}
+
+/// Totals over the span.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = TrafficTotals)]
+struct TotalsView {
+    /// The ten busiest services, such as `dicom tcp/104`.
+    services: Vec<String>,
+    /// Number of services.
+    service_count: usize,
+    /// Number of flow intervals with traffic.
+    flows: u64,
+    /// Packets in both directions.
+    packets: u64,
+    /// Bytes in both directions.
+    bytes: u64,
+    /// Time of the first packet.
+    first_seen: String,
+    /// Time of the last packet.
+    last_seen: String,
+}
+
+impl TotalsView {
+    fn of(services: &Services, counts: &Counts) -> Self {
+        Self {
+            services: services.names(),
+            service_count: services.count(),
+            flows: counts.flows,
+            packets: counts.total_packets(),
+            bytes: counts.total_bytes(),
+            first_seen: time(counts.first),
+            last_seen: time(counts.last),
+        }
+    }
+}
+
+/// The flows that one group opened to another.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = FlowMatrixCell)]
+struct CellView {
+    /// The initiators' class, zone, VLAN or site; or `external` or `unknown`.
+    from: String,
+    /// The responders' group; also `multicast` or `broadcast`.
+    to: String,
+    /// Number of hosts that opened flows.
+    clients: usize,
+    /// Number of hosts that they contacted.
+    servers: usize,
+    /// Whether any flow was answered.
+    answered: bool,
+    #[serde(flatten)]
+    totals: TotalsView,
+}
+
+/// List traffic between groups
+///
+/// One item for each pair of classes, zones, VLANs or sites with traffic, the largest first.
+#[utoipa::path(get, path = "/flows/matrix", tag = "events",
+    operation_id = "get_flow_matrix",
+    params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
+        ("max_age" = Option<String>, Query, description = "Accept the result of an earlier, slow scan \
+            up to this age, such as `1h`. `meta.as_of` has its time."),
+        SpanParameters, FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<CellView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn matrix(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["by", "site", "since", "until", "max_age"])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    parameters.all_of("by", &FlowAxes::words())?;
+    let by = parameters.one("by")?;
+    let axis = Axis::ALL
+        .into_iter()
+        .find(|(word, _)| Some(*word) == by)
+        .map_or(Axis::Class, |(_, axis)| axis);
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let query = span(&api, &asked, &parameters, &paging)?;
+    let (since, until, meta) = (query.since, query.until, fresh.meta(&api.view(&asked)));
+    let scan = scan_matrix(api.clone(), asked.principal.clone(), axis, query, meta);
+    let matrix = match parameters.span("max_age")? {
+        Some(max_age) => {
+            let Principal { tenant, sites, .. } = &asked.principal;
+            let key = format!("{tenant} {sites:?} {}", parameters.filter_hash(""));
+            api.matrices.get(key, max_age, scan).await?
+        }
+        None => Arc::new(scan.await?),
+    };
+    let cells = matrix.cells.iter().map(|cell| (cell.totals.bytes, [&cell.from, &cell.to], cell));
+    let taken = ranked(&paging, cells, |cell| *cell)?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, since, until), matrix.meta.clone()))
+}
+
+/// Every cell of a matrix, with the time and span of its scan.
+pub(crate) struct ScannedMatrix {
+    cells: Vec<CellView>,
+    meta: Meta,
+}
+
+async fn scan_matrix(
+    api: Api,
+    principal: Principal,
+    axis: Axis,
+    query: Query,
+    meta: Meta,
+) -> Result<ScannedMatrix, Problem> {
+    let folding = api.fold_traffic(
+        &principal,
+        query.clone(),
+        Matrix::default(),
+        move |matrix, row, caller| {
+            matrix.add(row, |end| caller.view().place_of(axis, row, end));
+        },
+    );
+    let (matrix, scanned) = folding.await?;
+    let cells = matrix.cells.iter().map(|([from, to], cell)| CellView {
+        from: from.to_string(),
+        to: to.to_string(),
+        clients: cell.initiators.len(),
+        servers: cell.responders.len(),
+        answered: cell.is_answered,
+        totals: TotalsView::of(&cell.services, &cell.counts()),
+    });
+    Ok(ScannedMatrix { cells: cells.collect(), meta: searched(meta, &query, &scanned)? })
+}
+
+/// A host that relies on a server.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Dependent)]
+struct DependentView {
+    #[serde(flatten)]
+    host: HostView,
+    /// The host's site.
+    site: String,
+    /// `inbound` if the host connects to the server, `outbound` if only the server connects to it.
+    direction: &'static str,
+    #[serde(flatten)]
+    totals: TotalsView,
+}
+
+/// List the devices that rely on a server
+///
+/// Lists the inside hosts whose connections the device accepted, by site.
+#[utoipa::path(get, path = "/devices/{id}/dependents", tag = "devices",
+    operation_id = "list_device_dependents",
+    params(("id" = String, Path, description = "Device ID of the server."),
+        ("contacted" = Option<bool>, Query, description = "Also list the devices that the server \
+            connects to, as when it polls them."),
+        SpanParameters, FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<DependentView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn dependents(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.list(&["contacted", "site", "since", "until"])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let id: DeviceId = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let with_contacted = parameters.read("contacted")?.unwrap_or(false);
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let mut query = span(&api, &asked, &parameters, &paging)?;
+    let server = api.view(&asked).device(id).ok_or_else(|| Problem::no_such("device", id))?.id;
+    // The filter is on the dependent's site, whichever sensor saw the traffic.
+    let sites = query.sites.take();
+    query.devices = Some(vec![server]);
+    let all = Dependents { server, with_contacted, found: BTreeMap::new() };
+    let (all, scanned) =
+        api.fold_traffic(&asked.principal, query.clone(), all, |all, row, _| all.add(row)).await?;
+    let meta = searched(fresh.meta(&api.view(&asked)), &query, &scanned)?;
+    let order: Vec<_> = api.view(&asked).sites().map(|site| site.id.clone()).collect();
+    let placed = all.found.iter().filter_map(|(host, one)| {
+        let (seen_at, counts) = one.counts()?;
+        let site = api.view(&asked).home_of(seen_at, &one.end);
+        let rank = !(order.partition_point(|other| *other < site) as u64);
+        sites.as_ref().is_none_or(|sites| sites.contains(&site)).then_some((
+            rank,
+            host,
+            (site, one, counts),
+        ))
+    });
+    let mut hosts = Hosts::new(&api, &asked.principal);
+    let taken = ranked(&paging, placed, |(site, one, counts)| DependentView {
+        host: hosts.of(&one.end, None),
+        site: site.to_string(),
+        direction: direction(one.is_client),
+        totals: TotalsView::of(&one.services, counts),
+    })?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, query.since, query.until), meta))
+}

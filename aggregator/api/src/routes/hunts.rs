@@ -1,0 +1,146 @@
+//! `/hunts`: searches of archived and new events for indicators of compromise (IOCs).
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::files;
+use wardmesh_analysis::hunts::Scan;
+use wardmesh_connectors::clickhouse::KeyFilter;
+use wardmesh_domain::state::hunts::{NewSearch, Search};
+use wardmesh_domain::state::intents::Intent;
+
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Consistency;
+use crate::http::body::Upload;
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::page::{FullPageParameters, List, Paging, descending};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::{decided, reason};
+use crate::query::exposures::aside;
+use crate::query::view::View;
+
+mod request;
+mod view;
+
+use crate::query::hunts::Runner;
+use request::NewHunt;
+use view::HuntView;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list, start)).routes(routes!(one)).routes(routes!(stop))
+}
+
+fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
+    state.hunt(id).ok_or_else(|| Problem::no_such("hunt", id))
+}
+
+/// List IOC hunts
+///
+/// Sorted newest first.
+#[utoipa::path(get, path = "/hunts", tag = "findings",
+    operation_id = "list_hunts",
+    params(FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<HuntView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let taken = paging.take(
+        state.hunts(),
+        |hunt| descending(hunt.id),
+        |hunt| HuntView::without_hits(&state, hunt),
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+/// Get an IOC hunt and its hits
+#[utoipa::path(get, path = "/hunts/{id}", tag = "findings",
+    operation_id = "get_hunt",
+    params(("id" = u64, Path, description = "Hunt ID."), ReadParameters),
+    responses((status = 200, body = HuntView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let number: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let state = api.view(&asked);
+    Ok(fresh.one(state.applied(), HuntView::of(&state, &find(&state, number)?)))
+}
+
+/// Start a hunt for indicators of compromise (IOCs)
+///
+/// Searches the archive and any ClickHouse history, in the background. Unless it is a lookup, each
+/// matched indicator raises a finding.
+#[utoipa::path(post, path = "/hunts", tag = "findings",
+    operation_id = "start",
+    request_body = NewHunt,
+    responses((status = 202, body = HuntView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn start(
+    State(api): State<Api>,
+    asked: Asked,
+    Upload(bytes): Upload,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let permit = crate::query::hunts::permit(&api)?;
+    let read = aside(move || {
+        let request: NewHunt = files::json(&bytes)
+            .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
+        request.list().map(|list| (request, list, permit))
+    });
+    let (request, (list, mut remarks), permit) = read.await??;
+    let options = request.options(&api.view(&asked), asked.principal.sites.as_deref())?;
+    let new = NewSearch { options, list };
+    let is_v1 = api.view(&asked).apply_version() < 2;
+    let quarry = is_v1.then(|| request.quarry(&new, &mut remarks)).flatten();
+    let is_v1 = quarry.is_some();
+    let intent = quarry.map_or(Intent::StartSearch(new), Intent::Hunt);
+    let (receipt, id) = api.decide(&asked, reason(&request.reason, false)?, intent).await?;
+    decided(receipt, "hunt", id)?;
+    api.applied_here(id, WAIT_DEFAULT).await?;
+
+    let hunt = find(&api.view(&asked), id)?;
+    let view = HuntView::of(&api.view(&asked), &hunt).with(remarks);
+    let list = api.view(&asked).indicators_of(&hunt).into_owned();
+    let sites = Some(hunt.options.sites.clone()).filter(|sites| !sites.is_empty());
+    let has_history = api.backend.history().is_some();
+    let (scan, keys) = aside(move || {
+        (Scan::of_archive(hunt, &list), has_history.then(|| KeyFilter::new(&list).into()))
+    })
+    .await?;
+    tokio::spawn(
+        Runner { api, principal: Principal { sites, ..asked.principal }, is_v1, keys }
+            .run(scan, permit),
+    );
+    Ok(applied_at(id, (StatusCode::ACCEPTED, Json(view)).into_response()))
+}
+
+/// Stop watching a hunt's indicators
+#[utoipa::path(post, path = "/hunts/{id}/stop", tag = "findings",
+    operation_id = "stop_hunt",
+    params(("id" = u64, Path, description = "Hunt ID.")),
+    responses((status = 200, body = HuntView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn stop(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let id: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::StopWatch(id)).await?;
+    decided(receipt, "hunt", id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let state = api.view(&asked);
+    Ok(applied_at(index, Json(HuntView::of(&state, &find(&state, id)?)).into_response()))
+}

@@ -1,0 +1,83 @@
+//! The resources of the API: a file each, and its line below.
+
+use utoipa_axum::router::OpenApiRouter;
+
+use super::Api;
+
+mod advisories;
+mod audit;
+mod backup;
+mod capacity;
+mod cluster;
+mod contacts;
+mod credentials;
+mod detection;
+mod devices;
+mod drills;
+mod events;
+mod exposures;
+mod feeds;
+mod findings;
+mod flows;
+mod guides;
+mod hunts;
+mod members;
+mod networks;
+mod packs;
+mod policies;
+pub(crate) mod probes;
+mod recalls;
+mod registry;
+mod remote_access;
+mod risks;
+mod sboms;
+mod sensors;
+mod sessions;
+mod sinks;
+mod sites;
+mod stix;
+mod stream;
+mod suppressions;
+mod tokens;
+mod totals;
+
+pub(crate) use flows::ScannedMatrix;
+
+/// Below `/api/v1`, in the order of the documentation.
+pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
+    sites::routes,
+    contacts::routes,
+    networks::routes,
+    sensors::routes,
+    tokens::routes,
+    devices::routes,
+    totals::routes,
+    risks::routes,
+    registry::routes,
+    packs::routes,
+    events::routes,
+    flows::routes,
+    remote_access::routes,
+    findings::routes,
+    capacity::routes,
+    suppressions::routes,
+    detection::routes,
+    hunts::routes,
+    policies::routes,
+    guides::routes,
+    drills::routes,
+    feeds::routes,
+    stix::routes,
+    stream::routes,
+    sinks::routes,
+    advisories::routes,
+    exposures::routes,
+    sboms::routes,
+    recalls::routes,
+    cluster::routes,
+    members::routes,
+    backup::routes,
+    audit::routes,
+    credentials::routes,
+    sessions::routes,
+];

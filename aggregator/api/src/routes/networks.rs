@@ -1,0 +1,207 @@
+//! `/networks`: the prefixes of each site.
+
+use std::net::IpAddr;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::networks::list::{Draft, prefix};
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::networks::{Network, NetworkChange, SiteNetwork};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::{Body, Change, given};
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::format::time_of;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::reason;
+use crate::query::view::View;
+
+mod change;
+mod import;
+
+use change::{Sites, commit, difference};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list, set))
+        .routes(routes!(remove))
+        .routes(routes!(import::networks))
+        .routes(routes!(import::addresses))
+}
+
+/// An IP network of a site.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Network)]
+struct NetworkView {
+    /// Site ID.
+    site: String,
+    /// Prefix in CIDR notation.
+    prefix: String,
+    /// Display name.
+    name: Option<String>,
+    /// VLAN ID.
+    vlan: Option<u16>,
+    /// Zone, such as `clinical`, `server`, `guest` or `vpn`.
+    zone: Option<String>,
+    /// Whether its addresses mean the same hosts at every site.
+    shared: bool,
+    /// Origin: `configured`, or `learned` from DHCP or router advertisements.
+    source: &'static str,
+    /// Whether the network is configured and no sensor has seen it for 24 hours; null while a
+    /// change is being evaluated.
+    blind_spot: Option<bool>,
+    /// Time of the latest traffic from the network, to ten minutes.
+    last_seen: Option<String>,
+}
+
+impl NetworkView {
+    fn of(state: &View<'_>, row: &SiteNetwork) -> Self {
+        let Network { site, prefix, name, vlan, zone, shared, .. } = row.network.clone();
+        Self {
+            site: site.to_string(),
+            prefix: prefix.to_string(),
+            name: Some(name).filter(|name| !name.is_empty()),
+            vlan,
+            zone: Some(zone).filter(|zone| !zone.is_empty()),
+            shared,
+            source: if row.configured { "configured" } else { "learned" },
+            blind_spot: state.is_blind_spot(row),
+            last_seen: time_of(row.last_seen),
+        }
+    }
+}
+
+/// A cursor key that sorts like the table.
+fn key(Network { site, prefix, .. }: &Network) -> Vec<u8> {
+    let (family, bits) = match prefix.addr() {
+        IpAddr::V4(ip) => (4, ip.to_bits().into()),
+        IpAddr::V6(ip) => (6, ip.to_bits()),
+    };
+    [site.as_str().as_bytes(), &[family], &u128::to_be_bytes(bits), &[prefix.prefix_len()]].concat()
+}
+
+/// List site networks
+///
+/// Sorted by site, then by prefix.
+#[utoipa::path(get, path = "/networks", tag = "networks",
+    operation_id = "list_networks",
+    params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
+        ("blind_spot" = Option<bool>, Query, description = "Filter by blind spot status."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<NetworkView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["site", "blind_spot"])?;
+    let sites: Vec<SiteId> = parameters.all_read("site")?;
+    let blind: Option<bool> = parameters.read("blind_spot")?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let rows = state.rows::<SiteNetwork>().filter(|row| {
+        (sites.is_empty() || sites.contains(&row.network.site))
+            && (blind.is_none() || blind == state.is_blind_spot(row))
+    });
+    let taken = paging.take(rows, |row| key(&row.network), |row| NetworkView::of(&state, row))?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+/// A network to create or update. An omitted member keeps its value; null clears it.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewNetwork {
+    /// Site ID.
+    site: String,
+    /// Prefix in CIDR notation, without host bits.
+    #[schema(example = "10.20.0.0/24")]
+    prefix: String,
+    /// Display name, at most 128 bytes.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    name: Change<String>,
+    /// VLAN ID, from 1 to 4094.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<u16>)]
+    vlan: Change<u16>,
+    /// Zone, at most 128 bytes. Stored in lower case.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<String>)]
+    zone: Change<String>,
+    /// Whether its addresses mean the same hosts at every site.
+    #[serde(default, deserialize_with = "given")]
+    #[schema(value_type = Option<bool>)]
+    shared: Change<bool>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
+/// Create or update a site network
+///
+/// A shared or public network requires access to all sites. Returns 409 at apply version 1.
+#[utoipa::path(post, path = "/networks", tag = "networks",
+    operation_id = "set_network",
+    request_body = NewNetwork,
+    responses((status = 200, body = NetworkView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn set(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewNetwork>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let draft = Draft {
+        site: Sites::for_change(&api, &asked, None).await?.named(&new.site)?,
+        prefix: prefix(&new.prefix).map_err(|cause| Problem::field("/prefix", cause))?,
+        name: new.name.map(Option::unwrap_or_default),
+        vlan: new.vlan,
+        zone: new.zone.map(Option::unwrap_or_default),
+        shared: new.shared.map(Option::unwrap_or_default),
+    };
+    if let Some(fault) = draft.over(None).fault() {
+        return Err(Problem::field("", fault));
+    }
+    let (change, _) = difference(&api.view(&asked), std::slice::from_ref(&draft));
+    let index = commit(&api, &asked, reason(&new.reason, false)?, change, false).await?;
+    let state = api.view(&asked);
+    let row = state
+        .network(&draft.site, draft.prefix)
+        .ok_or_else(|| Problem::no_such("network", draft.prefix))?;
+    Ok(applied_at(index, Json(NetworkView::of(&state, row)).into_response()))
+}
+
+/// Delete a site network
+///
+/// A shared or public network requires access to all sites. No device is deleted.
+#[utoipa::path(delete, path = "/networks/{site}/{address}/{length}", tag = "networks",
+    operation_id = "delete_network",
+    params(("site" = String, Path, description = "Site ID."),
+        ("address" = String, Path, description = "Network address, such as `10.20.0.0`."),
+        ("length" = u8, Path, description = "Prefix length, such as 24.")),
+    responses((status = 204, description = "The network is deleted."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn remove(
+    State(api): State<Api>,
+    Path((site, address, length)): Path<(String, String, String)>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let prefix = prefix(&format!("{address}/{length}"))
+        .map_err(|cause| Problem::parameter("address", cause))?;
+    let site = Sites::for_change(&api, &asked, None).await?.named(&site)?;
+    if api.view(&asked).network(&site, prefix).is_none() {
+        return Err(Problem::no_such("network", prefix));
+    }
+    let mut change = NetworkChange::default();
+    change.remove.push((site, prefix));
+    let index = commit(&api, &asked, String::new(), change, false).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

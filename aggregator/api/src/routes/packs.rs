@@ -1,0 +1,271 @@
+//! `/packs`: fingerprint packs that extend the built-in classification knowledge.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::classify::{ImportedPack, Knowledge};
+use wardmesh_domain::profiling::{differences, reclassified};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::is_recorded;
+use wardmesh_domain::state::packs::Pack;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::PackText;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::format::time;
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::exposures::{aside, visible_devices};
+
+/// A dry run lists the changes of this many devices and counts the rest.
+const LISTED_MAX: usize = 1_000;
+
+/// How long a dry run examines devices.
+const PREVIEW_TIME: Duration = Duration::from_secs(5);
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(import, remove))
+}
+
+/// The content of a fingerprint pack.
+#[derive(Debug, Default, Serialize, ToSchema)]
+struct PackSummary {
+    /// Pack name.
+    name: String,
+    /// `toml` or `recog`; null if the pack cannot be compiled.
+    format: Option<&'static str>,
+    /// Number of usable rules, products and fingerprints.
+    rules: usize,
+    /// Number of examples that passed.
+    examples: usize,
+    /// Parts of the pack that have no effect, and why.
+    warnings: Vec<String>,
+}
+
+impl PackSummary {
+    fn of(pack: &ImportedPack) -> Self {
+        let unrecorded = pack.keys().into_iter().filter(|key| !is_recorded(key));
+        let unrecorded = unrecorded
+            .map(|key| format!("'{key}' is not recorded for devices, so no rule can match it"));
+        Self {
+            name: pack.name().to_owned(),
+            format: Some(pack.format()),
+            rules: pack.rules(),
+            examples: pack.examples(),
+            warnings: pack.warnings().iter().cloned().chain(unrecorded).collect(),
+        }
+    }
+}
+
+/// An imported fingerprint pack.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Pack)]
+struct PackView {
+    #[serde(flatten)]
+    summary: PackSummary,
+    /// Size in bytes.
+    bytes: usize,
+    /// User who imported the pack.
+    by: String,
+    /// Time of the import.
+    at: String,
+}
+
+/// The result of importing or removing a pack.
+#[derive(Debug, Serialize, ToSchema)]
+struct PackResult {
+    /// The imported pack; null for a removal.
+    pack: Option<PackSummary>,
+    /// The effect on devices; null unless this is a dry run.
+    preview: Option<PackPreview>,
+}
+
+/// How a change of packs would reclassify devices.
+#[derive(Debug, Default, Serialize, ToSchema)]
+struct PackPreview {
+    /// Number of devices examined.
+    examined: usize,
+    /// Whether every device was examined. A dry run stops after 5 seconds.
+    complete: bool,
+    /// Number of examined devices that would change.
+    changed: usize,
+    /// Number of devices in `changes`, at most 1,000.
+    listed: usize,
+    /// The attributes that would change.
+    changes: Vec<Reclassification>,
+}
+
+/// A change to one attribute of a device.
+#[derive(Debug, Serialize, ToSchema)]
+struct Reclassification {
+    /// Device ID.
+    device: String,
+    /// Attribute, such as `class` or `os`.
+    field: &'static str,
+    /// Current value.
+    before: Option<String>,
+    /// Value after the change.
+    after: Option<String>,
+}
+
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+struct DryRun {
+    /// Report the devices that would be reclassified, without changing anything.
+    dry_run: Option<bool>,
+}
+
+impl DryRun {
+    /// Reads the parameter. A dry run first waits until this node is current.
+    async fn is_asked(api: &Api, asked: &Asked) -> Result<bool, Problem> {
+        let parameters = asked.known(&["dry_run"])?;
+        let is_asked = Self { dry_run: parameters.read("dry_run")? }.dry_run == Some(true);
+        if is_asked {
+            api.freshen(&parameters, Consistency::Leader).await?;
+        }
+        Ok(is_asked)
+    }
+}
+
+/// List imported fingerprint packs
+///
+/// Sorted by name.
+#[utoipa::path(get, path = "/packs", tag = "devices",
+    operation_id = "list_packs",
+    params(FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<PackView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let compiled = api.packs(&asked).await?;
+    let taken = paging.take(
+        compiled.packs.iter(),
+        |(row, _)| row.pack.name.as_bytes().to_vec(),
+        |(row, result)| PackView {
+            summary: match result {
+                Ok(pack) => PackSummary::of(pack),
+                Err(cause) => PackSummary {
+                    name: row.pack.name.clone(),
+                    warnings: vec![cause.to_string()],
+                    ..PackSummary::default()
+                },
+            },
+            bytes: row.pack.text.len(),
+            by: row.by.clone(),
+            at: time(row.at),
+        },
+    )?;
+    let meta = fresh.meta(&api.view(&asked));
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), meta))
+}
+
+/// Import or replace a fingerprint pack
+///
+/// Known devices are reclassified in the background. Requires apply version 2.
+#[utoipa::path(put, path = "/packs/{name}", tag = "devices",
+    operation_id = "import_pack",
+    request_body(description = "A TOML pack or a Recog XML file in UTF-8, at most 1 MiB.",
+        content((String = "application/toml"), (String = "application/xml"))),
+    params(("name" = String, Path,
+        description = "Pack name: up to 80 letters, digits, `-`, `_` or `.`."), DryRun),
+    responses((status = 200, body = PackResult),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn import(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+    PackText(text): PackText,
+) -> Result<Response, Problem> {
+    let dry_run = DryRun::is_asked(&api, &asked).await?;
+    let pack = Pack::new(name.clone(), text).map_err(|cause| Problem::parameter("name", cause))?;
+    let permit = api.scanner()?;
+    let (compiled, pack) = aside(move || {
+        let _permit = permit;
+        (ImportedPack::compile(&pack.name, &pack.text), pack)
+    })
+    .await?;
+    let compiled =
+        compiled.map_err(|cause| Problem::new(&kinds::INVALID_BODY, cause.to_string()))?;
+    let (summary, intent) = (Some(PackSummary::of(&compiled)), Intent::ImportPack(pack));
+    if !dry_run {
+        return commit(&api, &asked, (&name, intent), summary).await;
+    }
+    api.check_version(&asked, intent)?;
+    let knowledge = api.packs(&asked).await?.knowledge.clone().with(Arc::new(compiled));
+    let knowledge = knowledge.map_err(|cause| Problem::new(&kinds::REFUSED, cause.to_string()))?;
+    preview(api, asked, knowledge, summary).await
+}
+
+/// Remove a fingerprint pack
+///
+/// Known devices are reclassified in the background.
+#[utoipa::path(delete, path = "/packs/{name}", tag = "devices",
+    operation_id = "remove_pack",
+    params(("name" = String, Path, description = "Pack name."), DryRun),
+    responses((status = 200, body = PackResult),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn remove(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    if !DryRun::is_asked(&api, &asked).await? {
+        return commit(&api, &asked, (&name, Intent::RemovePack(name.clone())), None).await;
+    }
+    let knowledge = api.packs(&asked).await?.without(&name);
+    preview(api, asked, knowledge.ok_or_else(|| Problem::no_such("pack", &name))?, None).await
+}
+
+async fn commit(
+    api: &Api,
+    asked: &Asked,
+    (name, intent): (&str, Intent),
+    pack: Option<PackSummary>,
+) -> Result<Response, Problem> {
+    let (receipt, index) = api.decide(asked, String::new(), intent).await?;
+    decided(receipt, "pack", name)?;
+    Ok(applied_at(index, Json(PackResult { pack, preview: None }).into_response()))
+}
+
+async fn preview(
+    api: Api,
+    asked: Asked,
+    knowledge: Knowledge,
+    pack: Option<PackSummary>,
+) -> Result<Response, Problem> {
+    let (permit, current) = (api.scanner()?, api.packs(&asked).await?);
+    let preview = aside(move || {
+        let (_permit, started, mut preview) = (permit, Instant::now(), PackPreview::default());
+        for device in visible_devices(&api, &asked.principal) {
+            if started.elapsed() > PREVIEW_TIME {
+                return preview;
+            }
+            // The committed answers may lag behind the current packs.
+            let [old, new] =
+                [&current.knowledge, &knowledge].map(|with| reclassified(with, (*device).clone()));
+            let changes = differences(&old, &new);
+            preview.examined += 1;
+            preview.changed += usize::from(!changes.is_empty());
+            if preview.changed <= LISTED_MAX {
+                preview.listed = preview.changed;
+                preview.changes.extend(changes.into_iter().map(|(field, before, after)| {
+                    Reclassification { device: device.id.to_string(), field, before, after }
+                }));
+            }
+        }
+        PackPreview { complete: true, ..preview }
+    });
+    Ok(Json(PackResult { pack, preview: Some(preview.await?) }).into_response())
+}

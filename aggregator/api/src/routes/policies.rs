@@ -1,0 +1,134 @@
+//! `/policies` and `/patches`: segmentation policies, virtual patches and blocks.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::segmentation::{Draft, Step};
+use wardmesh_domain::state::v1::policies::Policy;
+
+use self::view::PolicyView;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::decided;
+
+mod exempt;
+mod export;
+mod propose;
+mod revisions;
+mod rollout;
+mod set;
+mod simulate;
+mod view;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    let own = OpenApiRouter::new().routes(routes!(list)).routes(routes!(get, remove));
+    let parts = [
+        set::routes(),
+        propose::routes(),
+        revisions::routes(),
+        simulate::routes(),
+        rollout::routes(),
+        export::routes(),
+        exempt::routes(),
+    ];
+    parts.into_iter().fold(own, OpenApiRouter::merge)
+}
+
+/// Answers a write with the policy as it is now.
+fn changed(api: &Api, asked: &Asked, name: &str, index: u64) -> Result<Response, Problem> {
+    let policy = api.policy(asked, name, None)?;
+    Ok(applied_at(index, Json(PolicyView::whole(&api.view(asked), &policy)).into_response()))
+}
+
+/// Stores the next revision, if the latest one is still `expected`.
+async fn save(
+    api: &Api,
+    asked: &Asked,
+    (name, expected): (&str, Option<u64>),
+    draft: Draft,
+    reason: &str,
+) -> Result<Response, Problem> {
+    let index = api
+        .change_policy(asked, (name, expected), Step::Save(Some(Box::new(draft))), reason)
+        .await?;
+    changed(api, asked, name, index)
+}
+
+/// List segmentation policies, virtual patches and blocks
+///
+/// Sorted by name, without their definitions.
+#[utoipa::path(get, path = "/policies", tag = "policies",
+    operation_id = "list_policies",
+    params(("device" = Option<String>, Query, description = "Only those that apply to the device with this ID."),
+        FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<PolicyView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["device"])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let policies = match parameters.read("device")? {
+        Some(device) => state.policies_of(device),
+        None => state.latest_policies(),
+    };
+    let taken = paging.take(
+        policies.into_iter(),
+        |one| one.name.as_bytes().to_vec(),
+        |one| PolicyView::summary(&state, one),
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+/// Get a policy with its definition and its status at each site
+#[utoipa::path(get, path = "/policies/{name}", tag = "policies",
+    operation_id = "get_policy",
+    params(("name" = String, Path, description = "Policy name."),
+        ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
+        ReadParameters),
+    responses((status = 200, body = PolicyView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn get(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.read(&["revision"])?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let policy = api.policy(&asked, &name, parameters.read("revision")?)?;
+    let state = api.view(&asked);
+    Ok(fresh.one(state.applied(), PolicyView::whole(&state, &policy)))
+}
+
+/// Delete a segmentation policy
+///
+/// A deployed policy must be withdrawn first.
+#[utoipa::path(delete, path = "/policies/{name}", tag = "policies",
+    operation_id = "delete_policy",
+    params(("name" = String, Path, description = "Policy name.")),
+    responses((status = 204, description = "The policy is deleted."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn remove(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.catch_up().await?;
+    let index = if api.view(&asked).apply_version() > 1 {
+        api.change_policy(&asked, (&name, None), Step::Save(None), "").await?
+    } else {
+        let policy = Policy { name: name.clone(), applies: Vec::new(), allowed: Vec::new() };
+        let (receipt, index) = api.decide(&asked, String::new(), Intent::Allow(policy)).await?;
+        decided(receipt, "policy", name).map(|()| index)?
+    };
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

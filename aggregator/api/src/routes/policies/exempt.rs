@@ -1,0 +1,106 @@
+//! `/sites/{id}/do-not-block`: hosts that every policy allows.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::segmentation::{Exemption, Prefix};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::{decided, reason};
+use crate::query::view::View;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(get, change))
+}
+
+/// A site's do-not-block list. Central stations are exempt without being listed.
+#[derive(Debug, Serialize, ToSchema)]
+struct DoNotBlock {
+    /// Site ID.
+    site: String,
+    /// Addresses and prefixes.
+    addresses: Vec<String>,
+}
+
+impl DoNotBlock {
+    fn of(state: &View<'_>, site: &SiteId) -> Self {
+        Self {
+            site: site.to_string(),
+            addresses: state.do_not_block(site).iter().map(ToString::to_string).collect(),
+        }
+    }
+}
+
+/// Get a site's do-not-block list
+#[utoipa::path(get, path = "/sites/{id}/do-not-block", tag = "policies",
+    operation_id = "get_do_not_block",
+    params(("id" = String, Path, description = "Site ID."), ReadParameters),
+    responses((status = 200, body = DoNotBlock),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn get(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let site = api.site_named(&asked, &id)?;
+    let state = api.view(&asked);
+    Ok(fresh.one(state.applied(), DoNotBlock::of(&state, &site)))
+}
+
+/// A change to a do-not-block list.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ChangeDoNotBlock {
+    /// Addresses and prefixes to add.
+    #[serde(default)]
+    #[schema(value_type = Vec<String>)]
+    add: Vec<Prefix>,
+    /// Addresses and prefixes to remove.
+    #[serde(default)]
+    #[schema(value_type = Vec<String>)]
+    remove: Vec<Prefix>,
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+/// Change a site's do-not-block list
+#[utoipa::path(post, path = "/sites/{id}/do-not-block", tag = "policies",
+    operation_id = "change_do_not_block",
+    request_body = ChangeDoNotBlock,
+    params(("id" = String, Path, description = "Site ID.")),
+    responses((status = 200, body = DoNotBlock),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn change(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(new): Body<ChangeDoNotBlock>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.prepare_policies(&asked).await?;
+    let site = api.site_named(&asked, &id)?;
+    if let Some(all) = new.add.iter().find(|prefix| prefix.0.prefix_len() == 0) {
+        return Err(Problem::field(
+            "/add",
+            format!("{all} would turn off every policy: withdraw the policies instead"),
+        ));
+    }
+    let intent = Intent::Exempt(Exemption { site: site.clone(), add: new.add, remove: new.remove });
+    let (receipt, index) = api.decide(&asked, reason(&new.reason, false)?, intent).await?;
+    decided(receipt, "site", &site)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(applied_at(index, Json(DoNotBlock::of(&api.view(&asked), &site)).into_response()))
+}

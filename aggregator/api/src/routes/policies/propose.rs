@@ -1,0 +1,271 @@
+//! Drafts from observed traffic: learned policies, virtual patches and blocks.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::exposures::{Catalogue, Matcher};
+use wardmesh_analysis::segmentation::block::Block;
+use wardmesh_analysis::segmentation::diff::warn_of_changes;
+use wardmesh_analysis::segmentation::learn::keep_bindings;
+use wardmesh_analysis::segmentation::patch::{self, Restriction};
+use wardmesh_analysis::segmentation::site::Site;
+use wardmesh_analysis::segmentation::traffic::History;
+use wardmesh_common::time::span;
+use wardmesh_domain::state::segmentation::{Definition, Ports};
+
+use super::save;
+use super::set::check_selector;
+use super::view::PolicyView;
+use crate::Api;
+use crate::http::body::Body;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::segmentation::refusal;
+
+const BLOCK_DEFAULT: Duration = Duration::from_hours(24);
+
+/// A longer restriction should be a reviewed policy.
+const BLOCK_MAX: Duration = Duration::from_hours(30 * 24);
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(learn)).routes(routes!(create_patch)).routes(routes!(block))
+}
+
+/// The devices and the traffic to learn from. At least one of `class`, `vendor` or `model` is required.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+struct LearnPolicy {
+    /// Device class.
+    class: Option<String>,
+    /// Vendor.
+    vendor: Option<String>,
+    /// Model.
+    model: Option<String>,
+    /// Site ID; by default all sites.
+    site: Option<String>,
+    /// Start of the traffic, in RFC 3339 or as `-14d`; by default all history.
+    since: Option<String>,
+    /// End of the traffic.
+    until: Option<String>,
+    /// Reason for the audit log.
+    reason: String,
+}
+
+/// Learn a least-privilege draft from recorded traffic
+#[utoipa::path(post, path = "/policies/{name}/learn", tag = "policies",
+    operation_id = "learn_policy",
+    request_body = LearnPolicy,
+    params(("name" = String, Path, description = "Policy name.")),
+    responses((status = 200, body = PolicyView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn learn(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(new): Body<LearnPolicy>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.prepare_policies(&asked).await?;
+    let extent =
+        api.extent(&asked, new.site.as_deref(), [new.since.as_deref(), new.until.as_deref()])?;
+    let selector = Definition {
+        class: new.class,
+        vendor: new.vendor,
+        model: new.model,
+        ..Definition::default()
+    };
+    check_selector(&api, &asked, &selector).await?;
+    let wanted = selector.clone();
+    let select = move |site: &Site| site.select(|device| wanted.selects(device));
+    let work = move |histories: &[History<'_>]| match histories
+        .iter()
+        .all(|one| one.subjects.is_empty())
+    {
+        true => {
+            Err("no device matches this class, vendor, model and site: see 'wardmesh devices list'"
+                .to_owned())
+        }
+        false => wardmesh_analysis::segmentation::learn::learn(selector, histories),
+    };
+    let mut draft = api.study(&asked, extent, select, work).await?;
+    if let Ok(old) = api.policy(&asked, &name, None) {
+        keep_bindings(&old.content.definition, &mut draft.definition);
+        warn_of_changes(&old.content, &mut draft);
+    }
+    save(&api, &asked, (&name, None), draft, &new.reason).await
+}
+
+/// A virtual patch to propose.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewPatch {
+    /// Advisory ID, or a CVE that only one advisory names.
+    advisory: String,
+    /// Site ID; by default all sites.
+    site: Option<String>,
+    /// Start of the traffic, in RFC 3339 or as `-14d`; by default all history.
+    since: Option<String>,
+    /// End of the traffic.
+    until: Option<String>,
+    /// Restrict only these TCP and UDP ports or ranges.
+    #[serde(default)]
+    #[schema(value_type = Vec<String>)]
+    ports: Vec<Ports>,
+    /// Restrict every port, even if the advisory names a service.
+    #[serde(default)]
+    all_ports: bool,
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+/// The ID of an advisory, and the attacks that a patch for it would not stop.
+fn assess(catalogue: &Catalogue, wanted: &str) -> Result<(String, Vec<String>), Problem> {
+    let found: Vec<_> = catalogue
+        .select(wanted)
+        .into_iter()
+        .filter_map(|index| catalogue.advisory(index as usize))
+        .collect();
+    match found.as_slice() {
+        [] => Err(Problem::no_such("advisory", wanted)),
+        [one] => Ok((
+            one.notice.id.clone(),
+            patch::assess(&one.notice.id, &one.vectors().collect::<Vec<_>>()).map_err(refusal)?,
+        )),
+        several => {
+            let ids: Vec<_> = several.iter().map(|one| one.notice.id.as_str()).collect();
+            Err(refusal(format!(
+                "several advisories name {wanted}; choose one of {}",
+                ids.join(", ")
+            )))
+        }
+    }
+}
+
+/// Propose a virtual patch for an advisory
+///
+/// The patch is a policy with the advisory's ID as its name. The answer is 409 if no network rule can help.
+#[utoipa::path(post, path = "/patches", tag = "policies",
+    operation_id = "create_patch",
+    request_body = NewPatch,
+    responses((status = 200, body = PolicyView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn create_patch(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewPatch>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.prepare_policies(&asked).await?;
+    let extent =
+        api.extent(&asked, new.site.as_deref(), [new.since.as_deref(), new.until.as_deref()])?;
+    let restriction = match (new.all_ports, new.ports.is_empty()) {
+        (false, true) => Restriction::Reviewed,
+        (true, true) => Restriction::All,
+        (false, false) => Restriction::Given(new.ports),
+        (true, false) => {
+            return Err(Problem::field("/ports", "'ports' and 'all_ports' exclude each other"));
+        }
+    };
+    let catalogue = api.catalogue(&asked.principal).await?;
+    let (name, not_covered) = assess(&catalogue, &new.advisory)?;
+    let (revision, mut known) = api
+        .policy(&asked, &name, None)
+        .map(|one| (one.number, one.content.clone()))
+        .unwrap_or_default();
+    known.target.not_covered = not_covered;
+    if new.site.is_none() {
+        known.target.devices.clear();
+    }
+    let (treatments, advisory) = (api.view(&asked).treatments(), name.clone());
+    let select = move |site: &Site| {
+        let matcher = Matcher::new(&catalogue, &treatments);
+        site.select(|device| patch::is_affected(&matcher, device, &advisory))
+    };
+    let (advisory, place) = (name.clone(), new.site.unwrap_or_else(|| "any site".to_owned()));
+    let work = move |histories: &[History<'_>]| {
+        if histories.iter().all(|one| one.subjects.is_empty()) {
+            return Err(format!("no device on the network at {place} is exposed to {advisory}"));
+        }
+        Ok(patch::propose(known, &advisory, &restriction, histories))
+    };
+    let mut draft = api.study(&asked, extent, select, work).await?;
+    if let Ok(old) = api.policy(&asked, &name, None) {
+        warn_of_changes(&old.content, &mut draft);
+    }
+    save(&api, &asked, (&name, Some(revision)), draft, &new.reason).await
+}
+
+/// A block to propose.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+struct NewBlock {
+    /// Lifetime, such as `4h`; by default 24 hours and at most 30 days.
+    duration: Option<String>,
+    /// Address to block instead of the finding's offender.
+    #[schema(value_type = Option<String>)]
+    peer: Option<IpAddr>,
+    /// Reason for the audit log.
+    reason: String,
+}
+
+/// Propose a time-limited block of a finding's offending peer
+///
+/// The block is a policy named `block-` and the finding's ID.
+#[utoipa::path(post, path = "/findings/{id}/block", tag = "policies",
+    operation_id = "propose_block",
+    request_body = NewBlock,
+    params(("id" = String, Path, description = "Finding ID.")),
+    responses((status = 200, body = PolicyView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn block(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(new): Body<NewBlock>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.prepare_policies(&asked).await?;
+    let lifetime = new
+        .duration
+        .as_deref()
+        .map_or(Some(BLOCK_DEFAULT), span)
+        .filter(|one| !one.is_zero() && *one <= BLOCK_MAX);
+    let lifetime = lifetime.ok_or_else(|| {
+        Problem::field("/duration", "the duration must be like 90m, 24h or 7d, and at most 30d")
+    })?;
+    let (block, sites) = {
+        let state = api.view(&asked);
+        let (finding, _) = id
+            .parse()
+            .ok()
+            .and_then(|id| state.finding(id))
+            .ok_or_else(|| Problem::no_such("finding", &id))?;
+        let (facts, affected) = state.offence(&finding);
+        (
+            Block {
+                finding: finding.id,
+                facts,
+                affected,
+                peer: new.peer,
+                expires: state.at().plus(lifetime),
+            },
+            finding.sites.clone(),
+        )
+    };
+    let [site] = sites.as_slice() else {
+        return Err(refusal(
+            "a block needs a finding at exactly one site: for a campaign, use its linked findings",
+        ));
+    };
+    let site = api.inventory_at(&asked, site.as_str()).await?;
+    let (name, draft) =
+        (format!("block-{}", block.finding), block.propose(&site).map_err(refusal)?);
+    save(&api, &asked, (&name, None), draft, &new.reason).await
+}

@@ -1,0 +1,125 @@
+//! The history of a policy: its revisions, their differences and rollback.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::segmentation::diff::diff;
+use wardmesh_domain::state::segmentation::Draft;
+
+use super::save;
+use super::view::PolicyView;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::consistency::ReadParameters;
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::segmentation::refusal;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(compare)).routes(routes!(roll_back))
+}
+
+/// List the revisions of a policy
+///
+/// Oldest first. The latest 32 are kept, and any that a site has approved or deployed.
+#[utoipa::path(get, path = "/policies/{name}/revisions", tag = "policies",
+    operation_id = "list_policy_revisions",
+    params(("name" = String, Path, description = "Policy name."),
+        FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<PolicyView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    api.policy(&asked, &name, None)?;
+    let state = api.view(&asked);
+    let taken = paging.take(
+        state.policy_revisions(&name).into_iter(),
+        |one| one.number.to_be_bytes(),
+        |one| PolicyView::summary(&state, one),
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+/// The differences between two revisions. An entry that moved is both removed and added.
+#[derive(Debug, Serialize, ToSchema)]
+struct PolicyDiff {
+    /// Older revision; 0 is an empty policy.
+    from: u64,
+    /// Newer revision.
+    to: u64,
+    /// Entries, bindings and settings of `from` only.
+    removed: Vec<String>,
+    /// Entries, bindings and settings of `to` only.
+    added: Vec<String>,
+}
+
+/// Compare two revisions of a policy
+#[utoipa::path(get, path = "/policies/{name}/diff", tag = "policies",
+    operation_id = "diff_policy",
+    params(("name" = String, Path, description = "Policy name."),
+        ("from" = Option<u64>, Query, description = "By default the revision before `to`."),
+        ("to" = Option<u64>, Query, description = "By default the latest revision."),
+        ReadParameters),
+    responses((status = 200, body = PolicyDiff),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn compare(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.read(&["from", "to"])?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let new = api.policy(&asked, &name, parameters.read("to")?)?;
+    let from = parameters.read::<u64>("from")?.unwrap_or(new.number - 1);
+    let (removed, added) = match from {
+        0 => diff(&Draft::default(), &new.content),
+        _ => diff(&api.policy(&asked, &name, Some(from))?.content, &new.content),
+    };
+    Ok(fresh.one(api.view(&asked).applied(), PolicyDiff { from, to: new.number, removed, added }))
+}
+
+/// The revision to restore.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+struct PolicyRollback {
+    /// By default the one before the latest.
+    revision: Option<u64>,
+    /// Reason for the audit log.
+    reason: String,
+}
+
+/// Restore an earlier revision as the next one
+#[utoipa::path(post, path = "/policies/{name}/rollback", tag = "policies",
+    operation_id = "roll_back_policy",
+    request_body = PolicyRollback,
+    params(("name" = String, Path, description = "Policy name.")),
+    responses((status = 200, body = PolicyView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn roll_back(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(to): Body<PolicyRollback>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.prepare_policies(&asked).await?;
+    let latest = api.policy(&asked, &name, None)?.number;
+    if latest == 1 {
+        return Err(refusal(format!("'{name}' has no earlier revision")));
+    }
+    let old = api.policy(&asked, &name, to.revision.or(Some(latest - 1)))?;
+    let draft =
+        Draft { origin: format!("rollback to revision {}", old.number), ..old.content.clone() };
+    save(&api, &asked, (&name, Some(latest)), draft, &to.reason).await
+}

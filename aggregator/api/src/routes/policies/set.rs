@@ -1,0 +1,217 @@
+//! Saves a policy from a MUD file or a policy file.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::files;
+use wardmesh_analysis::segmentation::mud;
+use wardmesh_common::mud::Usage;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::segmentation::{Definition, Draft};
+use wardmesh_domain::state::v1::policies::{ALLOWED_MAX, NAME_LENGTH_MAX, Policy};
+
+use super::save;
+use super::view::{PolicyView, services};
+use crate::Api;
+use crate::http::body::LargeBody;
+use crate::http::consistency::{WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::{decided, reason};
+use crate::query::exposures::{aside, visible_devices};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(set))
+}
+
+/// A segmentation policy to set, from one of `mud`, `definition` and `file`. It needs at least one of
+/// `class`, `vendor` and `model`, here or in the definition.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewPolicy {
+    /// Device class that the policy applies to.
+    #[schema(example = "infusion-pump")]
+    class: Option<String>,
+    /// Vendor that the policy applies to.
+    vendor: Option<String>,
+    /// Model that the policy applies to.
+    model: Option<String>,
+    /// A Manufacturer Usage Description (MUD, RFC 8520).
+    #[schema(value_type = Option<Object>)]
+    mud: Option<Value>,
+    /// Entries and bindings, as a policy returns them.
+    #[schema(value_type = Option<Object>)]
+    definition: Option<Definition>,
+    /// Text of a policy file, in TOML or JSON.
+    file: Option<String>,
+    /// Fail with 412 unless this is still the latest revision.
+    expected_revision: Option<u64>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
+fn read_file(text: &str) -> Result<Definition, String> {
+    if text.trim().is_empty() {
+        return Err("the policy file is empty".to_owned());
+    }
+    if text.trim_start().starts_with('{') {
+        let value: Value = files::json(text.as_bytes()).map_err(|cause| cause.to_string())?;
+        return Definition::deserialize(value.get("definition").unwrap_or(&value))
+            .map_err(|cause| format!("{:.400}", cause.to_string()));
+    }
+    toml::from_str(text).map_err(|cause: toml::de::Error| {
+        let before = text.bytes().take(cause.span().map_or(0, |span| span.start));
+        format!(
+            "line {}: {:.400}",
+            before.filter(|byte| *byte == b'\n').count() + 1,
+            cause.message()
+        )
+    })
+}
+
+impl NewPolicy {
+    /// The next revision after `known`.
+    fn draft(&self, known: Draft) -> Result<Draft, Problem> {
+        let edited = |definition| Draft {
+            definition,
+            target: known.target.clone(),
+            origin: "edited".to_owned(),
+            warnings: Vec::new(),
+        };
+        let mut draft = match (&self.mud, &self.definition, &self.file) {
+            (Some(mud), None, None) => {
+                let mut draft = mud::import(mud).map_err(|cause| Problem::field("/mud", cause))?;
+                draft.definition.bindings.clone_from(&known.definition.bindings);
+                draft
+            }
+            (None, Some(definition), None) => edited(definition.clone()),
+            (None, None, Some(text)) => {
+                edited(read_file(text).map_err(|cause| Problem::field("/file", cause))?)
+            }
+            _ => {
+                return Err(Problem::field(
+                    "",
+                    "exactly one of 'mud', 'definition' and 'file' is required",
+                ));
+            }
+        };
+        let Definition { class, vendor, model, .. } = &mut draft.definition;
+        for (own, given) in [(class, &self.class), (vendor, &self.vendor), (model, &self.model)] {
+            *own = given.clone().or(own.take());
+        }
+        draft.definition.check().map_err(|cause| Problem::field("", cause))?;
+        Ok(draft)
+    }
+}
+
+/// Refuses a policy that selects nothing, or a class that neither a pack nor a device has.
+pub(super) async fn check_selector(
+    api: &Api,
+    asked: &Asked,
+    definition: &Definition,
+) -> Result<(), Problem> {
+    if definition.selectors().next().is_none() {
+        return Err(Problem::field("", "at least one of 'class', 'vendor' or 'model' is required"));
+    }
+    let Some(class) = definition.class.clone().filter(|_| api.view(asked).apply_version() > 1)
+    else {
+        return Ok(());
+    };
+    if api.packs(asked).await?.knowledge.class(&class.to_lowercase()).category.is_some() {
+        return Ok(());
+    }
+    let unknown = Problem::field(
+        "/class",
+        format!("unknown class '{class:.80}': no pack defines it and no device has it"),
+    );
+    let (api, principal) = (api.clone(), asked.principal.clone());
+    let is_used = aside(move || {
+        visible_devices(&api, &principal).any(|device| device.has_value(Field::Class, &class))
+    })
+    .await?;
+    if is_used { Ok(()) } else { Err(unknown) }
+}
+
+/// Create a segmentation policy or save its next revision
+///
+/// Violations raise findings. Wardmesh does not block traffic.
+#[utoipa::path(put, path = "/policies/{name}", tag = "policies",
+    operation_id = "set",
+    request_body = NewPolicy,
+    params(("name" = String, Path, description = "Policy name, at most 80 bytes.")),
+    responses((status = 200, body = PolicyView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn set(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+    LargeBody(new): LargeBody<NewPolicy>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    if !(1..=NAME_LENGTH_MAX).contains(&name.len()) {
+        return Err(Problem::parameter(
+            "name",
+            format!("must be 1 to {NAME_LENGTH_MAX} bytes long"),
+        ));
+    }
+    api.catch_up().await?;
+    let known =
+        api.policy(&asked, &name, None).map(|known| known.content.clone()).unwrap_or_default();
+    let (draft, new) = aside(move || (new.draft(known), new)).await?;
+    let draft = draft?;
+    if draft.target.is_policy() {
+        check_selector(&api, &asked, &draft.definition).await?;
+    } else if draft.definition.selectors().next().is_some() {
+        return Err(Problem::field(
+            "",
+            "a patch or block has fixed devices and takes no class, vendor or model",
+        ));
+    }
+    for site in draft.definition.bindings.keys() {
+        api.site_named(&asked, site)?;
+    }
+    let is_v1 = api.view(&asked).apply_version() <= 1;
+    match &new.mud {
+        Some(mud) if is_v1 => set_v1(&api, &asked, name, (mud, draft), &new.reason).await,
+        _ => save(&api, &asked, (&name, new.expected_revision), draft, &new.reason).await,
+    }
+}
+
+/// Stores a MUD file as closely as apply version 1 can.
+async fn set_v1(
+    api: &Api,
+    asked: &Asked,
+    name: String,
+    (mud, draft): (&Value, Draft),
+    why: &str,
+) -> Result<Response, Problem> {
+    let mut allowed = services(&api.view(asked), &draft.definition);
+    if !(1..=ALLOWED_MAX).contains(&allowed.len()) {
+        allowed = Usage::read(mud.to_string().as_bytes())
+            .map_err(|cause| Problem::field("/mud", cause))?
+            .allowed;
+    }
+    let applies =
+        draft.definition.selectors().map(|(field, value)| (field, value.to_owned())).collect();
+    let (receipt, index) = api
+        .decide(
+            asked,
+            reason(why, false)?,
+            Intent::Allow(Policy { name: name.clone(), applies, allowed }),
+        )
+        .await?;
+    decided(receipt, "policy", &name)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let policy = api.policy(asked, &name, None)?;
+    let mut view = PolicyView::whole(&api.view(asked), &policy);
+    view.warnings = draft.warnings;
+    view.warnings.push("The policy is widened: apply version 1 stores no peers, direction, denials or long port ranges. Run 'wardmesh cluster upgrade' and set it again.".to_owned());
+    Ok(applied_at(index, Json(view).into_response()))
+}

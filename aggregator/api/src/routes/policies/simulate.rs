@@ -1,0 +1,219 @@
+//! Simulates a policy on recorded traffic, and records the result for approval.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::segmentation::simulate::simulate;
+use wardmesh_analysis::segmentation::site::Site;
+use wardmesh_analysis::segmentation::traffic::{Conversation, History};
+use wardmesh_analysis::summary::DeviceSummary;
+use wardmesh_domain::state::segmentation::{Entry, Peer, Prefix, Simulation, Step};
+
+use crate::Api;
+use crate::http::body::Body;
+use crate::http::consistency::applied_at;
+use crate::http::format::time;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::summary::DeviceSummarySchema;
+
+/// Blocked conversations in one answer, which then stays below 8 MB.
+const LISTED_MAX: usize = 10_000;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(run))
+}
+
+/// The traffic to simulate on.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+struct SimulatePolicy {
+    /// Site ID; by default all sites.
+    site: Option<String>,
+    /// Start of the traffic, in RFC 3339 or as `-14d`; by default all history.
+    since: Option<String>,
+    /// End of the traffic.
+    until: Option<String>,
+    /// Revision; by default the latest.
+    revision: Option<u64>,
+    /// The `next_offset` of an earlier answer. A continued simulation is not recorded again.
+    offset: usize,
+}
+
+/// The result of a simulation.
+#[derive(Debug, Default, Serialize, ToSchema)]
+struct PolicySimulation {
+    /// Policy name.
+    name: String,
+    /// Simulated revision.
+    revision: u64,
+    /// Totals for each site.
+    sites: Vec<SiteSimulation>,
+    /// Up to 10,000 conversations that would have been blocked: by site, answered ones first.
+    blocked: Vec<BlockedFlow>,
+    /// The `offset` that continues `blocked`; null at its end.
+    next_offset: Option<usize>,
+    /// Gaps in the recorded traffic, inferred roles and devices that exports leave out.
+    warnings: Vec<String>,
+}
+
+/// The totals of a simulation at one site.
+#[derive(Debug, Serialize, ToSchema)]
+struct SiteSimulation {
+    /// Site ID.
+    site: String,
+    /// Number of devices that the policy applies to.
+    devices: usize,
+    /// Number of flows evaluated.
+    flows: u64,
+    /// Number of flows that would have been blocked; null without any traffic.
+    blocked: Option<u64>,
+    /// Whether a second approver is needed.
+    life_support: bool,
+    /// Addresses of each role and name.
+    #[schema(value_type = BTreeMap<String, Vec<String>>)]
+    bindings: BTreeMap<Peer, Vec<Prefix>>,
+}
+
+/// The flows between one device and one peer on one service.
+#[derive(Debug, Serialize, ToSchema)]
+struct BlockedFlow {
+    /// Site ID.
+    site: String,
+    /// The policy's device.
+    #[schema(value_type = Option<DeviceSummarySchema>)]
+    device: Option<DeviceSummary>,
+    /// Its address at the time.
+    address: String,
+    /// `outbound` if the device opened the flows, else `inbound`.
+    direction: String,
+    /// Address of the peer.
+    peer: String,
+    /// Device name or DNS name of the peer.
+    peer_name: Option<String>,
+    /// `tcp`, `udp`, `icmp` or an IP protocol number.
+    protocol: String,
+    /// Server port.
+    port: Option<u16>,
+    /// Whether the server answered, so that blocking would interrupt something.
+    answered: bool,
+    /// Number of flows.
+    flows: u64,
+    /// Bytes in both directions.
+    bytes: u64,
+    /// Time of the first packet.
+    first_seen: String,
+    /// Time of the last packet.
+    last_seen: String,
+    /// The entry that blocks them.
+    entry: String,
+}
+
+impl BlockedFlow {
+    fn of(site: &Site, one: &Conversation, entry: &Entry) -> Self {
+        let peer = one.peer.device.and_then(|id| site.summary(id)).map(|peer| peer.name);
+        Self {
+            site: site.id.to_string(),
+            device: site.summary(one.device),
+            address: one.address.to_string(),
+            direction: one.direction.to_string(),
+            peer: one.peer.ip.to_string(),
+            peer_name: peer.or_else(|| one.totals.names.first().map(ToString::to_string)),
+            protocol: one.protocol.to_string(),
+            port: one.protocol.has_ports().then_some(one.port),
+            answered: one.answered,
+            flows: one.totals.flows,
+            bytes: one.totals.bytes,
+            first_seen: time(one.totals.first),
+            last_seen: time(one.totals.last),
+            entry: entry.to_string(),
+        }
+    }
+}
+
+impl SiteSimulation {
+    fn of(history: &History<'_>, simulation: &Simulation) -> Self {
+        Self {
+            site: history.site.id.to_string(),
+            devices: history.subjects.len(),
+            flows: simulation.flows,
+            blocked: (simulation.flows > 0).then_some(simulation.blocked),
+            life_support: simulation.life_support,
+            bindings: simulation.resolution.peers.clone(),
+        }
+    }
+}
+
+/// List the recorded flows that a policy would have blocked
+#[utoipa::path(post, path = "/policies/{name}/simulate", tag = "policies",
+    operation_id = "simulate_policy",
+    request_body = SimulatePolicy,
+    params(("name" = String, Path, description = "Policy name.")),
+    responses((status = 200, body = PolicySimulation),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn run(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(wanted): Body<SimulatePolicy>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    api.prepare_policies(&asked).await?;
+    let extent = api.extent(
+        &asked,
+        wanted.site.as_deref(),
+        [wanted.since.as_deref(), wanted.until.as_deref()],
+    )?;
+    let policy = api.policy(&asked, &name, wanted.revision)?;
+    let (packs, selecting, offset) = (api.packs(&asked).await?, Arc::clone(&policy), wanted.offset);
+    let limit = extent.limit();
+    let work = move |histories: &[History<'_>]| {
+        let mut result = PolicySimulation {
+            name: policy.name.clone(),
+            revision: policy.number,
+            ..PolicySimulation::default()
+        };
+        let (mut steps, mut all) = (Vec::new(), Vec::new());
+        for history in histories {
+            let (mut simulation, blocked) = simulate(&policy, history, &packs.knowledge);
+            let site = &history.site.id;
+            simulation.warnings.extend(
+                limit
+                    .iter()
+                    .map(|limit| format!("Only the traffic {limit} was simulated at {site}.")),
+            );
+            all.extend(blocked.into_iter().map(|(one, entry)| (history.site, one, entry)));
+            result.sites.push(SiteSimulation::of(history, &simulation));
+            result.warnings.extend(simulation.warnings.iter().cloned());
+            steps.extend(
+                (offset == 0)
+                    .then(|| Step::Simulate((history.site.id.clone(), Box::new(simulation)))),
+            );
+        }
+        result.warnings.extend(
+            histories.is_empty().then(|| "No data: the policy applies to no device.".to_owned()),
+        );
+        result.blocked = all
+            .iter()
+            .skip(offset)
+            .take(LISTED_MAX)
+            .map(|(site, one, entry)| BlockedFlow::of(site, one, entry))
+            .collect();
+        result.next_offset = offset.checked_add(LISTED_MAX).filter(|next| *next < all.len());
+        Ok((result, steps))
+    };
+    let (result, steps) =
+        api.study(&asked, extent, move |site| site.subjects(&selecting.content), work).await?;
+    let mut index = api.view(&asked).applied();
+    for step in steps {
+        index = api.change_policy(&asked, (&name, None), step, "").await?;
+    }
+    Ok(applied_at(index, Json(result).into_response()))
+}

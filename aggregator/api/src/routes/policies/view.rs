@@ -1,0 +1,207 @@
+//! A policy in JSON.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_common::mud::Allowed;
+use wardmesh_domain::state::segmentation::{
+    Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
+};
+
+use crate::http::format::{time, time_of};
+use crate::query::view::View;
+
+/// The longest port range that `allowed` lists port by port.
+const LISTED_PORTS_MAX: u16 = 128;
+
+/// A segmentation policy, virtual patch or block.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Policy)]
+pub(super) struct PolicyView {
+    /// Policy name. A patch is named after its advisory.
+    name: String,
+    /// Device class that the policy applies to.
+    class: Option<String>,
+    /// Vendor that the policy applies to.
+    vendor: Option<String>,
+    /// Model that the policy applies to.
+    model: Option<String>,
+    /// Summary of the allowed services, without peers, direction, denials and ranges of over 128 ports.
+    allowed: Vec<AllowedView>,
+    /// User who saved this revision.
+    by: String,
+    /// Time this revision was saved.
+    at: String,
+    /// `policy`, `patch` or `block`.
+    kind: &'static str,
+    /// Revision number.
+    revision: u64,
+    /// Source of this revision, such as `learned`.
+    origin: String,
+    /// Whether violations are raised only at sites that approved the policy.
+    draft: bool,
+    /// Advisory of a patch.
+    advisory: Option<String>,
+    /// Finding of a block.
+    finding: Option<String>,
+    /// End of a block.
+    expires: Option<String>,
+    /// Number of devices in a patch or block.
+    devices: Option<usize>,
+    /// Attacks that a patch or block does not stop.
+    not_covered: Vec<String>,
+    /// Gaps in the learned traffic, and MUD rules that were not imported.
+    pub(super) warnings: Vec<String>,
+    /// Status at each site where the policy was simulated.
+    sites: Vec<RolloutView>,
+    /// Entries and bindings, as in a policy file (docs/segmentation.md). Absent in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    definition: Option<Definition>,
+}
+
+/// An allow rule. A service must match every non-null field.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = AllowedService)]
+struct AllowedView {
+    /// IP protocol number, such as 6 (TCP) or 17 (UDP).
+    protocol: Option<u8>,
+    /// Server port.
+    port: Option<u16>,
+    /// Whether the peer is external.
+    outside: Option<bool>,
+}
+
+/// The status of a policy at one site.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PolicyRollout)]
+struct RolloutView {
+    /// Site ID.
+    site: String,
+    /// `simulated`, `needs-second-approval`, `approved`, `deployed`, `drifted`, or `outdated` if all of
+    /// that concerns other revisions.
+    status: &'static str,
+    /// Revision that was simulated last.
+    simulated_revision: u64,
+    /// Flows that this simulation evaluated.
+    simulated_flows: u64,
+    /// Flows that it blocked.
+    simulated_blocked: u64,
+    /// Its warnings.
+    simulated_warnings: Vec<String>,
+    /// Revision that has at least one approver.
+    approved_revision: Option<u64>,
+    /// Its approvers.
+    approvers: Vec<String>,
+    /// Flows that the approved simulation blocked.
+    approved_blocked: Option<u64>,
+    /// Warnings of the approved simulation.
+    approved_warnings: Vec<String>,
+    /// Revision that is confirmed as deployed.
+    deployed_revision: Option<u64>,
+    /// User who confirmed it.
+    confirmed_by: Option<String>,
+    /// Time of the confirmation.
+    confirmed_at: Option<String>,
+    /// Number of devices that the deployed rules still protect.
+    protected_devices: Option<usize>,
+}
+
+impl RolloutView {
+    fn of(rollout: &Rollout, revision: u64) -> Self {
+        let (approval, deployment) = (rollout.approval.as_ref(), rollout.deployment.as_ref());
+        let status = match (deployment, rollout.approval_of(revision)) {
+            (_, Some(approval)) if !approval.is_complete() => "needs-second-approval",
+            (Some(deployed), _) if deployed.drifted => "drifted",
+            (Some(deployed), _) if deployed.revision == revision => "deployed",
+            (_, Some(_)) => "approved",
+            _ if rollout.simulation.revision == revision => "simulated",
+            _ => "outdated",
+        };
+        Self {
+            site: rollout.site.to_string(),
+            status,
+            simulated_revision: rollout.simulation.revision,
+            simulated_flows: rollout.simulation.flows,
+            simulated_blocked: rollout.simulation.blocked,
+            simulated_warnings: rollout.simulation.warnings.clone(),
+            approved_revision: approval.map(|one| one.simulation.revision),
+            approvers: approval.iter().flat_map(|one| one.approvers.keys().cloned()).collect(),
+            approved_blocked: approval.map(|one| one.simulation.blocked),
+            approved_warnings: approval
+                .map(|one| one.simulation.warnings.clone())
+                .unwrap_or_default(),
+            deployed_revision: deployment.map(|one| one.revision),
+            confirmed_by: deployment.map(|one| one.by.clone()),
+            confirmed_at: deployment.map(|one| time(one.at)),
+            protected_devices: deployment.map(|one| one.protected.len()),
+        }
+    }
+}
+
+/// The allowing entries in the coarser form of apply version 1.
+pub(super) fn services(state: &View<'_>, definition: &Definition) -> Vec<Allowed> {
+    let mut all = BTreeSet::new();
+    for entry in definition.entries.iter().filter(|entry| entry.action == Verdict::Allow) {
+        let outside = match &entry.peer {
+            Peer::Any => None,
+            Peer::Network(prefix) => {
+                (prefix.0.prefix_len() > 0).then(|| state.is_external(prefix.0.addr()))
+            }
+            Peer::External | Peer::Name(_) => Some(true),
+            Peer::Internal | Peer::SameVendor | Peer::Role(_) => Some(false),
+        };
+        let allowed = |port| Allowed {
+            protocol: entry.protocol.map(|one| one.number(Family::V4)),
+            port,
+            outside,
+        };
+        match entry.ports.filter(|ports| ports.last - ports.first < LISTED_PORTS_MAX) {
+            Some(ports) => all.extend((ports.first..=ports.last).map(Some).map(allowed)),
+            None => all.extend([allowed(None)]),
+        }
+    }
+    all.into_iter().collect()
+}
+
+impl PolicyView {
+    pub(super) fn whole(state: &View<'_>, policy: &Revision) -> Self {
+        Self { definition: Some(policy.content.definition.clone()), ..Self::summary(state, policy) }
+    }
+
+    pub(super) fn summary(state: &View<'_>, policy: &Revision) -> Self {
+        let Draft { definition, target, origin, warnings } = &policy.content;
+        let allowed = state
+            .v1_policy(&policy.name)
+            .map_or_else(|| services(state, definition), |set| set.policy.allowed.clone());
+        Self {
+            name: policy.name.clone(),
+            class: definition.class.clone(),
+            vendor: definition.vendor.clone(),
+            model: definition.model.clone(),
+            allowed: allowed
+                .into_iter()
+                .map(|Allowed { protocol, port, outside }| AllowedView { protocol, port, outside })
+                .collect(),
+            by: policy.by.clone(),
+            at: time(policy.at),
+            kind: target.kind(),
+            revision: policy.number,
+            origin: origin.clone(),
+            draft: definition.draft,
+            advisory: target.advisory.clone(),
+            finding: target.finding.map(|id| id.to_string()),
+            expires: time_of(target.expires),
+            devices: (!target.is_policy()).then(|| target.devices.values().map(Vec::len).sum()),
+            not_covered: target.not_covered.clone(),
+            warnings: warnings.clone(),
+            sites: state
+                .rollouts(&policy.name)
+                .iter()
+                .map(|one| RolloutView::of(one, policy.number))
+                .collect(),
+            definition: None,
+        }
+    }
+}

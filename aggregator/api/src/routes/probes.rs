@@ -1,0 +1,119 @@
+//! Probes, metrics and the version: outside `/api/v1`, for machines that keep the node running.
+
+use std::fmt::Write;
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::command::newest_version;
+
+use crate::Api;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::metrics::Metrics;
+
+pub(crate) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(livez))
+        .routes(routes!(readyz))
+        .routes(routes!(startupz))
+        .routes(routes!(metrics))
+}
+
+/// Only where principals are known.
+pub(crate) fn version_route() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(version))
+}
+
+/// Check liveness
+///
+/// Checks only that the process responds, so a node waiting for its peers is not restarted.
+#[utoipa::path(get, path = "/livez", tag = "probes",
+    operation_id = "livez",
+    responses((status = 200, body = String, content_type = "text/plain")))]
+async fn livez() -> &'static str {
+    "ok\n"
+}
+
+/// Check readiness
+///
+/// A node is ready when it knows a leader, has caught up once since starting and has a usable
+/// volume.
+#[utoipa::path(get, path = "/readyz", tag = "probes",
+    operation_id = "readyz",
+    params(("verbose" = Option<bool>, Query, allow_reserved,
+        description = "Print one line per check. The value is optional.")),
+    responses((status = 200, body = String, content_type = "text/plain"),
+        (status = 503, body = String, content_type = "text/plain"),
+        (status = 400, body = ProblemBody, content_type = "application/problem+json")))]
+async fn readyz(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let verbose = asked.known(&["verbose"])?.one("verbose")?;
+    let verbose = verbose.is_some_and(|value| value != "false" && value != "0");
+    let checks = api.backend.readiness();
+    let ready = checks.iter().all(|check| check.ok);
+    let mut text = String::new();
+    for check in checks.iter().filter(|check| verbose || !check.ok) {
+        let (sign, word) = if check.ok { ('+', "ok") } else { ('-', "not ok") };
+        let detail = check.detail.lines().next().unwrap_or_default();
+        let line = format!("[{sign}]{} {word} {detail}", check.name);
+        // Writing to a string does not fail.
+        let _ = writeln!(text, "{}", line.trim_end());
+    }
+    text.push_str(if ready { "ok\n" } else { "not ready\n" });
+    let status = if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+    Ok((status, text).into_response())
+}
+
+/// Check that startup has finished
+///
+/// Succeeds once the node has opened its files and bound its ports.
+#[utoipa::path(get, path = "/startupz", tag = "probes",
+    operation_id = "startupz",
+    responses((status = 200, body = String, content_type = "text/plain"),
+        (status = 503, body = String, content_type = "text/plain")))]
+async fn startupz(State(api): State<Api>) -> Response {
+    match api.backend.started() {
+        true => "ok\n".into_response(),
+        false => (StatusCode::SERVICE_UNAVAILABLE, "starting\n").into_response(),
+    }
+}
+
+/// Get Prometheus metrics (OpenMetrics 1.0)
+#[utoipa::path(get, path = "/metrics", tag = "probes",
+    operation_id = "metrics",
+    responses((status = 200, body = String,
+        content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8")))]
+async fn metrics(State(api): State<Api>) -> Response {
+    ([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], api.backend.render_metrics()).into_response()
+}
+
+/// Build information.
+#[derive(Debug, Serialize, ToSchema)]
+struct Version {
+    /// Program name: `wardmesh-aggregator`.
+    name: &'static str,
+    /// Software version.
+    version: &'static str,
+    /// Newest apply (state machine) version that this build supports.
+    apply_version: u16,
+    /// API version, as used in paths.
+    api: &'static str,
+}
+
+/// Get the node's version
+#[utoipa::path(get, path = "/version", tag = "probes",
+    operation_id = "version",
+    responses((status = 200, body = Version)))]
+async fn version() -> Json<Version> {
+    Json(Version {
+        name: "wardmesh-aggregator",
+        version: env!("CARGO_PKG_VERSION"),
+        apply_version: newest_version(),
+        api: "v1",
+    })
+}

@@ -1,0 +1,249 @@
+//! `/recalls`: FDA device recalls and the equipment that they name.
+
+use std::collections::{BTreeSet, HashMap};
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::exposures::{Matcher, Survey};
+use wardmesh_analysis::recalls;
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::recalls::Recall;
+
+use super::exposures::{EquipmentView, with_equipment};
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Upload;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::exposures::aside;
+
+/// Keeps a command below the size limit of a log entry, even if every text has its full length.
+const RECALLS_PER_COMMAND: usize = 200;
+
+/// Skipped records that a response names.
+const REASONS_MAX: usize = 100;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list))
+        .routes(routes!(import))
+        .routes(routes!(one))
+        .routes(routes!(devices))
+}
+
+/// An FDA device recall.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Recall)]
+struct RecallView {
+    /// FDA recall number.
+    id: String,
+    /// Recall class, from 1 (most severe) to 3. Only enforcement reports have it.
+    class: Option<u8>,
+    /// Status as published.
+    status: String,
+    /// False once the recall is completed or terminated.
+    open: bool,
+    /// Date on which the firm began the recall.
+    initiated_on: String,
+    /// Recalling firm.
+    firm: String,
+    /// Product description.
+    product: String,
+    /// Affected lots, serial numbers or versions. They are not matched: check each unit.
+    units: String,
+    /// Reason for the recall.
+    reason: String,
+    /// Action that the firm asks for.
+    action: String,
+    /// Number of devices and CMMS entries of the product.
+    devices: usize,
+}
+
+/// The result of a recall import.
+#[derive(Debug, Serialize, ToSchema)]
+struct RecallsImported {
+    /// Number of records added or updated.
+    imported: usize,
+    /// Number of records that cannot be matched.
+    skipped: usize,
+    /// Reasons for the first 100 skipped records.
+    reasons: Vec<String>,
+}
+
+impl RecallView {
+    fn of(recall: &Recall, devices: usize) -> Self {
+        let Recall { id, firm, product, units, reason, action, status, initiated_on, class } =
+            recall.clone();
+        let (class, open) = ((class > 0).then_some(class), recall.is_open());
+        Self {
+            id,
+            class,
+            status,
+            open,
+            initiated_on,
+            firm,
+            product,
+            units,
+            reason,
+            action,
+            devices,
+        }
+    }
+}
+
+/// A recall and the equipment that it names.
+fn find<'a>(survey: &'a Survey, id: &str) -> Result<(&'a Recall, BTreeSet<DeviceId>), Problem> {
+    let recalls = &survey.catalogue.recalls;
+    let at = recalls.iter().position(|one| one.recall.id.eq_ignore_ascii_case(id));
+    let at = at.ok_or_else(|| Problem::no_such("recall", format!("{id:.80}")))?;
+    let units = survey.recalled().filter(|(own, _)| *own == at).flat_map(|(_, units)| units);
+    Ok((&recalls[at].recall, units.copied().collect()))
+}
+
+/// List recalls
+///
+/// Sorted by ID.
+#[utoipa::path(get, path = "/recalls", tag = "advisories", operation_id = "list_recalls",
+    params(
+        ("matched" = Option<bool>, Query, description = "Filter by whether any equipment matches."),
+        ("open" = Option<bool>, Query, description = "Filter by whether the recall is open."),
+        ("device" = Option<String>, Query, description = "Filter by device ID."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<RecallView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["matched", "open", "device"])?;
+    let (matched, open) = (parameters.read::<bool>("matched")?, parameters.read::<bool>("open")?);
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let id = match parameters.one("device")? {
+        Some(name) => Some(api.resolve_device(&asked, name).await?),
+        None => None,
+    };
+    let device =
+        id.map(|id| super::devices::find(&api.view(&asked), id).map(|one| one.into_owned()));
+    let own: Option<BTreeSet<String>> = device.transpose()?.map(|device| {
+        Matcher::new(&survey.catalogue, &Default::default())
+            .assess(&device)
+            .recalls()
+            .map(|one| one.id.clone())
+            .collect()
+    });
+    let mut counts = HashMap::<usize, usize>::new();
+    survey.recalled().for_each(|(at, units)| *counts.entry(at).or_default() += units.len());
+    let all = survey
+        .catalogue
+        .recalls
+        .iter()
+        .enumerate()
+        .map(|(at, row)| (&row.recall, counts.get(&at).copied().unwrap_or(0)));
+    let wanted = all.filter(|(recall, count)| {
+        matched.is_none_or(|matched| matched == (*count > 0))
+            && open.is_none_or(|open| open == recall.is_open())
+            && own.as_ref().is_none_or(|own| own.contains(&recall.id))
+    });
+    let taken = paging.take(
+        wanted,
+        |(recall, _)| recall.id.clone().into_bytes(),
+        |(recall, count)| RecallView::of(recall, *count),
+    )?;
+    Ok(fresh.list(
+        &asked,
+        taken.items,
+        paging.page(taken.last, None, None),
+        fresh.meta(&api.view(&asked)),
+    ))
+}
+
+/// Get a recall
+#[utoipa::path(get, path = "/recalls/{id}", tag = "advisories", operation_id = "get_recall",
+    params(("id" = String, Path, description = "FDA recall number."), ReadParameters),
+    responses((status = 200, body = RecallView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let (recall, units) = find(&survey, &id)?;
+    Ok(fresh.one(api.view(&asked).applied(), RecallView::of(recall, units.len())))
+}
+
+/// List the equipment that a recall names
+///
+/// Includes CMMS entries that no sensor has seen.
+#[utoipa::path(get, path = "/recalls/{id}/devices", tag = "advisories",
+    operation_id = "list_recalled_devices",
+    params(("id" = String, Path, description = "FDA recall number."), PageParameters, ReadParameters),
+    responses((status = 200, body = List<EquipmentView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn devices(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let taken =
+        paging.take(find(&survey, &id)?.1.into_iter(), |id| id.0.0.to_be_bytes(), |id| *id)?;
+    let views = taken
+        .items
+        .into_iter()
+        .filter_map(|id| with_equipment(&api, &asked.principal, &survey, id, EquipmentView::of));
+    Ok(fresh.list(
+        &asked,
+        views.collect(),
+        paging.page(taken.last, None, None),
+        fresh.meta(&api.view(&asked)),
+    ))
+}
+
+/// Import openFDA recalls
+///
+/// Accepts a response of `device/recall.json` or `device/enforcement.json`. Records with the same
+/// recall number are combined.
+#[utoipa::path(post, path = "/recalls/import", tag = "advisories", operation_id = "import_recalls",
+    request_body(description = "The response, at most 50 MiB.", content((Object = "application/json"))),
+    responses((status = 200, body = RecallsImported),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn import(
+    State(api): State<Api>,
+    asked: Asked,
+    Upload(bytes): Upload,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let records = aside(move || recalls::read(&bytes)).await?;
+    let records =
+        records.map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
+    let reasons = records
+        .iter()
+        .filter_map(|record| record.as_ref().err())
+        .take(REASONS_MAX)
+        .cloned()
+        .collect();
+    let (total, mut last) = (records.len(), api.view(&asked).applied());
+    let recalls: Vec<Recall> = records.into_iter().flatten().collect();
+    for some in recalls.chunks(RECALLS_PER_COMMAND) {
+        let (receipt, index) =
+            api.decide(&asked, String::new(), Intent::ImportRecalls(some.to_vec())).await?;
+        decided(receipt, "recall", &some[0].id)?;
+        last = index;
+    }
+    let imported =
+        RecallsImported { imported: recalls.len(), skipped: total - recalls.len(), reasons };
+    Ok(applied_at(last, Json(imported).into_response()))
+}

@@ -1,0 +1,68 @@
+//! `POST /registry/import`: a newer registry of address blocks than the one of the build.
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::oui_registry;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::oui::BLOCKS_PER_COMMAND_MAX;
+
+use crate::Api;
+use crate::http::body::Table;
+use crate::http::consistency::applied_at;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::decided;
+use crate::http::table::{TableLayout, TableParameters};
+use crate::query::exposures::aside;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(import))
+}
+
+/// Result of an OUI registry import.
+#[derive(Debug, Serialize, ToSchema)]
+struct Registered {
+    /// Number of OUI assignments in the file.
+    blocks: usize,
+    /// Number of new or changed assignments.
+    changed: usize,
+    #[serde(flatten)]
+    layout: TableLayout,
+}
+
+/// Import an IEEE OUI registry
+///
+/// Accepts the IEEE's MA-L, MA-M or MA-S CSV file. Device vendors update within minutes.
+/// Assignments missing from the file are kept.
+#[utoipa::path(post, path = "/registry/import", tag = "devices",
+    operation_id = "import_registry",
+    request_body(content = String, content_type = "text/csv", description = "OUI registry as \
+        CSV, at most 50 MiB."),
+    params(TableParameters),
+    responses((status = 200, body = Registered),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn import(
+    State(api): State<Api>,
+    asked: Asked,
+    Table(text): Table,
+) -> Result<Response, Problem> {
+    let choices = TableParameters::read(&asked.known(&["column", "sheet"])?)?;
+    let read = aside(move || oui_registry::read(&text, &choices)).await?;
+    let (read, layout) = read.map_err(|what| Problem::field("", what))?;
+    let blocks = read.len();
+    let newer = api.view(&asked).newer_blocks(read);
+    let mut last = 0;
+    for some in newer.chunks(BLOCKS_PER_COMMAND_MAX) {
+        let intent = Intent::Register(some.to_vec());
+        let (receipt, index) = api.decide(&asked, String::new(), intent).await?;
+        decided(receipt, "registry", "")?;
+        last = index;
+    }
+    let registered = Registered { blocks, changed: newer.len(), layout: layout.into() };
+    Ok(applied_at(last, Json(registered).into_response()))
+}

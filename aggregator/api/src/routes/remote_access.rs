@@ -1,0 +1,139 @@
+//! `/remote-access`: remote sessions to and from medical devices.
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::flows::TOTALS_MAX;
+use wardmesh_analysis::remote_access::{Sessions, Target};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::remote_access::VendorKey;
+use wardmesh_store::rollups::Grain;
+
+use super::flows::view::{HostView, Hosts, direction};
+use super::flows::{span, wanted};
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::choices::{RemoteTools, SessionStatuses};
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::traffic::{SpanParameters, ranked, searched};
+
+mod vendors;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).merge(vendors::routes())
+}
+
+/// Connections of one tool between two hosts, with no silence longer than five minutes.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = RemoteSession)]
+struct SessionView {
+    /// The site that saw the session.
+    site: String,
+    /// The remote end: the client, or the relay or server that the device connected to.
+    source: HostView,
+    /// The medical device.
+    device: HostView,
+    /// `inbound` if `source` opened the session, otherwise `outbound`.
+    direction: &'static str,
+    /// `rdp`, `vnc`, `ssh`, `telnet`, `teamviewer`, `anydesk` or `vpn`.
+    tool: &'static str,
+    /// Transport protocol.
+    transport: String,
+    /// Server port.
+    port: Option<u16>,
+    /// Time of the first packet.
+    start: String,
+    /// Time of the last packet so far.
+    end: String,
+    /// Bytes in both directions.
+    bytes: u64,
+    /// Bytes that the device sent.
+    bytes_sent: u64,
+    /// `approved`, `outside-window`, `unapproved`, or `unreviewed` for an inside source at a site
+    /// without vendors.
+    status: &'static str,
+    /// The vendor whose sources include the remote end.
+    vendor: Option<String>,
+}
+
+/// List remote access sessions
+///
+/// Lists RDP, VNC, SSH, Telnet, TeamViewer, AnyDesk and VPN sessions to or from medical devices,
+/// the newest first.
+#[utoipa::path(get, path = "/remote-access", tag = "remote-access",
+    operation_id = "list_remote_sessions",
+    params(("device" = Option<Vec<String>>, Query, description = "Filter by device ID at either end."),
+        ("tool" = inline(Option<Vec<RemoteTools>>), Query, description = "Filter by tool."),
+        ("status" = inline(Option<Vec<SessionStatuses>>), Query, description = "Filter by status."),
+        ("vendor" = Option<String>, Query, description = "Filter by vendor name."),
+        SpanParameters, PageParameters, ReadParameters),
+    responses((status = 200, body = List<SessionView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters =
+        asked.list(&["device", "tool", "status", "vendor", "site", "since", "until"])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let tools = parameters.all_of("tool", &RemoteTools::words())?;
+    let statuses = parameters.all_of("status", &SessionStatuses::words())?;
+    let named = parameters.one("vendor")?.map(str::to_lowercase);
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    // Devices have no category before the upgrade.
+    api.check_version(&asked, Intent::RemoveVendor(VendorKey { name: String::new(), site: None }))?;
+    let mut query = span(&api, &asked, &parameters, &paging)?;
+    (query.grain, query.devices) = (Grain::RemoteAccess, wanted(&api, &asked, &parameters).await?);
+    let folding = api.fold_traffic(
+        &asked.principal,
+        query.clone(),
+        Sessions::default(),
+        |sessions, row, caller| {
+            sessions.add(row, |id| Target::of(&*caller.view().device(id)?));
+        },
+    );
+    let (sessions, scanned) = folding.await?;
+    if sessions.is_cut {
+        return Err(Problem::parameter(
+            "since",
+            format!("more than {TOTALS_MAX} sessions and attempts match; choose a shorter span"),
+        ));
+    }
+    let meta = searched(fresh.meta(&api.view(&asked)), &query, &scanned)?;
+    let approvals: Vec<_> = api.view(&asked).vendor_approvals().cloned().collect();
+    let reviewed = sessions.finish().filter_map(|session| {
+        let ((verdict, vendor), row) = (session.review(&approvals), &session.row);
+        let is_wanted = (tools.is_empty() || tools.contains(&session.tool))
+            && (statuses.is_empty() || statuses.contains(&verdict.as_str()))
+            && (named.is_none() || named.as_deref() == vendor);
+        let (start, key) = (
+            row.counts.first.as_nanos(),
+            (row.site.clone(), row.initiator, row.responder, session.tool),
+        );
+        is_wanted.then_some((start, key, (session, verdict, vendor)))
+    });
+    let mut hosts = Hosts::new(&api, &asked.principal);
+    let taken = ranked(&paging, reviewed, |(session, verdict, vendor)| {
+        let ((device, source), row) = (session.ends(), &session.row);
+        SessionView {
+            site: row.site.to_string(),
+            source: hosts.of(source, row.peer_name.as_deref().filter(|_| !session.is_inbound)),
+            device: hosts.of(device, None),
+            direction: direction(session.is_inbound),
+            tool: session.tool,
+            transport: row.transport.to_string(),
+            port: row.port,
+            start: time(row.counts.first),
+            end: time(row.counts.last),
+            bytes: row.counts.total_bytes(),
+            bytes_sent: if session.is_inbound { row.counts.peer_bytes } else { row.counts.bytes },
+            status: verdict.as_str(),
+            vendor: vendor.map(str::to_owned),
+        }
+    })?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, query.since, query.until), meta))
+}

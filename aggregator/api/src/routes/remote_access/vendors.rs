@@ -1,0 +1,237 @@
+//! `/remote-access/vendors`: approved sources and maintenance windows.
+
+use std::net::IpAddr;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::remote_access::window::Window;
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::remote_access::{Vendor, VendorApproval, VendorKey};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::{RemoteTools, not_among};
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::{decided, reason};
+
+/// Items in each list of a vendor.
+const ITEMS_MAX: usize = 256;
+
+/// Bytes of a name or an item.
+const TEXT_MAX: usize = 80;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(set, remove))
+}
+
+/// The terms of a vendor's remote access. An empty list allows any value.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = RemoteVendor)]
+struct VendorView {
+    /// Vendor name, in lower case.
+    name: String,
+    /// Site ID; null for all sites.
+    site: Option<String>,
+    /// Approved source prefixes.
+    sources: Vec<String>,
+    /// Maintenance windows.
+    windows: Vec<String>,
+    /// Approved tools.
+    tools: Vec<String>,
+    /// Classes of the devices that the vendor may reach.
+    classes: Vec<String>,
+    /// Manufacturers of the devices that the vendor may reach.
+    manufacturers: Vec<String>,
+    /// The caller who set these terms.
+    approved_by: String,
+    /// Time when they were set.
+    approved_at: String,
+}
+
+impl VendorView {
+    fn of(approval: &VendorApproval) -> Self {
+        let Vendor { key, sources, windows, tools, classes, manufacturers } =
+            approval.vendor.clone();
+        Self {
+            name: key.name,
+            site: key.site.map(|site| site.to_string()),
+            sources: sources.iter().map(ToString::to_string).collect(),
+            windows,
+            tools,
+            classes,
+            manufacturers,
+            approved_by: approval.by.clone(),
+            approved_at: time(approval.since),
+        }
+    }
+}
+
+/// Terms to approve. An omitted list allows any value.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewRemoteVendor {
+    /// Site ID; omit it for all sites.
+    site: Option<String>,
+    /// Addresses or prefixes of the remote end; at least one.
+    sources: Vec<String>,
+    /// Such as `Tue 02:00-04:00` (UTC), `Mon-Fri 22:00-06:00 +01:00`, or `START/END` in RFC 3339.
+    #[serde(default)]
+    windows: Vec<String>,
+    /// Approved tools.
+    #[serde(default)]
+    #[schema(inline, value_type = Vec<RemoteTools>)]
+    tools: Vec<String>,
+    /// Device classes.
+    #[serde(default)]
+    classes: Vec<String>,
+    /// Device manufacturers, by the first words of their names.
+    #[serde(default)]
+    manufacturers: Vec<String>,
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+fn text(text: &str) -> Result<&str, String> {
+    let text = text.trim();
+    let is_valid = (1..=TEXT_MAX).contains(&text.len()) && !text.contains(char::is_control);
+    is_valid
+        .then_some(text)
+        .ok_or_else(|| format!("must be 1 to {TEXT_MAX} bytes without control characters"))
+}
+
+fn items<T>(
+    member: &str,
+    texts: &[String],
+    read: impl Fn(&str) -> Result<T, String>,
+) -> Result<Vec<T>, Problem> {
+    if texts.len() > ITEMS_MAX {
+        return Err(Problem::field(member, format!("at most {ITEMS_MAX} items are allowed")));
+    }
+    texts
+        .iter()
+        .map(|one| text(one).and_then(&read).map_err(|cause| Problem::field(member, cause)))
+        .collect()
+}
+
+fn source(text: &str) -> Result<IpNet, String> {
+    let read = text.parse::<IpAddr>().map(IpNet::from).or_else(|_| text.parse());
+    let prefix: IpNet = read.map_err(|_| format!("'{text}' is not an IP address or prefix"))?;
+    (prefix == prefix.trunc())
+        .then_some(prefix)
+        .ok_or_else(|| format!("{prefix} has host bits set: the network is {}", prefix.trunc()))
+}
+
+fn key(api: &Api, asked: &Asked, name: &str, site: Option<SiteId>) -> Result<VendorKey, Problem> {
+    let name = text(name).map_err(|cause| Problem::parameter("name", cause))?.to_lowercase();
+    match site {
+        Some(site) if api.view(asked).sites().all(|known| known.id != site) => {
+            Err(Problem::no_such("site", site))
+        }
+        None if asked.principal.sites.is_some() => Err(Problem::new(
+            &kinds::FORBIDDEN,
+            "A vendor for all sites requires access to all sites: name a site.",
+        )),
+        site => Ok(VendorKey { name, site }),
+    }
+}
+
+/// List vendors with approved remote access
+#[utoipa::path(get, path = "/remote-access/vendors", tag = "remote-access",
+    operation_id = "list_remote_vendors",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<VendorView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    let current = view.vendor_approvals().filter(|one| one.until.is_none());
+    let taken = paging.take(current, |one| one.index.to_be_bytes(), |one| VendorView::of(one))?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+}
+
+/// Approve a vendor's remote access
+///
+/// Replaces the terms with the same name and site. Sessions that earlier terms allowed stay approved.
+#[utoipa::path(put, path = "/remote-access/vendors/{name}", tag = "remote-access",
+    operation_id = "set_remote_vendor",
+    params(("name" = String, Path, description = "Vendor name.")),
+    request_body = NewRemoteVendor,
+    responses((status = 200, body = VendorView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn set(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(new): Body<NewRemoteVendor>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    if new.sources.is_empty() {
+        return Err(Problem::field("/sources", "at least one source is required"));
+    }
+    let site = new
+        .site
+        .as_deref()
+        .map(str::parse::<SiteId>)
+        .transpose()
+        .map_err(|cause| Problem::field("/site", cause))?;
+    api.backend.ready_to_read(Consistency::Leader).await.map_err(|cause| api.unready(&cause))?;
+    let tools = RemoteTools::words();
+    let vendor = Vendor {
+        key: key(&api, &asked, &name, site)?,
+        sources: items("/sources", &new.sources, source)?,
+        windows: items("/windows", &new.windows, |text| {
+            text.parse::<Window>().map(|_| text.to_owned())
+        })?,
+        tools: items("/tools", &new.tools, |tool| {
+            tools.contains(&tool).then(|| tool.to_owned()).ok_or_else(|| not_among(tool, &tools))
+        })?,
+        classes: items("/classes", &new.classes, |class| Ok(class.to_owned()))?,
+        manufacturers: items("/manufacturers", &new.manufacturers, |name| Ok(name.to_owned()))?,
+    };
+    let (receipt, index) =
+        api.decide(&asked, reason(&new.reason, false)?, Intent::ApproveVendor(vendor)).await?;
+    decided(receipt, "vendor", &name)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let stored =
+        api.view(&asked).vendor_approvals().find(|one| one.index == index).map(VendorView::of);
+    Ok(applied_at(
+        index,
+        Json(stored.ok_or_else(|| Problem::no_such("vendor", name))?).into_response(),
+    ))
+}
+
+/// End a vendor's approval
+#[utoipa::path(delete, path = "/remote-access/vendors/{name}", tag = "remote-access",
+    operation_id = "delete_remote_vendor",
+    params(("name" = String, Path, description = "Vendor name."),
+        ("site" = Option<String>, Query, description = "The site that it was approved for, if any.")),
+    responses((status = 204, description = "The approval has ended."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn remove(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let key = key(&api, &asked, &name, asked.known(&["site"])?.read("site")?)?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::RemoveVendor(key)).await?;
+    decided(receipt, "vendor", name).map_err(|problem| {
+        problem.hint("A vendor of one site is removed by naming that site too.")
+    })?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

@@ -1,0 +1,87 @@
+//! `/risks`: devices and remedies, ranked by risk.
+
+use axum::extract::State;
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::search::{Order, Position};
+
+use super::devices::filter::{self, FilterParameters};
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::{Fresh, ReadParameters};
+use crate::http::page::{List, PageParameters, Paging, Rows};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::search::Query;
+
+mod trend;
+mod view;
+mod weights;
+
+pub(super) use view::RiskView;
+use view::{RankedAction, RankedDevice};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(devices))
+        .routes(routes!(actions))
+        .routes(routes!(trend::list))
+        .routes(routes!(weights::get, weights::change))
+}
+
+async fn read(api: &Api, asked: &Asked) -> Result<(Fresh, Paging, Query), Problem> {
+    let parameters = filter::parameters(asked, &["seen"])?;
+    let paging = Paging::read(asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let mut filter = filter::read(&parameters, &paging, api.view(asked).at())?;
+    filter.external.get_or_insert(false);
+    let seen = parameters.read::<bool>("seen")?;
+    (filter.with_unseen, filter.without_seen) = (seen != Some(true), seen == Some(false));
+    Ok((fresh, paging, Query { filter, order: Order::RISK, at: None }))
+}
+
+/// Rank devices by risk
+///
+/// Highest score first. Includes CMMS equipment that was not seen on the network.
+#[utoipa::path(get, path = "/risks", tag = "risks",
+    operation_id = "list_risks",
+    params(("seen" = Option<bool>, Query, description = "Only devices on the network, or only unseen CMMS equipment."),
+        FilterParameters, PageParameters, ReadParameters),
+    responses((status = 200, body = List<RankedDevice>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn devices(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let (fresh, paging, query) = read(&api, &asked).await?;
+    let after = paging.after(Position::from_bytes)?;
+    let ranked = api.search(&asked.principal, query, move |api, inventory, query| {
+        let (ids, last) =
+            inventory.index.select(&query.filter).page(query.order, after, paging.limit);
+        let mut rows = Rows::default();
+        inventory.show(api, &ids, |_, device, risk| rows.push(&RankedDevice::of(device, risk)));
+        (rows, paging.page(last.map(Position::to_bytes), query.filter.seen_since, None))
+    });
+    let (rows, page) = ranked.await?;
+    fresh.list_of(&asked, rows, &page, &fresh.meta(&api.view(&asked)))
+}
+
+/// Rank remedies by the risk that they remove
+#[utoipa::path(get, path = "/risks/actions", tag = "risks",
+    operation_id = "list_risk_actions",
+    params(("seen" = Option<bool>, Query, description = "Only devices on the network, or only unseen CMMS equipment."),
+        FilterParameters, PageParameters, ReadParameters),
+    responses((status = 200, body = List<RankedAction>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn actions(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let (fresh, paging, query) = read(&api, &asked).await?;
+    let ranked = api.search(&asked.principal, query, move |_, inventory, query| {
+        let actions = (0_u64..).zip(inventory.index.select(&query.filter).actions());
+        let taken = paging.take(
+            actions,
+            |(rank, _)| rank.to_be_bytes(),
+            |(_, (remedy, action))| RankedAction::of(remedy, action, &inventory.assessor.catalogue),
+        );
+        taken.map(|taken| (taken.items, paging.page(taken.last, query.filter.seen_since, None)))
+    });
+    let (rows, page) = ranked.await??;
+    Ok(fresh.list(&asked, rows, page, fresh.meta(&api.view(&asked))))
+}

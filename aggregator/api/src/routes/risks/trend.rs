@@ -1,0 +1,109 @@
+//! `/risks/trend`: recorded days, followed by the present.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::risk::LEVELS;
+use wardmesh_analysis::risk::tally;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::query::search::Query;
+use crate::query::view::View;
+
+const DAYS_DEFAULT: u64 = 30;
+
+/// The risk of the devices that were known on one day.
+#[derive(Debug, Serialize, ToSchema)]
+struct RiskDay {
+    /// UTC date.
+    date: String,
+    /// Time of the day's last measurement; null for today, which is computed for each request.
+    measured_at: Option<String>,
+    /// Devices seen on the network, without external hosts.
+    devices: u64,
+    /// Mean risk score.
+    mean_score: f64,
+    /// Highest risk score.
+    max_score: u8,
+    /// Devices at each risk level.
+    levels: BTreeMap<String, u64>,
+}
+
+impl RiskDay {
+    fn of((at, tally): &(Timestamp, RiskTally), today: u64) -> Self {
+        let names = LEVELS.iter().map(|(name, _)| (*name).to_owned());
+        Self {
+            date: format!("{:.10}", time(*at)),
+            measured_at: (day(*at) < today).then(|| time(*at)),
+            devices: tally::devices(tally),
+            mean_score: tally::mean(tally),
+            max_score: tally.max_score,
+            levels: names.zip(tally.levels.iter().copied()).collect(),
+        }
+    }
+}
+
+/// List the daily risk trend
+///
+/// Oldest first. Days without a measurement are omitted. For a choice of sites, a device counts at each of them.
+#[utoipa::path(get, path = "/risks/trend", tag = "risks",
+    operation_id = "list_risk_trend",
+    params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
+        ("days" = Option<u64>, Query, description = "Length of the period that ends today, from 1 to 400 (default 30)."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<RiskDay>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["site", "days"])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let period = parameters.read("days")?.unwrap_or(DAYS_DEFAULT);
+    if !(1..=DAYS_MAX).contains(&period) {
+        return Err(Problem::parameter("days", format!("must be from 1 to {DAYS_MAX}")));
+    }
+    let named = Some(parameters.all_read::<SiteId>("site")?).filter(|sites| !sites.is_empty());
+    let sites = named.or_else(|| asked.principal.sites.clone());
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+
+    let (mut query, chosen) = (Query::default(), sites.clone());
+    query.filter.external = Some(false);
+    let present = api.search(&asked.principal, query, move |_, inventory, query| {
+        inventory.index.select(&query.filter).risk(chosen.as_deref())
+    });
+    let present = present.await?;
+
+    let view = api.view(&asked);
+    let (today, mut days) = (day(view.at()), recorded(&view, sites.as_deref()));
+    days.insert(today, (view.at(), present));
+    let shown = days
+        .range(today.saturating_sub(period - 1)..)
+        .filter(|(_, one)| tally::devices(&one.1) > 0);
+    let taken =
+        paging.take(shown, |(day, _)| day.to_be_bytes(), |(_, one)| RiskDay::of(one, today))?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+}
+
+/// The sum of some sites' histories, or the history of the tenant, by day.
+fn recorded(view: &View<'_>, sites: Option<&[SiteId]>) -> BTreeMap<u64, (Timestamp, RiskTally)> {
+    let chosen = view.rows::<RiskHistory>().filter(|row| match &row.site {
+        Some(site) => sites.is_some_and(|sites| sites.contains(site)),
+        None => sites.is_none(),
+    });
+    let mut days = BTreeMap::new();
+    for (at, tally) in chosen.flat_map(|row| &row.days) {
+        let (_, total) = days.entry(day(*at)).or_insert_with(|| (*at, RiskTally::default()));
+        tally::merge(total, tally);
+    }
+    days
+}

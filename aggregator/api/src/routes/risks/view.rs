@@ -1,0 +1,150 @@
+//! Risk scores, ranked devices and actions as the API shows them.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::exposures::Catalogue;
+use wardmesh_analysis::risk::{Kind, Reason, Remedy, Risk, level};
+use wardmesh_analysis::search::Action;
+use wardmesh_analysis::summary::DeviceSummary;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::unseen::is_stand_in;
+
+/// A device's risk score and its reasons.
+#[derive(Debug, Default, Hash, Serialize, ToSchema)]
+#[schema(as = Risk)]
+pub(crate) struct RiskView {
+    /// Score from 0 to 100.
+    score: u8,
+    /// `none` (0), `low`, `medium` (from 20), `high` (from 40) or `critical` (from 70).
+    level: &'static str,
+    /// One reason for each contributing factor. Their points add up to the score.
+    reasons: Vec<RiskReason>,
+    /// The day by which the operating system lost support, if it has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    end_of_life: Option<&'static str>,
+}
+
+/// One factor's part in a risk score.
+#[derive(Debug, Hash, Serialize, ToSchema)]
+struct RiskReason {
+    /// `exposures`, `findings`, `end_of_life`, `services`, `internet`, `criticality` or `mitigations`.
+    factor: &'static str,
+    /// Points added; negative for mitigations.
+    points: i16,
+    /// The three most severe causes, and the number of others.
+    detail: String,
+}
+
+impl From<&Risk<'_>> for RiskView {
+    fn from(risk: &Risk<'_>) -> Self {
+        let view = |Reason { factor, points, detail }| RiskReason {
+            factor: factor.as_str(),
+            points,
+            detail,
+        };
+        let (score, reasons) = (risk.score(), risk.reasons().into_iter().map(view).collect());
+        Self { score, level: level(score), reasons, end_of_life: risk.end_of_life() }
+    }
+}
+
+/// A device in the risk ranking.
+#[derive(Serialize, ToSchema)]
+pub(super) struct RankedDevice<'a> {
+    /// Device ID; null if `seen` is false.
+    id: Option<String>,
+    /// The assigned name, or else a host name, AE title, asset tag, serial number or address.
+    name: String,
+    /// False for CMMS equipment that was not seen on the network.
+    seen: bool,
+    /// Most recent IP address, preferring IPv4.
+    ip: Option<String>,
+    /// MAC address.
+    mac: Option<String>,
+    /// Device class.
+    class: Option<String>,
+    /// Manufacturer.
+    vendor: Option<&'a str>,
+    /// Model name.
+    model: Option<&'a str>,
+    /// Firmware version.
+    firmware: Option<&'a str>,
+    /// Serial number.
+    serial: Option<&'a str>,
+    /// Hospital asset tag.
+    asset_tag: Option<&'a str>,
+    /// Physical location, or else the care area.
+    location: Option<&'a str>,
+    /// Sites of the device.
+    sites: Vec<&'a str>,
+    /// Risk score and its reasons.
+    risk: RiskView,
+    /// Remedies, the most effective first.
+    actions: Vec<String>,
+}
+
+impl<'a> RankedDevice<'a> {
+    pub(super) fn of(device: &'a Device, risk: &Risk<'_>) -> Self {
+        let DeviceSummary { id, name, ip, mac, class } = DeviceSummary::of(device);
+        let seen = !is_stand_in(id);
+        Self {
+            id: seen.then(|| id.to_string()),
+            name,
+            seen,
+            ip: ip.map(|ip| ip.to_string()),
+            mac: mac.map(|mac| mac.to_string()),
+            class,
+            vendor: device.value(Field::Vendor),
+            model: device.value(Field::Model),
+            firmware: device.firmware(),
+            serial: device.value(Field::Serial),
+            asset_tag: device.value(Field::AssetTag),
+            location: device.value(Field::Location).or_else(|| device.value(Field::CareArea)),
+            sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
+            risk: risk.into(),
+            actions: risk.steps().iter().map(|step| step.remedy.instruction(None)).collect(),
+        }
+    }
+}
+
+/// A remedy and the devices that need it.
+#[derive(Serialize, ToSchema)]
+pub(super) struct RankedAction {
+    /// The instruction.
+    action: String,
+    /// `update`, `mitigate`, `verify`, `investigate`, `replace`, `disable`, `encrypt`, `block_inbound`
+    /// or `restrict_outbound`.
+    #[schema(value_type = String)]
+    kind: Kind,
+    /// The product, operating system, protocol or rule; empty for internet access.
+    subject: String,
+    /// The version to update to.
+    version: Option<String>,
+    /// Number of devices.
+    devices: u64,
+    /// Points of risk that this action alone removes, summed over the devices.
+    reduction: u64,
+    /// Highest risk score among the devices.
+    max_risk: u8,
+    /// IDs of the advisories that it addresses.
+    advisories: Vec<String>,
+    /// Names of the five devices at most risk.
+    examples: Vec<String>,
+}
+
+impl RankedAction {
+    pub(super) fn of(remedy: &Remedy, action: &Action<'_>, catalogue: &Catalogue) -> Self {
+        let advisories = action.advisories.iter().filter_map(|at| catalogue.advisory(*at));
+        Self {
+            action: remedy.instruction(Some(&action.group())),
+            kind: remedy.kind,
+            subject: remedy.subject.clone(),
+            version: remedy.version.clone(),
+            devices: action.tally.count,
+            reduction: (action.reduction + 5) / 10,
+            max_risk: action.tally.max_score,
+            advisories: advisories.map(|advised| advised.notice.id.clone()).collect(),
+            examples: action.examples.iter().map(|(_, name)| (*name).to_owned()).collect(),
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! `/risks/weights`: the tenant's weights of the risk score.
+
+use std::collections::BTreeMap;
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use serde_json::{Map, Value};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::weights::Factor;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::not_among;
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::decided;
+use crate::query::view::View;
+
+/// Get the weights of the risk score
+#[utoipa::path(get, path = "/risks/weights", tag = "risks",
+    operation_id = "get_risk_weights",
+    params(ReadParameters),
+    responses((status = 200, body = BTreeMap<String, u8>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn get(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    Ok(fresh.one(view.applied(), current(&view)))
+}
+
+/// Change weights of the risk score
+///
+/// Each member sets a weight from 0 to 100, or restores its default if null. Other weights stay.
+#[utoipa::path(patch, path = "/risks/weights", tag = "risks",
+    operation_id = "update_risk_weights",
+    request_body = BTreeMap<String, Option<u8>>,
+    responses((status = 200, body = BTreeMap<String, u8>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn change(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(members): Body<BTreeMap<String, Value>>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let change =
+        members.iter().map(|(name, value)| weight(name, value)).collect::<Result<_, _>>()?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::ChangeWeights(change)).await?;
+    decided(receipt, "setting", "risk weights")?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(applied_at(index, Json(current(&api.view(&asked))).into_response()))
+}
+
+fn current(view: &View<'_>) -> Map<String, Value> {
+    let weights = view.risk_weights();
+    Factor::ALL.iter().map(|factor| (factor.to_string(), weights.get(*factor).into())).collect()
+}
+
+fn weight(name: &str, value: &Value) -> Result<(Factor, Option<u8>), Problem> {
+    let pointer = format!("/{name:.80}");
+    let Some(factor) = Factor::ALL.iter().find(|factor| factor.as_str() == name) else {
+        let names: Vec<_> = Factor::ALL.iter().map(|factor| factor.as_str()).collect();
+        return Err(Problem::field(&pointer, not_among(name, &names)));
+    };
+    match value.as_u64() {
+        Some(weight @ ..=100) => Ok((*factor, Some(weight as u8))),
+        None if value.is_null() => Ok((*factor, None)),
+        _ => {
+            Err(Problem::field(&pointer, format!("'{name}' must be a whole number from 0 to 100")))
+        }
+    }
+}

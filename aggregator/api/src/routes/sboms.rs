@@ -1,0 +1,246 @@
+//! `/sboms`: software bills of materials and VEX, attached to a model and firmware.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_analysis::exposures::Survey;
+use wardmesh_analysis::sbom;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::sboms::{Component, Sbom, Statement};
+
+use super::exposures::read_model;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Upload;
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::page::{List, PageParameters, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::exposures::aside;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(import)).routes(routes!(one, remove))
+}
+
+/// An SBOM and the equipment that it describes.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Sbom)]
+struct SbomRow {
+    /// SBOM ID, derived from vendor, model and firmware.
+    id: String,
+    /// Manufacturer.
+    vendor: String,
+    /// Model name.
+    model: String,
+    /// Firmware version or range; null for every version.
+    firmware: Option<String>,
+    /// Format of the imported document.
+    format: String,
+    /// Number of components.
+    component_count: usize,
+    /// Number of VEX statements.
+    statement_count: usize,
+    /// Number of devices and CMMS entries that have, or may have, this model and firmware.
+    devices: usize,
+}
+
+/// The stored SBOM after an import.
+#[derive(Debug, Serialize, ToSchema)]
+struct SbomImported {
+    #[serde(flatten)]
+    row: SbomRow,
+    /// Parts of the SBOM that cannot be matched.
+    warnings: Vec<String>,
+}
+
+/// An SBOM with its content.
+#[derive(Debug, Serialize, ToSchema)]
+struct SbomDetail {
+    #[serde(flatten)]
+    row: SbomRow,
+    /// Components, with nested ones flattened.
+    components: Vec<SbomComponent>,
+    /// VEX statements, oldest first.
+    statements: Vec<VexStatement>,
+}
+
+/// A component of an SBOM.
+#[derive(Debug, Serialize, ToSchema)]
+struct SbomComponent {
+    /// Component name.
+    name: String,
+    /// Version; empty if not stated.
+    version: String,
+    /// Supplier; empty if not stated.
+    supplier: String,
+    /// ID in the document, package URLs and CPE names.
+    references: Vec<String>,
+}
+
+/// A manufacturer's statement on one vulnerability.
+#[derive(Debug, Serialize, ToSchema)]
+struct VexStatement {
+    /// CVE or other vulnerability ID.
+    vulnerability: String,
+    /// `affected`, `under_investigation`, `unknown`, `fixed` or `not_affected`.
+    status: &'static str,
+    /// Component reference; empty for the whole product.
+    target: String,
+    /// Versions of the target; empty for all.
+    versions: String,
+    /// Reason for the status.
+    justification: String,
+}
+
+fn row(survey: &Survey, at: usize) -> SbomRow {
+    let Sbom { model, format, components, statements, .. } = &survey.catalogue.sboms[at].sbom;
+    SbomRow {
+        id: model.id(),
+        vendor: model.vendor.clone(),
+        model: model.name.clone(),
+        firmware: Some(model.firmware.clone()).filter(|text| !text.is_empty()),
+        format: format.clone(),
+        component_count: components.len(),
+        statement_count: statements.len(),
+        devices: survey.count_sbom(at),
+    }
+}
+
+fn find<'a>(survey: &'a Survey, id: &str) -> Result<(SbomRow, &'a Sbom), Problem> {
+    let sboms = &survey.catalogue.sboms;
+    let at = sboms.iter().position(|one| one.sbom.model.id() == id);
+    at.map(|at| (row(survey, at), &sboms[at].sbom))
+        .ok_or_else(|| Problem::no_such("SBOM", format!("{id:.120}")))
+}
+
+/// List SBOMs
+///
+/// Sorted by ID.
+#[utoipa::path(get, path = "/sboms", tag = "advisories", operation_id = "list_sboms",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<SbomRow>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let sboms = &survey.catalogue.sboms;
+    let taken = paging.take(
+        0..sboms.len(),
+        |at| sboms[*at].sbom.model.id().into_bytes(),
+        |at| row(&survey, *at),
+    )?;
+    Ok(fresh.list(
+        &asked,
+        taken.items,
+        paging.page(taken.last, None, None),
+        fresh.meta(&api.view(&asked)),
+    ))
+}
+
+/// Get an SBOM
+///
+/// Includes its components and VEX statements.
+#[utoipa::path(get, path = "/sboms/{id}", tag = "advisories", operation_id = "get_sbom",
+    params(("id" = String, Path, description = "SBOM ID."), ReadParameters),
+    responses((status = 200, body = SbomDetail),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let (row, sbom) = find(&survey, &id)?;
+    let component = |Component { name, version, supplier, references }| SbomComponent {
+        name,
+        version,
+        supplier,
+        references,
+    };
+    let statement = |Statement {
+                         vulnerability, status, target, versions, justification, ..
+                     }| {
+        VexStatement { vulnerability, status: status.as_str(), target, versions, justification }
+    };
+    let components = sbom.components.iter().cloned().map(component).collect();
+    let statements = sbom.statements.iter().cloned().map(statement).collect();
+    Ok(fresh.one(api.view(&asked).applied(), SbomDetail { row, components, statements }))
+}
+
+/// Attach an SBOM or VEX document to a model
+///
+/// Accepts CycloneDX, SPDX, OpenVEX and CSAF VEX. Components replace those stored for the model and
+/// firmware; VEX statements are added.
+#[utoipa::path(post, path = "/sboms/import", tag = "advisories", operation_id = "import_sbom",
+    params(
+        ("vendor" = String, Query, description = "Manufacturer."),
+        ("model" = String, Query, description = "Model name."),
+        ("firmware" = Option<String>, Query, description = "Version or range. Omit for all."),
+        ("vex" = Option<bool>, Query, description = "Import only the VEX statements.")),
+    request_body(description = "The document, at most 50 MiB.",
+        content((Object = "application/json"), (String = "application/octet-stream"))),
+    responses((status = 200, body = SbomImported),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn import(
+    State(api): State<Api>,
+    asked: Asked,
+    Upload(bytes): Upload,
+) -> Result<Response, Problem> {
+    let parameters = asked.known(&["vendor", "model", "firmware", "vex"])?;
+    let vendor = parameters.one("vendor")?.unwrap_or_default();
+    let model = read_model(
+        Some(vendor),
+        parameters.one("model")?.unwrap_or_default(),
+        parameters.one("firmware")?,
+    );
+    let model = model.map_err(|(name, cause)| Problem::parameter(name, cause))?;
+    let (id, is_vex) = (model.id(), parameters.read("vex")? == Some(true));
+    let read = aside(move || {
+        sbom::read(&bytes, model)
+            .and_then(|read| if is_vex { sbom::only_vex(read) } else { Ok(read) })
+    })
+    .await?;
+    let read = read.map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
+    read.check().map_err(|cause| Problem::new(&kinds::BODY_TOO_LARGE, format!("{cause}.")))?;
+    let (receipt, index) =
+        api.decide(&asked, String::new(), Intent::AttachSbom(Box::new(read))).await?;
+    decided(receipt, "SBOM", &id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let survey = api.survey(&asked).await?;
+    let imported = aside(move || {
+        let (row, stored) = find(&survey, &id)?;
+        let mut warnings = sbom::warnings(stored);
+        warnings.extend(
+            (row.devices == 0)
+                .then(|| "no device or CMMS entry has this vendor, model and firmware".to_owned()),
+        );
+        Ok::<_, Problem>(SbomImported { row, warnings })
+    });
+    Ok(applied_at(index, Json(imported.await??).into_response()))
+}
+
+/// Remove an SBOM and its VEX statements
+#[utoipa::path(delete, path = "/sboms/{id}", tag = "advisories", operation_id = "remove_sbom",
+    params(("id" = String, Path, description = "SBOM ID.")),
+    responses((status = 200, body = SbomRow),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn remove(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    let survey = api.survey(&asked).await?;
+    let (row, _) = find(&survey, &id)?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::RemoveSbom(id)).await?;
+    decided(receipt, "SBOM", &row.id)?;
+    Ok(applied_at(index, Json(row).into_response()))
+}

@@ -1,0 +1,239 @@
+//! `/sensors`: the capture agents, what each could not see, and how far each has been applied.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::id::{SensorId, SiteId};
+use wardmesh_domain::state::command::{Action, Enrol};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::sensors::Sensor;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::SensorStates;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::page::{LIMIT_MAX, List, Page, PageParameters, Paging, take};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::decided;
+use crate::query::view::View;
+
+mod view;
+
+use view::{SensorView, WatermarkView};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list, enrol))
+        .routes(routes!(one))
+        .routes(routes!(watermark))
+        .routes(routes!(revoke))
+        .routes(routes!(quarantine))
+        .routes(routes!(approve))
+}
+
+/// List sensors
+///
+/// Sorted by ID.
+#[utoipa::path(get, path = "/sensors", tag = "sensors",
+    operation_id = "list_sensors",
+    params(
+        ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
+        ("state" = inline(Option<Vec<SensorStates>>), Query,
+            description = "Filter by sensor status. `enrolled` means that no data has arrived yet."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<SensorView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["site", "state"])?;
+    let sites = parameters.all_read::<SiteId>("site")?;
+    let states = parameters.all_of("state", &SensorStates::words())?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let after = paging.after(|key| Some(SensorId(key.try_into().ok()?)))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let now = fresh.now(&state);
+    let rows = state.sensors().filter(|sensor| after.is_none_or(|after| sensor.id > after));
+    let taken = take(
+        rows,
+        (paging.limit, usize::MAX),
+        |sensor| sensor.id.0.to_vec(),
+        |sensor| {
+            (sites.is_empty() || sites.contains(&sensor.site))
+                && (states.is_empty() || states.contains(&now.state_of(sensor)))
+        },
+        |sensor| SensorView::of(sensor, now),
+    );
+    let page = paging.page(taken.last, None, None);
+    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+}
+
+/// Get a sensor
+#[utoipa::path(get, path = "/sensors/{id}", tag = "sensors",
+    operation_id = "get_sensor",
+    params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
+    responses((status = 200, body = SensorView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn one(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let view = SensorView::of(find(&state, &id)?, fresh.now(&state));
+    Ok(fresh.one(state.applied(), view))
+}
+
+/// List a sensor's delivery watermarks
+///
+/// Returns one watermark per lane of each open epoch. All batches up to `contiguous_seq` are
+/// applied, and none after it.
+#[utoipa::path(get, path = "/sensors/{id}/watermark", tag = "sensors",
+    operation_id = "watermark",
+    params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
+    responses((status = 200, body = List<WatermarkView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn watermark(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let marks = find(&state, &id)?.epochs.watermarks();
+    let views = marks.iter().map(WatermarkView::of).collect();
+    let page = Page { next: None, limit: LIMIT_MAX };
+    Ok(fresh.list(&asked, views, page, fresh.meta(&state)))
+}
+
+fn find<'a>(state: &'a View<'_>, id: &str) -> Result<&'a Sensor, Problem> {
+    let read = id.parse::<SensorId>().map_err(|cause| Problem::parameter("id", cause))?;
+    state.sensor(read).ok_or_else(|| Problem::no_such("sensor", read))
+}
+
+/// A sensor to enrol.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewSensor {
+    /// Sensor UUID from its certificate.
+    #[schema(example = "6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f")]
+    sensor: String,
+    /// ID of an existing site.
+    #[schema(example = "st-jude")]
+    site: String,
+    /// Display name.
+    #[schema(example = "core switch, room 2.17")]
+    name: String,
+}
+
+/// An enrolled sensor.
+#[derive(Debug, Serialize, ToSchema)]
+struct SensorEnrolled {
+    /// Sensor UUID.
+    id: String,
+    /// Site ID.
+    site: String,
+    /// Display name.
+    name: String,
+}
+
+/// Enrol a sensor at a site
+#[utoipa::path(post, path = "/sensors", tag = "sensors",
+    operation_id = "enrol",
+    request_body = NewSensor,
+    responses((status = 201, body = SensorEnrolled),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn enrol(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewSensor>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let sensor = new.sensor.parse().map_err(|cause| Problem::field("/sensor", cause))?;
+    let site = new.site.parse().map_err(|cause| Problem::field("/site", cause))?;
+    let enrol = Enrol { sensor, tenant: asked.principal.tenant.clone(), site, name: new.name };
+    let index = api.propose(&asked, Action::Enrol(enrol.clone())).await?;
+    let (id, site) = (sensor.to_string(), enrol.site.to_string());
+    let body = axum::Json(SensorEnrolled { id, site, name: enrol.name });
+    Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
+}
+
+/// A revoked sensor.
+#[derive(Debug, Serialize, ToSchema)]
+struct SensorRevoked {
+    /// Sensor UUID.
+    id: String,
+    /// Always `revoked`.
+    state: &'static str,
+}
+
+/// Revoke a sensor permanently
+///
+/// Data already received is kept.
+#[utoipa::path(post, path = "/sensors/{id}/revoke", tag = "sensors",
+    operation_id = "revoke_sensor",
+    params(("id" = String, Path, description = "Sensor UUID.")),
+    responses((status = 200, body = SensorRevoked),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn revoke(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    let sensor = find(&api.view(&asked), &id)?.id;
+    let index = api.propose(&asked, Action::Revoke(sensor)).await?;
+    let body = axum::Json(SensorRevoked { id: sensor.to_string(), state: "revoked" });
+    Ok(applied_at(index, body.into_response()))
+}
+
+/// Quarantine a sensor
+///
+/// Closes the sensor's connections. Events stay in its spool until it is approved.
+#[utoipa::path(post, path = "/sensors/{id}/quarantine", tag = "sensors",
+    operation_id = "quarantine",
+    params(("id" = String, Path, description = "Sensor UUID.")),
+    responses((status = 204, description = "The sensor is quarantined."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn quarantine(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    api.confine(&asked, &id, Intent::Quarantine).await
+}
+
+/// Approve a quarantined sensor
+#[utoipa::path(post, path = "/sensors/{id}/approve", tag = "sensors",
+    operation_id = "approve",
+    params(("id" = String, Path, description = "Sensor UUID.")),
+    responses((status = 204, description = "The sensor is approved."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn approve(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    api.confine(&asked, &id, Intent::Approve).await
+}
+
+impl Api {
+    async fn confine(
+        &self,
+        asked: &Asked,
+        id: &str,
+        intent: fn(SensorId) -> Intent,
+    ) -> Result<Response, Problem> {
+        self.freshen(&asked.write()?, Consistency::Leader).await?;
+        let sensor = find(&self.view(asked), id)?.id;
+        let (receipt, index) = self.decide(asked, String::new(), intent(sensor)).await?;
+        decided(receipt, "sensor", sensor)?;
+        Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+    }
+}

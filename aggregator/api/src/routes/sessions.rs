@@ -1,0 +1,99 @@
+//! `/sessions`: the users who are signed in to the console.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::sessions::Session;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::format::time;
+use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::decided;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(revoke))
+}
+
+/// A sign-in to the console.
+#[derive(Serialize, ToSchema)]
+struct ConsoleSession {
+    /// Session ID.
+    #[schema(example = "ses_5feceb66ffc86f38")]
+    id: String,
+    /// Name of the user.
+    name: String,
+    /// Sign-in method: `token` or `oidc`.
+    method: &'static str,
+    /// RBAC roles.
+    roles: Vec<&'static str>,
+    /// Site scope; null for all sites.
+    sites: Option<Vec<String>>,
+    /// Sign-in time.
+    at: String,
+    /// Expiry time.
+    until: String,
+}
+
+impl ConsoleSession {
+    fn of(Session { name, at, login, .. }: &Session) -> Self {
+        Self {
+            id: format!("ses_{:016x}", login.id()),
+            name: name.clone(),
+            method: login.method(),
+            roles: login.roles.iter().map(|role| role.as_str()).collect(),
+            sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
+            at: time(*at),
+            until: time(login.until),
+        }
+    }
+}
+
+/// List open console sessions
+#[utoipa::path(get, path = "/sessions", tag = "access",
+    operation_id = "list_console_sessions",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<ConsoleSession>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read(&asked, &parameters)?;
+    let after = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    let taken = take(
+        view.sessions().filter(|session| Some(session.login.id()) > after),
+        (paging.limit, usize::MAX),
+        |session| session.login.id().to_be_bytes().to_vec(),
+        |session| view.is_open(session),
+        |session| ConsoleSession::of(session),
+    );
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+}
+
+/// End a console session on all nodes
+#[utoipa::path(delete, path = "/sessions/{id}", tag = "access",
+    operation_id = "revoke_console_session",
+    params(("id" = String, Path, description = "Session ID.")),
+    responses((status = 204, description = "The session has ended."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn revoke(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let number = id.strip_prefix("ses_").and_then(|digits| u64::from_str_radix(digits, 16).ok());
+    let number = number.ok_or_else(|| Problem::no_such("session", &id))?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::SignOut(number)).await?;
+    decided(receipt, "session", &id)?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

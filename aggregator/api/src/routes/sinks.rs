@@ -1,0 +1,325 @@
+//! `/sinks`: the destinations of notifications.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::clock;
+use wardmesh_connectors::sinks::message::Message;
+use wardmesh_connectors::sinks::settings;
+use wardmesh_connectors::sinks::transport::Sender;
+use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::sinks::{AddSink, Filter, Format, Settings, Sink, SinkType, Topic};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::{Severities, SinkFormats, SinkTypes, Topics, not_among};
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::format::{time, time_of};
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
+use crate::query::exposures::aside;
+use crate::query::view::View;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list, add))
+        .routes(routes!(remove))
+        .routes(routes!(send_test))
+}
+
+/// A destination for notifications.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewSink {
+    /// Unique name.
+    #[schema(example = "siem")]
+    name: String,
+    /// Protocol.
+    #[serde(rename = "type")]
+    #[schema(value_type = SinkTypes, inline)]
+    kind: String,
+    /// Destination, without credentials. Either this or `url_file` is required.
+    url: Option<String>,
+    /// File in the nodes' secrets directory that holds the destination.
+    url_file: Option<String>,
+    /// Encoding. The default is `cef` for syslog, `text` for email and `json` otherwise.
+    #[schema(value_type = Option<SinkFormats>, inline)]
+    format: Option<String>,
+    /// Topics. The default is `findings` and `exposures`.
+    #[serde(default)]
+    #[schema(value_type = Vec<Topics>, inline)]
+    topics: Vec<String>,
+    /// Omit less severe findings and exposures.
+    #[schema(value_type = Option<Severities>, inline)]
+    min_severity: Option<String>,
+    /// Send only these sites' part of findings and exposures.
+    #[serde(default)]
+    sites: Vec<String>,
+    /// File in the nodes' secrets directory that holds the signing key, token or password.
+    secret_file: Option<String>,
+    /// PEM certificates to trust in addition to the system's.
+    ca: Option<String>,
+    /// SMTP user.
+    username: Option<String>,
+    /// Mail sender.
+    from: Option<String>,
+    /// Mail recipients.
+    #[serde(default)]
+    to: Vec<String>,
+    /// Start at the oldest retained change.
+    #[serde(default)]
+    backfill: bool,
+    /// Replace a sink of the same name and keep its backlog.
+    #[serde(default)]
+    replace: bool,
+}
+
+/// A destination and the state of its delivery.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Sink)]
+struct SinkView {
+    /// Unique name.
+    name: String,
+    /// Protocol.
+    #[serde(rename = "type")]
+    kind: &'static str,
+    /// Destination with possibly secret parts replaced by `...`, or `file:NAME`.
+    url: String,
+    /// Encoding.
+    format: &'static str,
+    /// Topics.
+    topics: Vec<&'static str>,
+    /// Lowest severity that is sent.
+    min_severity: &'static str,
+    /// Sites; empty for all.
+    sites: Vec<String>,
+    /// Name of the secret file.
+    secret_file: Option<String>,
+    /// Mail recipients.
+    to: Vec<String>,
+    /// `new` before the first delivery, then `ok` or `failing`.
+    status: &'static str,
+    /// Changes not yet handled, including those that the filters will skip.
+    backlog: u64,
+    /// Number of delivered messages.
+    delivered: u64,
+    /// Time of the latest delivery.
+    delivered_at: Option<String>,
+    /// Changes that left the feed before they were handled.
+    missed: u64,
+    /// Start of the current outage.
+    failing_since: Option<String>,
+    /// Latest error of the current outage.
+    error: Option<String>,
+}
+
+impl SinkView {
+    fn of(view: &View<'_>, sink: &Sink) -> Self {
+        let Sink { settings, progress, .. } = sink.clone();
+        let status = match (&progress.failure, progress.delivered) {
+            (Some(_), _) => "failing",
+            (None, 0) => "new",
+            (None, _) => "ok",
+        };
+        let (failing_since, error) =
+            progress.failure.map(|(since, cause)| (time(since), cause)).unzip();
+        Self {
+            url: settings::destination(&settings),
+            name: settings.name,
+            kind: settings.kind.as_str(),
+            format: settings.format.as_str(),
+            topics: settings.filter.topics.iter().map(|topic| topic.as_str()).collect(),
+            min_severity: settings.filter.min_severity.as_str(),
+            sites: settings.filter.sites.iter().flatten().map(ToString::to_string).collect(),
+            secret_file: settings.secret_file,
+            to: settings.to,
+            status,
+            backlog: view.backlog(sink),
+            delivered: progress.delivered,
+            delivered_at: time_of(progress.delivered_at),
+            missed: progress.missed,
+            failing_since,
+            error,
+        }
+    }
+}
+
+/// A delivered test message.
+#[derive(Debug, Serialize, ToSchema)]
+struct SinkTest {
+    /// Name of the sink.
+    name: String,
+    /// Key of the message.
+    key: String,
+    /// Node that sent it.
+    node: String,
+}
+
+pub(super) fn choice<T: Copy>(
+    text: &str,
+    all: &[T],
+    word: fn(T) -> &'static str,
+) -> Result<T, String> {
+    let found = all.iter().copied().find(|one| word(*one) == text);
+    found.ok_or_else(|| not_among(text, &all.iter().copied().map(word).collect::<Vec<_>>()))
+}
+
+/// An error has the name of the stream's parameter.
+pub(super) fn filter<S: AsRef<str>>(
+    view: &View<'_>,
+    topics: &[S],
+    severity: Option<&str>,
+    sites: &[S],
+) -> Result<Filter, (&'static str, String)> {
+    let topics = topics.iter().map(|topic| choice(topic.as_ref(), Topic::ALL, Topic::as_str));
+    let topics: Vec<_> = topics.collect::<Result<_, _>>().map_err(|cause| ("topics", cause))?;
+    let site = |name: &S| {
+        let known = view.sites().find(|site| site.id.as_str() == name.as_ref());
+        known
+            .map(|site| site.id.clone())
+            .ok_or_else(|| ("site", format!("site '{:.80}' not found", name.as_ref())))
+    };
+    Ok(Filter {
+        topics: if topics.is_empty() { vec![Topic::Findings, Topic::Exposures] } else { topics },
+        min_severity: choice(severity.unwrap_or("informational"), &Severity::ALL, Severity::as_str)
+            .map_err(|cause| ("min_severity", cause))?,
+        sites: (!sites.is_empty()).then(|| sites.iter().map(site).collect()).transpose()?,
+    })
+}
+
+fn read(api: &Api, asked: &Asked, new: NewSink) -> Result<AddSink, String> {
+    let kind = choice(&new.kind, SinkType::ALL, SinkType::as_str)?;
+    let format =
+        new.format.map(|format| choice(&format, Format::ALL, Format::as_str)).transpose()?;
+    let file = |given: String| api.backend.delivery().secret_name(&asked.principal.tenant, &given);
+    let settings = Settings {
+        name: new.name,
+        kind,
+        format: format.unwrap_or(settings::formats(kind)[0]),
+        filter: filter(&api.view(asked), &new.topics, new.min_severity.as_deref(), &new.sites)
+            .map_err(|(_, cause)| cause)?,
+        url: new.url,
+        url_file: new.url_file.map(file).transpose()?,
+        secret_file: new.secret_file.map(file).transpose()?,
+        ca: new.ca,
+        username: new.username,
+        from: new.from,
+        to: new.to,
+    };
+    settings::check(&settings)?;
+    Ok(AddSink {
+        destination: settings::destination(&settings),
+        settings,
+        backfill: new.backfill,
+        replace: new.replace,
+    })
+}
+
+fn find<'a>(view: &'a View<'_>, name: &str) -> Result<&'a Sink, Problem> {
+    view.rows::<Sink>()
+        .find(|sink| sink.settings.name == name)
+        .ok_or_else(|| Problem::no_such("sink", name))
+}
+
+/// List sinks and the state of their delivery
+#[utoipa::path(get, path = "/sinks", tag = "notifications",
+    operation_id = "list_sinks",
+    params(FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<SinkView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    let taken = paging.take(
+        view.rows::<Sink>(),
+        |sink| sink.settings.name.clone().into_bytes(),
+        |sink| SinkView::of(&view, sink),
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+}
+
+/// Add a sink
+///
+/// Checks the settings and this node's secret files, without contacting the destination.
+#[utoipa::path(post, path = "/sinks", tag = "notifications",
+    operation_id = "add_sink",
+    request_body = NewSink,
+    responses((status = 201, body = SinkView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn add(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewSink>,
+) -> Result<Response, Problem> {
+    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
+    let add = read(&api, &asked, new).map_err(invalid)?;
+    let name = add.settings.name.clone();
+    let sender =
+        Sender::new(api.backend.delivery(), asked.principal.tenant.clone(), add.settings.clone());
+    aside(move || sender.check()).await?.map_err(invalid)?;
+    let (receipt, index) =
+        api.decide(&asked, String::new(), Intent::AddSink(Box::new(add))).await?;
+    decided(receipt, "sink", &name)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let view = api.view(&asked);
+    let body = Json(SinkView::of(&view, find(&view, &name)?));
+    Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
+}
+
+/// Remove a sink and drop its backlog
+#[utoipa::path(delete, path = "/sinks/{name}", tag = "notifications",
+    operation_id = "remove_sink",
+    params(("name" = String, Path, description = "Sink name.")),
+    responses((status = 204, description = "The sink is removed."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn remove(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let (receipt, index) =
+        api.decide(&asked, String::new(), Intent::RemoveSink(name.clone())).await?;
+    decided(receipt, "sink", name)?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
+
+/// Send a test message to a sink
+///
+/// The node serving the request sends it once, regardless of the sink's filters and backlog.
+#[utoipa::path(post, path = "/sinks/{name}/test", tag = "notifications",
+    operation_id = "test_sink",
+    params(("name" = String, Path, description = "Sink name.")),
+    responses((status = 200, body = SinkTest),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn send_test(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    asked: Asked,
+) -> Result<Json<SinkTest>, Problem> {
+    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    let Sink { tenant, settings, .. } = find(&api.view(&asked), &name)?.clone();
+    api.note(&asked, "sink-test", name.clone()).await?;
+    let environment = api.backend.delivery();
+    let message = Message::test(&tenant, &name, &environment.link_url, clock::now());
+    let (key, node) = (message.key.clone(), environment.node.clone());
+    match aside(move || Sender::new(environment, tenant, settings).send(&[message])).await? {
+        Ok(()) => Ok(Json(SinkTest { name, key, node })),
+        Err(failure) => Err(Problem::new(
+            &kinds::DELIVERY_FAILED,
+            format!("Node {node} cannot deliver to sink '{name}': {}.", failure.cause),
+        )),
+    }
+}

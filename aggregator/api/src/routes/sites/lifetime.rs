@@ -1,0 +1,126 @@
+//! End dates, retirement and reopening of sites.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::{Timestamp, span};
+use wardmesh_domain::state::intents::Intent;
+
+use super::SiteView;
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::consistency::WAIT_DEFAULT;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::{decided, reason};
+use crate::query::site_health::Watch;
+
+/// Reads an end date. A past one is refused, because a mistyped year would revoke the site's sensors.
+pub(super) fn end_date(text: &str, now: Timestamp) -> Result<Timestamp, Problem> {
+    let day = format!("{text}T23:59:59Z").parse().ok();
+    let relative = || span(text.trim_start_matches('+')).map(|span| now.plus(span));
+    let fault = match day.or_else(|| text.parse().ok()).or_else(relative) {
+        Some(at) if at > now => return Ok(at),
+        Some(_) => "is in the past: use 'wardmesh sites retire' to retire a site now",
+        None => "is not a date (2027-03-31), an RFC 3339 time or a duration (30d)",
+    };
+    Err(Problem::field("/ends_at", format!("'{text:.80}' {fault}")))
+}
+
+/// A site's end date.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SiteEndDate {
+    /// The last day (UTC), an RFC 3339 time or a duration from now such as `30d`; `null` for none.
+    #[schema(example = "2099-03-31")]
+    ends_at: Option<String>,
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+/// The reason for retiring or reopening a site.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SiteReason {
+    /// Reason for the audit log.
+    #[serde(default)]
+    reason: String,
+}
+
+/// Set or clear the date on which a site is retired
+#[utoipa::path(put, path = "/sites/{id}/end-date", tag = "sites",
+    operation_id = "set_site_end_date",
+    params(("id" = String, Path, description = "Site ID.")),
+    request_body = SiteEndDate,
+    responses((status = 200, body = SiteView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn set_end(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(body): Body<SiteEndDate>,
+) -> Result<Response, Problem> {
+    let now = api.view(&asked).at();
+    let ends_at = body.ends_at.map(|text| end_date(&text, now)).transpose()?;
+    change(&api, &asked, (&id, &body.reason), |site| Intent::SetSiteEnd((site, ends_at))).await
+}
+
+/// Retire a site
+///
+/// Revokes its sensors and enrolment tokens. Its devices, events and findings stay.
+#[utoipa::path(post, path = "/sites/{id}/retire", tag = "sites",
+    operation_id = "retire_site",
+    params(("id" = String, Path, description = "Site ID.")),
+    request_body = SiteReason,
+    responses((status = 200, body = SiteView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn retire(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(body): Body<SiteReason>,
+) -> Result<Response, Problem> {
+    change(&api, &asked, (&id, &body.reason), Intent::RetireSite).await
+}
+
+/// Reopen a retired site
+///
+/// Clears its end date. Revoked sensors stay revoked: enrol them again.
+#[utoipa::path(post, path = "/sites/{id}/reopen", tag = "sites",
+    operation_id = "reopen_site",
+    params(("id" = String, Path, description = "Site ID.")),
+    request_body = SiteReason,
+    responses((status = 200, body = SiteView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn reopen(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(body): Body<SiteReason>,
+) -> Result<Response, Problem> {
+    change(&api, &asked, (&id, &body.reason), Intent::ReopenSite).await
+}
+
+async fn change(
+    api: &Api,
+    asked: &Asked,
+    (id, why): (&str, &str),
+    intent: impl FnOnce(SiteId) -> Intent,
+) -> Result<Response, Problem> {
+    let parameters = asked.write()?;
+    let unknown = || Problem::no_such("site", id);
+    let site: SiteId = id.parse().map_err(|_| unknown())?;
+    let (receipt, index) = api.decide(asked, reason(why, false)?, intent(site.clone())).await?;
+    decided(receipt, "site", id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(asked);
+    let row = state.sites().find(|row| row.id == site).ok_or_else(unknown)?;
+    let health = Watch::of(&state, fresh.now(&state)).health(&site);
+    let devices = state.devices_by_site().get(&site).copied().unwrap_or_default();
+    Ok(fresh.one(index, SiteView::of(&state, row, health, devices)))
+}

@@ -1,0 +1,50 @@
+//! `/findings/{id}/stix`: a campaign for threat-intelligence platforms.
+
+use axum::extract::{Path, State};
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_connectors::sinks::formats::stix::bundle;
+use wardmesh_domain::correlate::CAMPAIGN;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(export))
+}
+
+/// Export a campaign or another finding as STIX 2.1
+#[utoipa::path(get, path = "/findings/{id}/stix", tag = "findings",
+    operation_id = "export_finding_stix",
+    params(("id" = String, Path, description = "Finding ID."),
+        ("redact" = Option<bool>, Query, description = "Omit site names, devices and their addresses."),
+        ReadParameters),
+    responses((status = 200, body = Object, description = "A STIX 2.1 bundle, marked TLP:AMBER."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn export(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    let parameters = asked.read(&["redact"])?;
+    let redact = parameters.read("redact")?.unwrap_or(false);
+    let id = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    // A worm has thousands of members, so the state is released between them.
+    let described = |id| {
+        let view = api.view(&asked);
+        let finding = view.finding(id)?.0.into_owned();
+        let facts = view.finding_facts(&finding);
+        Some((finding, facts))
+    };
+    let root = described(id).ok_or_else(|| Problem::no_such("finding", id))?;
+    let members =
+        if root.0.rule == CAMPAIGN { api.view(&asked).linked(&root.0) } else { Vec::new() };
+    let members: Vec<_> = members.into_iter().filter_map(described).collect();
+    let applied = api.view(&asked).applied();
+    Ok(fresh.one(applied, bundle(&root, &members, redact)))
+}

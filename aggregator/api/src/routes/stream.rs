@@ -1,0 +1,237 @@
+//! `/stream`: the change feed as server-sent events.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
+use serde_json::json;
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::Instant;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_connectors::sinks::feed::Reader;
+use wardmesh_connectors::sinks::formats::render;
+use wardmesh_connectors::sinks::message::Kind;
+use wardmesh_connectors::sinks::settings::formats;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::sinks::{Filter, Format, SinkType, Topic};
+
+use super::sinks::{choice, filter};
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Consistency;
+use crate::http::choices::{Severities, StreamFormats, Topics};
+use crate::http::consistency::{RETRY, ReadParameters};
+use crate::http::parameters::{Asked, Parameters};
+use crate::http::permits::permit;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::serve::Draining;
+
+/// Leaves most of the node's connections to other requests.
+const STREAMS_MAX: usize = 128;
+static STREAMS: Semaphore = Semaphore::const_new(STREAMS_MAX);
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// Proxies close connections that are idle for 30 or 60 seconds.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// Changes rendered between two yields to the runtime.
+const CHUNK_CHANGES: usize = 32;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(stream))
+}
+
+/// Follow findings, new exposures and audit entries
+///
+/// Sends server-sent events whose `id` is the sequence number in the change feed, which is valid on every node.
+/// A `gap` event names the changes that are no longer retained. The stream ends when the token expires or is
+/// revoked, or when the node stops or loses its leader.
+#[utoipa::path(get, path = "/stream", tag = "notifications",
+    operation_id = "stream_changes",
+    params(("topics" = inline(Option<Vec<Topics>>), Query, description = "Topics, repeated or separated by commas. \
+            The default is all that the caller may read."),
+        ("min_severity" = inline(Option<Severities>), Query, description = "Omit less severe findings and exposures."),
+        ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
+        ("format" = inline(Option<StreamFormats>), Query, description = "Encoding of `data`."),
+        ("after" = Option<u64>, Query, description = "Start after this sequence number. The default is the latest."),
+        ("since" = Option<String>, Query, description = "Start at this time, such as `-1h`."),
+        ("duration" = Option<String>, Query, description = "End after this time, once caught up. `0s` only catches up."),
+        ("Last-Event-ID" = Option<u64>, Header, description = "Resume after this event. Overrides `after` and `since`."),
+        ReadParameters),
+    responses((status = 200, body = String, content_type = "text/event-stream", description = "The events."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn stream(
+    State(api): State<Api>,
+    asked: Asked,
+    draining: Option<Extension<Draining>>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let parameters =
+        asked.read(&["topics", "min_severity", "site", "format", "after", "since", "duration"])?;
+    // An event is one line, like a syslog record.
+    let format = choice(
+        parameters.one("format")?.unwrap_or("json"),
+        formats(SinkType::Syslog),
+        Format::as_str,
+    );
+    let format = format.map_err(|cause| Problem::parameter("format", cause))?;
+    let after = last_event_id(&headers)?.or(parameters.read("after")?);
+    api.freshen(&parameters, Consistency::Leader).await?;
+    api.check_version(&asked, Intent::RemoveSink(String::new()))?;
+    let filter = permitted_filter(&api, &asked, &parameters)?;
+    let place = STREAMS.try_acquire().map_err(|_| {
+        Problem::new(
+            &kinds::OVERLOADED,
+            format!("The limit of {STREAMS_MAX} open streams is reached."),
+        )
+        .retry_after(RETRY)
+    })?;
+    let (start, opening) = start(&api, &asked, &parameters, after)?;
+    let reader = api.view(&asked).reader(filter, start, api.backend.delivery().link_url);
+    let follower = Follower {
+        until: parameters.span("duration")?.and_then(|span| Instant::now().checked_add(span)),
+        principal: asked.principal,
+        draining: draining.map(|Extension(draining)| draining),
+        opening: Some(opening),
+        _place: place,
+        api,
+        headers,
+        reader,
+        format,
+    };
+    let chunks = futures::stream::unfold(follower, |mut follower| async {
+        Some((Ok::<_, Infallible>(follower.next().await?), follower))
+    });
+    Ok((
+        [("content-type", "text/event-stream"), ("x-accel-buffering", "no")],
+        Body::from_stream(chunks),
+    )
+        .into_response())
+}
+
+fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
+    let Some(value) = headers.get("last-event-id").filter(|value| !value.is_empty()) else {
+        return Ok(None);
+    };
+    let number = value.to_str().ok().and_then(|text| text.parse().ok());
+    number
+        .map(Some)
+        .ok_or_else(|| Problem::parameter("Last-Event-ID", "expected the id of an event"))
+}
+
+fn permitted_filter(
+    api: &Api,
+    asked: &Asked,
+    parameters: &Parameters<'_>,
+) -> Result<Filter, Problem> {
+    let topics: Vec<_> = parameters.all("topics").flat_map(|list| list.split(',')).collect();
+    let sites: Vec<_> = parameters.all("site").collect();
+    let filter = filter(&api.view(asked), &topics, parameters.one("min_severity")?, &sites);
+    let mut filter = filter.map_err(|(name, cause)| Problem::parameter(name, cause))?;
+    let audit =
+        permit("GET", "/api/v1/audit").ok_or_else(|| Problem::no_such("topic", Topic::Audit))?;
+    match audit.check(&asked.principal) {
+        Ok(()) if topics.is_empty() => filter.topics.push(Topic::Audit),
+        Err(denied) if filter.topics.contains(&Topic::Audit) => return Err(denied),
+        _ => {}
+    }
+    Ok(filter)
+}
+
+/// The change after which a stream starts, and its first bytes.
+fn start(
+    api: &Api,
+    asked: &Asked,
+    parameters: &Parameters<'_>,
+    after: Option<u64>,
+) -> Result<(u64, String), Problem> {
+    let view = api.view(asked);
+    let (last, since) = (view.last_change(), parameters.time("since", view.at())?);
+    Ok(match after {
+        // The cluster was restored from a backup.
+        Some(after) if after > last => {
+            let gap = json!({"from": last + 1, "to": after, "reason": "reset"});
+            (last, format!("id: {last}\nevent: gap\ndata: {gap}\n\n"))
+        }
+        Some(after) => (after, ": resumed\n\n".to_owned()),
+        None => {
+            let start = since.map_or(last, |since| view.last_change_before(since));
+            (start, position(start))
+        }
+    })
+}
+
+/// Moves the client's resume position without an event.
+fn position(number: u64) -> String {
+    format!("id: {number}\n\n")
+}
+
+struct Follower {
+    api: Api,
+    principal: Principal,
+    /// The credentials are checked again before each chunk.
+    headers: HeaderMap,
+    reader: Reader,
+    format: Format,
+    opening: Option<String>,
+    until: Option<Instant>,
+    /// `None` for an in-process caller, which waits for the whole body and so can only catch up.
+    draining: Option<Draining>,
+    _place: SemaphorePermit<'static>,
+}
+
+impl Follower {
+    async fn next(&mut self) -> Option<String> {
+        if let Some(opening) = self.opening.take() {
+            return Some(opening);
+        }
+        tokio::task::yield_now().await;
+        let began = Instant::now();
+        let chunk = loop {
+            if self.api.view_of(&self.principal).last_change() > self.reader.cursor.change {
+                break self.read();
+            }
+            if self.draining.as_ref().is_none_or(Draining::has_begun)
+                || self.until.is_some_and(|until| until <= Instant::now())
+            {
+                return None;
+            }
+            if began.elapsed() >= KEEP_ALIVE {
+                // The silence of a node that is cut off must not look like a quiet network.
+                self.api.backend.ready_to_read(Consistency::Leader).await.ok()?;
+                break ": keep-alive\n\n".to_owned();
+            }
+            if let Some(cookie) = self.api.session_cookie(&self.headers) {
+                self.api.session_user(cookie).await.ok()?;
+            }
+            tokio::time::sleep(POLL).await;
+        };
+        self.api.who(&self.headers, self.principal.from).await.ok().map(|_| chunk)
+    }
+
+    fn read(&mut self) -> String {
+        let (mut chunk, mut told) = (String::new(), self.reader.cursor.change);
+        for _ in 0..CHUNK_CHANGES {
+            let Some(message) = self.api.view_of(&self.principal).next_change(&mut self.reader)
+            else {
+                continue;
+            };
+            let data = match message.kind {
+                Kind::Gap(_) => message.facts.to_string(),
+                _ => render(self.format, std::slice::from_ref(&message)),
+            };
+            told = message.sequence;
+            chunk += &format!("id: {told}\nevent: {}\ndata: {data}\n\n", message.kind.as_str());
+        }
+        if told < self.reader.cursor.change {
+            chunk += &position(self.reader.cursor.change);
+        }
+        chunk
+    }
+}

@@ -1,0 +1,245 @@
+//! `/suppressions`: what people do not want to see for a while, and what that hides.
+
+use std::borrow::Cow;
+use std::cmp::Reverse;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::suppressions::{Scope, Suppress, Suppression};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::choices::{Rules, not_among};
+use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::format::time;
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+use crate::http::propose::{decided, reason};
+use crate::query::view::View;
+
+/// Titles that a preview shows.
+const SHOWN_MAX: usize = 20;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(lift))
+}
+
+/// A temporary suppression of the findings that match every given field.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewSuppression {
+    /// Match findings of this rule.
+    #[schema(value_type = Option<Rules>, inline)]
+    rule: Option<String>,
+    /// Match findings that concern only this site.
+    site: Option<String>,
+    /// Match findings that concern only this device.
+    device: Option<String>,
+    /// Match findings with this `subject`.
+    subject: Option<String>,
+    /// Expiry time (RFC 3339).
+    #[schema(example = "2027-01-31T00:00:00Z")]
+    until: String,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[schema(example = "The new wing opens this month")]
+    reason: String,
+}
+
+/// A temporary suppression of findings.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Suppression)]
+struct SuppressionView {
+    /// Suppression ID.
+    id: u64,
+    /// Match findings of this rule.
+    rule: Option<String>,
+    /// Match findings that concern only this site.
+    site: Option<String>,
+    /// Match findings that concern only this device.
+    device: Option<String>,
+    /// Match findings with this `subject`.
+    subject: Option<String>,
+    /// Expiry time. Expired suppressions remain listed.
+    until: String,
+    /// Whether the suppression is in effect.
+    active: bool,
+    /// Reason for the suppression.
+    reason: String,
+    /// User who made the change.
+    by: String,
+    /// Creation time.
+    at: String,
+    /// Number of findings currently suppressed.
+    hidden: usize,
+}
+
+/// The findings that a suppression would hide.
+#[derive(Debug, Serialize, ToSchema)]
+struct Preview {
+    /// Number of matching findings.
+    hidden: usize,
+    /// Titles of up to 20 matching findings.
+    titles: Vec<String>,
+}
+
+impl SuppressionView {
+    fn of(state: &View<'_>, one: &Suppression) -> Self {
+        let Scope { rule, site, device, subject } = one.what.scope.clone();
+        let active = one.what.until > state.at();
+        Self {
+            id: one.number,
+            rule,
+            site: site.map(|site| site.to_string()),
+            device: device.map(|device| device.to_string()),
+            subject,
+            until: time(one.what.until),
+            active,
+            reason: one.reason.clone(),
+            by: one.by.clone(),
+            at: time(one.at),
+            hidden: if active { covered(state, &one.what.scope).count() } else { 0 },
+        }
+    }
+}
+
+/// The findings that somebody has yet to deal with and that a scope covers.
+fn covered<'a>(
+    state: &'a View<'_>,
+    scope: &'a Scope,
+) -> impl Iterator<Item = Cow<'a, Finding>> + 'a {
+    state.findings().filter(move |finding| finding.status.is_pending() && scope.covers(finding))
+}
+
+/// List suppressions
+///
+/// Pages are filled with active suppressions before expired ones. Each page is sorted newest first.
+#[utoipa::path(get, path = "/suppressions", tag = "findings",
+    operation_id = "list_suppressions",
+    params(FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<SuppressionView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    // The cursor fixes the time, so that a suppression expiring between pages keeps its position.
+    let now = paging.cursor.as_ref().and_then(|cursor| cursor.until).unwrap_or(state.at());
+    let has_ended = |one: &Suppression| one.what.until <= now;
+    let (ended, active): (Vec<_>, Vec<_>) =
+        state.suppressions().rev().partition(|one| has_ended(one));
+    let mut taken = paging.take(
+        active.into_iter().chain(ended),
+        |one| (u128::from(has_ended(one)) << 64 | u128::from(!one.number)).to_be_bytes(),
+        |one| SuppressionView::of(&state, one),
+    )?;
+    taken.items.sort_unstable_by_key(|one| Reverse(one.id));
+    let page = paging.page(taken.last, None, Some(now));
+    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+}
+
+/// Suppress findings temporarily
+///
+/// Suppressed findings are still updated and can be queried. With `preview=true`, returns the
+/// matching findings and changes nothing.
+#[utoipa::path(post, path = "/suppressions", tag = "findings",
+    operation_id = "create_suppression",
+    request_body = NewSuppression,
+    params(("preview" = Option<bool>, Query, description = "Report the matching findings without \
+        suppressing them.")),
+    responses((status = 200, body = Preview, description = "The preview, with `preview=true`."),
+        (status = 201, body = SuppressionView),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn create(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewSuppression>,
+) -> Result<Response, Problem> {
+    let is_preview = asked.known(&["preview"])?.read::<bool>("preview")?.unwrap_or(false);
+    let why = reason(&new.reason, true)?;
+    let what = read(new, api.view(&asked).at())?;
+    if is_preview {
+        let state = api.view(&asked);
+        let hidden = covered(&state, &what.scope).count();
+        let some = covered(&state, &what.scope).take(SHOWN_MAX);
+        let titles = some.map(|finding| finding.title.clone()).collect();
+        return Ok(Json(Preview { hidden, titles }).into_response());
+    }
+    let (receipt, index) = api.decide(&asked, why, Intent::Suppress(what)).await?;
+    decided(receipt, "suppression", index)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    let state = api.view(&asked);
+    let made = state.suppressions().rev().find(|one| one.number == index);
+    let made = made.ok_or_else(|| Problem::no_such("suppression", index))?;
+    let body = Json(SuppressionView::of(&state, made));
+    Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
+}
+
+fn read(new: NewSuppression, now: Timestamp) -> Result<Suppress, Problem> {
+    if let Some(rule) = &new.rule {
+        let rules = Rules::words();
+        if !rules.contains(&rule.as_str()) {
+            return Err(Problem::field("/rule", not_among(rule, &rules)));
+        }
+    }
+    let site = new.site.map(|site| site.parse()).transpose();
+    let device = new.device.map(|device| device.parse()).transpose();
+    let scope = Scope {
+        rule: new.rule,
+        site: site.map_err(|cause| Problem::field("/site", cause))?,
+        device: device.map_err(|cause| Problem::field("/device", cause))?,
+        subject: new.subject,
+    };
+    if !scope.is_bounded() {
+        return Err(Problem::field(
+            "",
+            "at least one of 'rule', 'site', 'device' or 'subject' is required",
+        ));
+    }
+    let until: Timestamp = new.until.parse().map_err(|cause| Problem::field("/until", cause))?;
+    if until <= now {
+        return Err(Problem::field("/until", "'until' must be in the future"));
+    }
+    Ok(Suppress { scope, until })
+}
+
+/// A request to end a suppression.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Lifting {
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
+/// End a suppression immediately
+#[utoipa::path(post, path = "/suppressions/{id}/lift", tag = "findings",
+    operation_id = "lift",
+    request_body = Lifting,
+    params(("id" = u64, Path, description = "Suppression ID.")),
+    responses((status = 204, description = "The suppression has ended."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn lift(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(lifting): Body<Lifting>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let number = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let why = reason(&lifting.reason, false)?;
+    let (receipt, index) = api.decide(&asked, why, Intent::Lift(number)).await?;
+    decided(receipt, "suppression", id)?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

@@ -1,0 +1,227 @@
+//! `/enrolment-tokens`: what lets machines in as sensors, without anybody carrying a key to them.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use wardmesh_common::time::Timestamp;
+use wardmesh_common::tls::token::Token;
+use wardmesh_domain::state::enrolment::{self, Invite};
+use wardmesh_domain::state::intents::Intent;
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::body::Body;
+use crate::http::consistency::{ReadParameters, applied_at};
+use crate::http::format::time;
+use crate::http::page::{FullPageParameters, List, Paging, descending};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::{decided, reason};
+
+/// A token that nobody uses within an hour was not pasted.
+const LIFE_DEFAULT: u64 = 3_600;
+
+/// The longest life of a token, seconds: a month, for a fleet that is rolled out.
+const LIFE_MAX: u64 = 30 * 24 * 3_600;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(withdraw))
+}
+
+/// Settings of a new enrolment token.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewToken {
+    /// Site that the sensors enrol at.
+    #[schema(example = "st-jude")]
+    site: String,
+    /// Display name of the sensors. Defaults to each sensor's hostname.
+    #[serde(default)]
+    name: String,
+    /// Token lifetime in seconds. Defaults to one hour; at most 30 days.
+    #[serde(default)]
+    ttl_seconds: Option<u64>,
+    /// Maximum number of enrolments. Defaults to 1.
+    #[serde(default)]
+    uses: Option<u32>,
+    /// ID of a sensor to replace. The new sensor inherits its history.
+    #[serde(default)]
+    replaces: Option<String>,
+    /// Whether each sensor needs approval before its events are accepted.
+    #[serde(default)]
+    approval: bool,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
+/// A new enrolment token with its secret.
+#[derive(Debug, Serialize, ToSchema)]
+struct TokenMade {
+    /// Token ID.
+    id: u64,
+    /// Secret token, shown once and not stored.
+    token: String,
+    /// Enrolment command to run on the sensor host.
+    command: String,
+    /// Expiry time.
+    expires_at: String,
+}
+
+/// Metadata of an enrolment token, without the secret.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = EnrolmentToken)]
+struct TokenView {
+    /// Token ID.
+    id: u64,
+    /// Token status: `open`, `spent`, `expired` or `withdrawn`.
+    state: &'static str,
+    /// Site that the sensors enrol at.
+    site: String,
+    /// Display name of the sensors; empty to use each sensor's hostname.
+    name: String,
+    /// Maximum number of enrolments.
+    uses: u32,
+    /// Number of enrolments so far.
+    used: u32,
+    /// ID of a sensor to replace. The new sensor inherits its history.
+    replaces: Option<String>,
+    /// Whether each sensor needs approval before its events are accepted.
+    approval: bool,
+    /// Expiry time.
+    expires_at: String,
+    /// User who created the token.
+    by: String,
+    /// Creation time.
+    at: String,
+}
+
+impl TokenView {
+    fn of(token: &enrolment::Token, now: Timestamp) -> Self {
+        let enrolment::Token { number, invite, used, by, at, .. } = token;
+        Self {
+            id: *number,
+            state: token.state(now),
+            site: invite.site.to_string(),
+            name: invite.name.clone(),
+            uses: invite.uses,
+            used: *used,
+            replaces: invite.replaces.map(|sensor| sensor.to_string()),
+            approval: invite.approval,
+            expires_at: time(invite.until),
+            by: by.clone(),
+            at: time(*at),
+        }
+    }
+}
+
+/// List enrolment tokens
+///
+/// Sorted newest first. Includes spent, expired and revoked tokens.
+#[utoipa::path(get, path = "/enrolment-tokens", tag = "sensors",
+    operation_id = "list_enrolment_tokens",
+    params(FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<TokenView>),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let state = api.view(&asked);
+    let taken = paging.take(
+        state.tokens().rev(),
+        |token| descending(token.number),
+        |token| TokenView::of(token, state.at()),
+    )?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+}
+
+/// Create a sensor enrolment token
+///
+/// The response includes the command to run on the sensor host.
+#[utoipa::path(post, path = "/enrolment-tokens", tag = "sensors",
+    operation_id = "create_enrolment_token",
+    request_body = NewToken,
+    responses((status = 201, body = TokenMade),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn create(
+    State(api): State<Api>,
+    asked: Asked,
+    Body(new): Body<NewToken>,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let pin = api.backend.certifies().ok_or_else(|| {
+        let detail = "No certificate authority (CA) is configured to issue sensor certificates.";
+        Problem::new(&kinds::REFUSED, detail).hint(
+            "Set 'ingest.authority' on every node, or sign the sensor's certificate yourself and \
+             register it with 'sensors enrol'.",
+        )
+    })?;
+    let why = reason(&new.reason, false)?;
+    let mut secret = [0; 16];
+    let failed = |_| Problem::new(&kinds::INTERNAL, "The system random number generator failed.");
+    getrandom::fill(&mut secret).map_err(failed)?;
+    let key = Token::key_of(&secret).map_err(|_| failed(getrandom::Error::UNSUPPORTED))?;
+    let invite = read(new, key, api.view(&asked).at())?;
+    let expires_at = time(invite.until);
+    let (receipt, index) = api.decide(&asked, why, Intent::Invite(invite)).await?;
+    decided(receipt, "token", index)?;
+    let token = Token::new(index, secret, pin).to_string();
+    // A load balancer before them is the address of all.
+    let nodes: BTreeSet<_> =
+        api.backend.status().members.into_iter().map(|m| m.ingest_address).collect();
+    let nodes = nodes.into_iter().collect::<Vec<_>>().join(",");
+    let command = format!("wardmesh-sensor enroll --server {nodes} --token {token}");
+    let body = Json(TokenMade { id: index, token, command, expires_at });
+    Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
+}
+
+fn read(new: NewToken, key: [u8; 32], now: Timestamp) -> Result<Invite, Problem> {
+    let site = new.site.parse().map_err(|cause| Problem::field("/site", cause))?;
+    let replaces = new.replaces.map(|sensor| sensor.parse()).transpose();
+    let replaces = replaces.map_err(|cause| Problem::field("/replaces", cause))?;
+    let life = new.ttl_seconds.unwrap_or(LIFE_DEFAULT);
+    if !(1..=LIFE_MAX).contains(&life) {
+        return Err(Problem::field(
+            "/ttl_seconds",
+            format!("'ttl_seconds' must be from 1 to {LIFE_MAX}, got {life}"),
+        ));
+    }
+    let uses = new.uses.unwrap_or(1);
+    if uses == 0 {
+        return Err(Problem::field("/uses", "'uses' must be at least 1"));
+    }
+    if replaces.is_some() && uses > 1 {
+        return Err(Problem::field("/uses", "'uses' must be 1 when 'replaces' is set"));
+    }
+    let until = now.plus(Duration::from_secs(life));
+    Ok(Invite { site, name: new.name, key, until, uses, replaces, approval: new.approval })
+}
+
+/// Revoke an enrolment token
+///
+/// Sensors already enrolled with the token are unaffected.
+#[utoipa::path(post, path = "/enrolment-tokens/{id}/withdraw", tag = "sensors",
+    operation_id = "withdraw",
+    params(("id" = u64, Path, description = "Token ID.")),
+    responses((status = 204, description = "The token is revoked."),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+async fn withdraw(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    asked: Asked,
+) -> Result<Response, Problem> {
+    asked.write()?;
+    let number = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::Withdraw(number)).await?;
+    decided(receipt, "token", id)?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

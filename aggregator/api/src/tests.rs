@@ -1,0 +1,36 @@
+//! The whole router over a fake node: each route, each error, and who is served.
+
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+
+mod access;
+mod advisories;
+mod classification;
+mod conditional;
+mod contacts;
+mod credentials;
+mod decisions;
+mod delivery;
+mod detection;
+mod docs;
+mod drills;
+mod errors;
+mod exposures;
+pub(crate) mod fake;
+mod feeds;
+mod findings;
+mod imports;
+mod long_lists;
+mod members;
+mod networks;
+mod oidc;
+mod openapi;
+mod paging;
+mod permits;
+mod reads;
+mod risks;
+mod scope;
+mod sessions;
+mod tls;
+mod traffic;
+mod trend;
+mod writes;

@@ -1,0 +1,138 @@
+//! Messages as plain text, for mail and inside other formats.
+
+use std::cmp::Reverse;
+
+use serde_json::Value;
+use wardmesh_analysis::findings::Host;
+use wardmesh_domain::state::changes::Transition;
+use wardmesh_domain::state::findings::Status;
+
+use crate::sinks::message::{Kind, Message};
+
+/// Messages that a mail shows in full. Each further one has its headline and link.
+const DETAILED_MAX: usize = 50;
+
+const HOSTS_MAX: usize = 8;
+const PORTS_MAX: usize = 16;
+const FIELD_BYTES_MAX: usize = 600;
+
+/// Text without line breaks, control characters or bidirectional overrides. Cut text ends in an ellipsis.
+pub(super) fn line(text: &str, bytes_max: usize) -> String {
+    let is_unsafe = |letter: char| {
+        letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    let mut line = text.replace(is_unsafe, " ");
+    if line.len() > bytes_max {
+        line.truncate(line.floor_char_boundary(bytes_max.saturating_sub(3)));
+        line.push_str("...");
+    }
+    line
+}
+
+/// A JSON value without its punctuation.
+pub(super) fn plain(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(", "),
+        Value::Object(members) => members
+            .iter()
+            .map(|(name, value)| format!("{name}: {}", plain(value)))
+            .collect::<Vec<_>>()
+            .join("; "),
+        other => other.to_string(),
+    }
+}
+
+fn host(host: &Host) -> String {
+    match &host.class {
+        Some(class) => format!("{class} {}", host.label()),
+        None => host.label(),
+    }
+}
+
+fn hosts(all: &[Host], total: &Value) -> String {
+    let named: Vec<_> = all.iter().take(HOSTS_MAX).map(host).collect();
+    match total.as_u64().filter(|total| *total > named.len() as u64) {
+        Some(total) => format!("{total}, including {}", named.join(", ")),
+        None => named.join(", "),
+    }
+}
+
+fn ports(value: &Value) -> String {
+    match value.as_array() {
+        Some(all) if all.len() > PORTS_MAX => {
+            let named: Vec<String> = all.iter().take(PORTS_MAX).map(plain).collect();
+            format!("{} and at least {} more", named.join(", "), all.len() - PORTS_MAX)
+        }
+        _ => plain(value),
+    }
+}
+
+pub(super) fn headline(message: &Message) -> String {
+    let prefix = match message.kind {
+        Kind::Finding(Transition::Resolved) => "Resolved: ",
+        Kind::Finding(Transition::Reopened) => "Reopened: ",
+        Kind::Finding(Transition::Escalated) => "Escalated: ",
+        _ => "",
+    };
+    format!("[{}] {prefix}{}", message.severity.as_str().to_uppercase(), line(&message.title, 300))
+}
+
+/// The labelled lines below a headline, without the link.
+pub(super) fn fields(message: &Message) -> Vec<(&'static str, String)> {
+    let facts = &message.facts;
+    let all = [
+        ("Site", message.sites.join(", ")),
+        ("Device", hosts(&message.devices, &facts["device_count"])),
+        ("First step", message.first_step.clone()),
+        ("Patient safety", message.patient_safety.clone()),
+        ("Peer", message.finding.peer.as_ref().map(host).unwrap_or_default()),
+        ("Port", ports(&facts["ports"])),
+        (
+            "Medical devices reached",
+            hosts(&message.finding.medical_reached, &facts["medical_reached_count"]),
+        ),
+        ("Technique", plain(&facts["techniques"])),
+        ("Advisory", plain(&facts["advisory_title"])),
+        ("Vulnerabilities", plain(&facts["cves"])),
+        ("Known exploited", if facts["known_exploited"] == true { "yes" } else { "" }.to_owned()),
+        ("Remedy", plain(&facts["remedy"])),
+        ("Last seen", plain(&facts["last_seen"])),
+        ("Detail", plain(&facts["detail"])),
+    ];
+    let given = all.into_iter().filter(|(_, text)| !text.is_empty());
+    given.map(|(label, text)| (label, line(&text, FIELD_BYTES_MAX))).collect()
+}
+
+pub(super) fn body(message: &Message) -> String {
+    fields(message).iter().map(|(label, text)| format!("{label}: {text}\n")).collect()
+}
+
+/// The latest message about each subject, the most urgent first.
+pub(super) fn by_urgency(batch: &[Message]) -> Vec<&Message> {
+    let mut seen = std::collections::BTreeSet::new();
+    let mut latest: Vec<_> =
+        batch.iter().rev().filter(|message| seen.insert(&message.id)).collect();
+    latest.sort_by_key(|one| {
+        (one.status == Some(Status::Resolved), Reverse(one.severity), one.sequence)
+    });
+    latest
+}
+
+pub(in crate::sinks) fn subject(batch: &[Message]) -> String {
+    let all = by_urgency(batch);
+    let first = all.first().map(|first| line(&headline(first), 180)).unwrap_or_default();
+    match all.len() {
+        ..=1 => format!("Wardmesh {first}"),
+        count => format!("Wardmesh {first} (and {} more)", count - 1),
+    }
+}
+
+pub(in crate::sinks) fn digest(batch: &[Message]) -> String {
+    let section = |(place, message): (usize, &Message)| {
+        let body = if place < DETAILED_MAX { body(message) } else { String::new() };
+        format!("{}\n{body}Link: {}\n\n", headline(message), message.link)
+    };
+    by_urgency(batch).into_iter().enumerate().map(section).collect()
+}

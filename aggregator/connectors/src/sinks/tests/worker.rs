@@ -1,0 +1,158 @@
+//! Ordering, retries, grouping and the findings about delivery.
+
+use std::time::Duration;
+
+use wardmesh_domain::state::Stored;
+use wardmesh_domain::state::audit::DEEDS_MAX;
+use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::sinks::{Checkpoint, Sink};
+use wardmesh_domain::state::testkit::Dice;
+
+use super::*;
+use crate::sinks::health;
+use crate::sinks::message::Kind;
+use crate::sinks::worker::Worker;
+
+fn stored(fleet: &Fleet) -> &Sink {
+    Sink::all(&fleet.state).next().unwrap()
+}
+
+fn start(fleet: &mut Fleet, add: Box<AddSink>) -> Worker {
+    assert_eq!(fleet.decide(Intent::AddSink(add)), Receipt::Accepted);
+    Worker::new(stored(fleet), String::new())
+}
+
+/// The messages that were offered to the receiver, and the pause.
+fn step(worker: &mut Worker, fleet: &Fleet, accepts: bool) -> (Vec<Message>, Duration) {
+    let mut offered = Vec::new();
+    let pause = worker.step(
+        || &fleet.state,
+        |batch| {
+            offered = batch.to_vec();
+            if accepts { Ok(()) } else { Err("refused".to_owned().into()) }
+        },
+    );
+    (offered, pause)
+}
+
+fn checkpoint(worker: &Worker, fleet: &mut Fleet) {
+    let sinks = vec![(stored(fleet).generation, worker.progress.clone())];
+    fleet.decide(Intent::CheckpointSinks(Checkpoint { sinks }));
+}
+
+fn is_pending(fleet: &mut Fleet, rule: &str) -> bool {
+    fleet.decide(Intent::Alerts(health::review(&fleet.state, &tenant())));
+    fleet.findings().iter().any(|one| one.rule == rule && one.status.is_pending())
+}
+
+#[test]
+fn findings_arrive_in_order_across_outages_and_leader_changes() {
+    for (seed, kind) in [(1, SinkType::Webhook), (2, SinkType::Syslog)] {
+        let (mut fleet, mut dice) = (Fleet::at(&["north"]), Dice::new(seed));
+        let mut worker = start(&mut fleet, sink(kind, Format::Json, Topic::Findings));
+        let (mut raised, mut received) = (Vec::new(), Vec::new());
+        for round in 0..1_500 {
+            match dice.roll(12) {
+                0..3 if round < 600 => {
+                    raised.push(round.to_string());
+                    raise(&mut fleet, &round.to_string(), Severity::High);
+                }
+                3 => worker = Worker::new(stored(&fleet), String::new()),
+                4 | 5 => checkpoint(&worker, &mut fleet),
+                6 | 7 => drop(step(&mut worker, &fleet, false)),
+                _ => received.extend(step(&mut worker, &fleet, true).0),
+            }
+        }
+        assert!(received.len() > raised.len(), "nothing was repeated");
+        let mut keys = std::collections::BTreeSet::new();
+        received.retain(|message| keys.insert(message.key.clone()));
+        assert_eq!(received.into_iter().map(|message| message.title).collect::<Vec<_>>(), raised);
+    }
+}
+
+#[test]
+fn a_dead_sink_is_a_finding_until_it_recovers_or_is_removed() {
+    let (mut fleet, add) =
+        (Fleet::at(&["north"]), sink(SinkType::Syslog, Format::Cef, Topic::Findings));
+    let mut worker = start(&mut fleet, add.clone());
+    for is_removed in [false, true] {
+        raise(&mut fleet, &is_removed.to_string(), Severity::High);
+        step(&mut worker, &fleet, false);
+        checkpoint(&worker, &mut fleet);
+        assert!(!is_pending(&mut fleet, "sink-failing"));
+        wait(&mut fleet, 30);
+        assert!(is_pending(&mut fleet, "sink-failing"));
+        if is_removed {
+            fleet.decide(Intent::RemoveSink("siem".to_owned()));
+        } else {
+            worker = start(&mut fleet, Box::new(AddSink { replace: true, ..*add.clone() }));
+            assert_eq!(step(&mut worker, &fleet, true).0[0].title, "false");
+        }
+        assert!(!is_pending(&mut fleet, "sink-failing"));
+    }
+}
+
+#[test]
+fn mail_is_grouped_and_rate_limited() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));
+    raise(&mut fleet, "first", Severity::Low);
+    assert!(step(&mut worker, &fleet, true).0.is_empty());
+    (0..99).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
+    let (batch, pause) = step(&mut worker, &fleet, true);
+    assert_eq!((batch.len(), pause), (100, Duration::from_secs(30)));
+}
+
+#[test]
+fn alertmanager_is_reminded_of_pending_findings() {
+    let mut fleet = Fleet::at(&["north"]);
+    ["open", "closed"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));
+    resolve(&mut fleet, "closed");
+    let mut worker = start(&mut fleet, sink(SinkType::Alertmanager, Format::Json, Topic::Findings));
+    for expected in [&["open"][..], &[], &["open"]] {
+        let (batch, _) = step(&mut worker, &fleet, true);
+        assert_eq!(batch.iter().map(|one| one.title.as_str()).collect::<Vec<_>>(), expected);
+        wait(&mut fleet, 30);
+    }
+}
+
+#[test]
+fn an_audit_sink_gets_the_entries_from_before_the_upgrade() {
+    let (mut fleet, add) =
+        (Fleet::of_version(1, &["north"]), sink(SinkType::Syslog, Format::Json, Topic::Audit));
+    fleet.decide(Intent::Note(Note {
+        what: "old".into(),
+        about: String::new(),
+        detail: String::new(),
+    }));
+    assert!(matches!(fleet.decide(Intent::AddSink(add.clone())), Receipt::Refused(_)));
+    assert_eq!(fleet.state.last_change(), 0);
+    fleet.decide(Intent::Upgrade(2));
+    let (batch, _) = step(&mut start(&mut fleet, add), &fleet, true);
+    assert_eq!(
+        batch.iter().map(|one| one.facts["what"].as_str().unwrap()).collect::<Vec<_>>(),
+        ["old", "upgrade", "sink"]
+    );
+    assert!(batch.windows(2).all(|pair| pair[0].facts["hash"] == pair[1].facts["previous"]));
+}
+
+#[test]
+fn a_warning_precedes_the_loss_of_audit_entries_and_a_gap_follows_it() {
+    let mut fleet = Fleet::at(&["north"]);
+    fleet.fill_audit_log(DEEDS_MAX / 10 * 9 - 1);
+    assert!(!is_pending(&mut fleet, "audit-undelivered"));
+    let mut worker = start(&mut fleet, sink(SinkType::Syslog, Format::Json, Topic::Audit));
+    assert!(is_pending(&mut fleet, "audit-undelivered"));
+    assert_eq!(step(&mut worker, &fleet, true).0[0].facts["number"], 1);
+    checkpoint(&worker, &mut fleet);
+    assert!(!is_pending(&mut fleet, "audit-undelivered"));
+
+    fleet.fill_audit_log(DEEDS_MAX / 9);
+    let (evicted, mut late) = (fleet.state.last_evicted_change(), reader(Topic::Findings));
+    let gap = late.step(&fleet.state).unwrap();
+    assert_eq!(
+        (gap.kind, gap.facts["from"].as_u64(), late.cursor.change),
+        (Kind::Gap(evicted), Some(1), evicted)
+    );
+}

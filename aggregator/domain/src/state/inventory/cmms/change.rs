@@ -1,0 +1,239 @@
+//! Applies imports and late matches to equipment lists.
+
+use std::collections::BTreeSet;
+
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+
+use super::{DEFAULT_LIST, List, ListEntry, ListedDevice, Locator};
+use crate::state::State;
+use crate::state::actor::{Handler, Scope};
+use crate::state::effects::Effects;
+use crate::state::inventory::assets::{ASSETS_MAX, Asset, Listed};
+use crate::state::inventory::labels::{Label, Speaker};
+use crate::state::inventory::v1::assets::latest;
+use crate::state::receipt::Receipt;
+use crate::state::storage::record::record;
+use crate::state::storage::table::{Entity, Table};
+
+/// Lists of all tenants.
+const LISTS_MAX: usize = 4_096;
+
+/// One part of an import. Applying it twice is harmless.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListChange {
+    #[doc(hidden)]
+    pub list: String,
+    #[doc(hidden)]
+    pub site: Option<SiteId>,
+    /// The same in all parts of one import.
+    #[doc(hidden)]
+    pub import: u64,
+    /// The revision of the list that the file was compared with.
+    #[doc(hidden)]
+    pub base: u64,
+    #[doc(hidden)]
+    pub remove: Vec<String>,
+    #[doc(hidden)]
+    pub set: Vec<(Locator, Listed)>,
+}
+
+record!(ListChange { list, site, import, base, remove, set });
+
+/// Devices that appeared after their entries were imported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Joins {
+    #[doc(hidden)]
+    pub list: String,
+    /// The revision of the list that was matched.
+    #[doc(hidden)]
+    pub base: u64,
+    #[doc(hidden)]
+    pub entries: Vec<Join>,
+}
+
+record!(Joins { list, base, entries });
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Join {
+    pub key: String,
+    pub device: DeviceId,
+    /// The entry's serial number, in the device's spelling.
+    pub serial: String,
+}
+
+record!(Join { key, device, serial });
+
+pub(in crate::state) const CHANGE: Handler<ListChange> = Handler {
+    apply: |state, call, change| state.change_list(call.actor.tenant, change, call.effects),
+    audit: Some(|ListChange { list, set, remove, .. }| {
+        (
+            "import",
+            "equipment".to_owned(),
+            format!("list {list}: {} entries set, {} removed", set.len(), remove.len()),
+        )
+    }),
+    scope: |_| Scope::Tenant,
+};
+
+pub(in crate::state) const JOIN: Handler<Joins> = Handler {
+    apply: |state, call, joins| state.join_entries(call.actor.tenant, joins, call.effects),
+    audit: None,
+    scope: |_| Scope::Tenant,
+};
+
+impl State {
+    fn change_list(
+        &mut self,
+        tenant: &TenantId,
+        change: &ListChange,
+        effects: &mut Effects,
+    ) -> Receipt {
+        let name = &change.list;
+        let mut list = self.list_or_new(tenant, name);
+        if list.entries > 0 && list.import != change.import && list.revision != change.base {
+            return Receipt::Refused(format!(
+                "another import changed the list '{name}': repeat this one"
+            ));
+        }
+        if list.entries == 0 && self.tables.lists.len() >= LISTS_MAX {
+            return Receipt::Refused(format!(
+                "cannot create the list '{name}': the limit of {LISTS_MAX} is reached"
+            ));
+        }
+        let key = |key: &String| (tenant.clone(), name.clone(), key.clone());
+        let entries = &self.tables.list_entries;
+        let removed: BTreeSet<_> = change.remove.iter().map(key).collect();
+        let mut released: Vec<_> =
+            removed.iter().filter_map(|key| Some(entries.get(key)?.asset.listed.device)).collect();
+        let added =
+            change.set.iter().filter(|(locator, _)| entries.get(&key(&locator.key)).is_none());
+        if added.count() > self.room_in_lists() + released.len() {
+            return Receipt::Refused(format!(
+                "CMMS inventories hold at most {ASSETS_MAX} entries in total"
+            ));
+        }
+        self.tables.list_entries.remove(removed);
+        (list.site, list.import, list.changed_at) =
+            (change.site.clone(), change.import, self.core.at);
+        list.revision += 1;
+        for (locator, listed) in &change.set {
+            let old = self.tables.list_entries.get(&key(&locator.key));
+            if let Some(old) = old.map(|old| old.asset.listed.clone()) {
+                released.push(old.device);
+                if old.device != listed.device {
+                    self.withdraw_entry_labels(tenant, &old, effects);
+                }
+            }
+            self.label_from_entry(tenant, listed, effects);
+            self.store_entry(&mut list, locator.clone(), listed.clone());
+        }
+        self.release_entries(list, &released);
+        Receipt::Accepted
+    }
+
+    fn join_entries(&mut self, tenant: &TenantId, joins: &Joins, effects: &mut Effects) -> Receipt {
+        let mut list = self.list_or_new(tenant, &joins.list);
+        if list.revision != joins.base {
+            return Receipt::Stale { revision: list.revision };
+        }
+        let mut released = Vec::new();
+        for Join { key, device, serial } in &joins.entries {
+            let entry =
+                self.tables.list_entries.get(&(tenant.clone(), joins.list.clone(), key.clone()));
+            let entry = entry.filter(|entry| {
+                entry.asset.listed.device.is_none() && self.device(tenant, *device).is_some()
+            });
+            let Some(ListEntry { locator, asset, .. }) = entry.cloned() else { continue };
+            let listed = Listed { device: Some(*device), serial: serial.clone(), ..asset.listed };
+            self.label_from_entry(tenant, &listed, effects);
+            self.store_entry(&mut list, locator, listed);
+            released.push(None);
+        }
+        self.release_entries(list, &released);
+        Receipt::Accepted
+    }
+
+    /// Makes each tenant's version 1 list its default list.
+    pub(in crate::state) fn migrate_assets(&mut self) {
+        let empty = Table::new(self.hash_key());
+        let old = std::mem::replace(&mut self.tables.assets, empty);
+        for tenant in old.keys().map(|(tenant, _)| tenant).collect::<BTreeSet<_>>() {
+            let mut list = self.list_or_new(tenant, DEFAULT_LIST);
+            for Asset { list: number, listed_at, listed, .. } in latest(&old, tenant) {
+                (list.revision, list.changed_at) = (*number, *listed_at);
+                self.store_entry(
+                    &mut list,
+                    Locator { key: listed.name(), ..Locator::default() },
+                    listed.clone(),
+                );
+            }
+            self.tables.lists.insert(list);
+        }
+    }
+
+    fn list_or_new(&self, tenant: &TenantId, name: &str) -> List {
+        let key = (tenant.clone(), name.to_owned());
+        self.tables.lists.get(&key).cloned().unwrap_or(List {
+            tenant: key.0,
+            name: key.1,
+            site: None,
+            import: 0,
+            revision: 0,
+            changed_at: self.core.at,
+            entries: 0,
+            matched: 0,
+        })
+    }
+
+    /// Stores and counts an entry. The caller releases the one that it replaces.
+    fn store_entry(&mut self, list: &mut List, locator: Locator, listed: Listed) {
+        list.entries += 1;
+        if let Some(device) = listed.device
+            && let Some(row) =
+                self.tables.listed_devices.entry(&device, |_| ListedDevice { device, entries: 0 })
+        {
+            row.entries += 1;
+            list.matched += 1;
+        }
+        let asset = Asset {
+            tenant: list.tenant.clone(),
+            list: list.revision,
+            listed_at: list.changed_at,
+            listed,
+        };
+        self.tables.list_entries.insert(ListEntry { list: list.name.clone(), locator, asset });
+    }
+
+    /// Subtracts removed and replaced entries, given by their devices, and stores the list.
+    fn release_entries(&mut self, mut list: List, devices: &[Option<DeviceId>]) {
+        list.entries = list.entries.saturating_sub(devices.len() as u64);
+        let mut unlisted = Vec::new();
+        for device in devices.iter().flatten() {
+            list.matched = list.matched.saturating_sub(1);
+            if let Some(row) = self.tables.listed_devices.get_mut(device) {
+                row.entries = row.entries.saturating_sub(1);
+                unlisted.extend((row.entries == 0).then_some(*device));
+            }
+        }
+        self.tables.listed_devices.remove(unlisted);
+        if list.entries == 0 {
+            self.tables.lists.remove([list.key()]);
+        } else {
+            self.tables.lists.insert(list);
+        }
+    }
+
+    /// Takes an entry's labels from its former device, unless another entry has labelled that since.
+    fn withdraw_entry_labels(&mut self, tenant: &TenantId, old: &Listed, effects: &mut Effects) {
+        let Some(device) = old.device.and_then(|id| self.device(tenant, id)) else { return };
+        let (speaker, mut values) = (Speaker::Inventory, old.values());
+        let labels = || device.evidence.iter().filter(|known| known.source == speaker.source());
+        if values.iter().all(|(field, value)| {
+            labels().any(|known| known.field == *field && *known.value == **value)
+        }) {
+            values.iter_mut().for_each(|(_, value)| value.clear());
+            let label = Label { device: device.id, expected: Vec::new(), speaker, values };
+            let _ = self.label(tenant, &label, effects);
+        }
+    }
+}

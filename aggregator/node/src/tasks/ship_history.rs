@@ -1,0 +1,245 @@
+//! The task that ships events to ClickHouse while this node leads, and measures the lag on every node.
+//!
+//! It reads the log and the archive as a query does, so ingest never waits for it. A span is committed
+//! after ClickHouse has its rows; a new leader repeats at most the insert that was under way.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::sleep;
+use wardmesh_api::metrics::Metrics;
+use wardmesh_common::id::{ClusterId, TenantId};
+use wardmesh_connectors::clickhouse::lag::{self, Lag};
+use wardmesh_connectors::clickhouse::{self, History, coverage};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::effects::AppliedBatch;
+use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::shipped::Span;
+use wardmesh_raft::consensus::{Consensus, Consistency};
+use wardmesh_store::StoreError;
+
+use crate::replica::Replica;
+
+mod verify;
+
+/// The pause after a small insert: each one makes a part that ClickHouse has to merge.
+const PERIOD: Duration = Duration::from_secs(1);
+
+const RETRY_MAX: Duration = Duration::from_secs(8);
+
+/// An insert ends with the log entry that reaches this size, about 100,000 events.
+const INSERT_BYTES: usize = 32 << 20;
+
+/// The time between two rounds of retention and verification.
+const UPKEEP_PERIOD: Duration = Duration::from_secs(10);
+
+#[derive(Clone)]
+pub(crate) struct Shipper {
+    pub(crate) replica: Arc<Replica>,
+    pub(crate) consensus: Arc<Consensus>,
+    pub(crate) history: Arc<History>,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) archive_bytes: u64,
+}
+
+/// The start and the latest error of a run of failures.
+type Failure = Mutex<Option<(Instant, String)>>;
+
+impl Shipper {
+    /// Works until `stop` turns true.
+    pub(crate) async fn run(self, mut stop: watch::Receiver<bool>) {
+        let failure = Failure::default();
+        tokio::select! {
+            _ = stop.wait_for(|stop| *stop) => {}
+            () = self.keep_shipping(&failure) => {}
+            () = self.keep_maintaining() => {}
+            () = self.keep_measuring(&failure) => {}
+        }
+    }
+
+    /// A new leader must first apply its predecessor's spans.
+    async fn leads(&self) -> bool {
+        self.consensus.leading().is_some()
+            && self.consensus.read_index(Consistency::Leader).await.is_ok()
+            && self.replica.state().cluster().is_some()
+    }
+
+    async fn keep_shipping(&self, failure: &Failure) {
+        let (mut is_migrated, mut pause) = (false, PERIOD);
+        loop {
+            sleep(pause).await;
+            let step =
+                if self.leads().await { self.step(&mut is_migrated).await } else { Ok(PERIOD) };
+            match step {
+                Ok(next) => (pause, *failure.lock()) = (next, None),
+                Err(cause) => {
+                    (is_migrated, pause) = (false, (pause * 2).clamp(PERIOD, RETRY_MAX));
+                    self.metrics.history.failures.inc();
+                    let mut failure = failure.lock();
+                    if failure.is_none() {
+                        tracing::warn!(%cause, "cannot ship events to ClickHouse; retrying");
+                    }
+                    failure.get_or_insert_with(|| (Instant::now(), String::new())).1 =
+                        cause.to_string();
+                }
+            }
+        }
+    }
+
+    /// Ships once, and returns the pause before the next time.
+    async fn step(&self, is_migrated: &mut bool) -> Result<Duration> {
+        anyhow::ensure!(
+            self.replica.state().apply_version() >= 2,
+            "history needs apply version 2: run 'wardmesh cluster upgrade'"
+        );
+        if !std::mem::replace(is_migrated, true) {
+            self.blocking(|this| Ok(this.history.migrate()?)).await?;
+        }
+        let Some(entries) = self.unshipped() else { return Ok(PERIOD) };
+        let (cluster, last) = (self.replica.state().cluster().unwrap_or_default(), *entries.end());
+        let span = self.blocking(move |this| this.ship(cluster, entries)).await?;
+        // A commit is itself an entry, so entries without events wait until they are archived.
+        if span.events > 0 || Some(span.first) <= self.replica.store().archived_through() {
+            self.commit(Intent::RecordShipped(span)).await?;
+            self.metrics.history.shipped.inc_by(span.events);
+        }
+        Ok(if span.last < last { Duration::ZERO } else { PERIOD })
+    }
+
+    /// The oldest entries that this node has and ClickHouse lacks. Backfill can add older ones later.
+    fn unshipped(&self) -> Option<RangeInclusive<u64>> {
+        let store = self.replica.store();
+        let (available, gaps) = (store.available(), store.archive().gaps());
+        let state = self.replica.state();
+        let spans = state.shipped_from(*available.start()).map(|span| span.first..=span.last);
+        let taken = spans.chain(gaps.into_iter().map(|gap| gap.entries)).collect();
+        coverage::first_free(available, taken)
+    }
+
+    /// Inserts the events of the first of `entries`, and returns their span.
+    fn ship(&self, cluster: ClusterId, entries: RangeInclusive<u64>) -> Result<Span> {
+        let (store, log, now) =
+            (self.replica.store(), self.consensus.log(), self.replica.state().at());
+        let first = *entries.start();
+        let mut span =
+            Span { first, last: first, cluster, received: (now, now), ..Span::default() };
+        let mut rows = Vec::new();
+        for index in entries {
+            let batches = store.rows(index)?;
+            let entry = span_of(index, &batches);
+            if rows.len() >= INSERT_BYTES || !span.has_room_for(&entry) {
+                break;
+            }
+            store.each_batch(index, &batches, &log, &*self.replica, |batch, events| {
+                clickhouse::encode(cluster, batch, events, &mut rows);
+            })?;
+            span = span.joined(entry);
+        }
+        // Such entries were read as empty.
+        anyhow::ensure!(
+            store.history_from() <= first,
+            "events left the archive before they were shipped"
+        );
+        if !rows.is_empty() {
+            self.history.insert(&rows)?;
+        }
+        Ok(span)
+    }
+
+    async fn keep_maintaining(&self) {
+        let mut verified = verify::Cursors::default();
+        loop {
+            sleep(UPKEEP_PERIOD).await;
+            if self.leads().await && self.replica.state().shipped_from(0).next().is_some() {
+                let results = [self.expire().await, self.verify(&mut verified).await];
+                if let Some(cause) = results.into_iter().find_map(Result::err) {
+                    self.metrics.history.failures.inc();
+                    tracing::warn!(%cause, "cannot maintain the ClickHouse tables; retrying");
+                }
+            }
+        }
+    }
+
+    /// Applies the retention period, first to the spans so that no reader expects dropped rows.
+    async fn expire(&self) -> Result<()> {
+        self.blocking(|this| Ok(this.history.migrate()?)).await?;
+        let Some(limit) = self.history.retained_from(self.replica.state().at()) else {
+            return Ok(());
+        };
+        let newest = self
+            .replica
+            .state()
+            .shipped_from(0)
+            .filter(|span| span.events > 0 && !span.is_expired)
+            .take_while(|span| span.received.1 < limit)
+            .last();
+        if let Some(span) = newest {
+            self.commit(Intent::ExpireShipped(span.last)).await?;
+        }
+        self.blocking(move |this| Ok(this.history.drop_before(limit)?)).await
+    }
+
+    async fn keep_measuring(&self, failure: &Failure) {
+        loop {
+            sleep(PERIOD).await;
+            let Ok(mut lag) = self.blocking(Self::lag).await else { continue };
+            lag.failure = failure.lock().clone().map(|(since, error)| (since.elapsed(), error));
+            self.metrics.history.lag.set(lag.age.as_secs_f64());
+            self.metrics.history.unshipped.set(lag.share);
+            let alerts = {
+                let state = self.replica.state();
+                lag.review(&state).filter(|_| state.apply_version() >= 2)
+            };
+            if let Some(alerts) = alerts
+                && self.leads().await
+                && let Err(cause) = self.commit(Intent::Alerts(alerts)).await
+            {
+                tracing::debug!(%cause, "the finding about history was not committed");
+            }
+        }
+    }
+
+    fn lag(&self) -> Result<Lag> {
+        let store = self.replica.store();
+        let oldest = self.unshipped().map(|entries| store.first_arrival(*entries.start()));
+        Ok(oldest.transpose()?.flatten().map_or_else(Lag::default, |(index, received)| Lag {
+            share: lag::share(&store.archive().files(), index, self.archive_bytes),
+            age: self.replica.state().at().since(received),
+            failure: None,
+        }))
+    }
+
+    async fn commit(&self, intent: Intent) -> Result<()> {
+        let (tenant, by, reason) = (TenantId::default_tenant(), String::new(), String::new());
+        self.consensus.propose(Action::Decide(Decision { tenant, by, reason, intent })).await?;
+        Ok(())
+    }
+
+    /// Damage to the archive stops the node, as it does in a query, so that another one takes over.
+    async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let this = self.clone();
+        tokio::task::spawn_blocking(move || work(&this)).await?.inspect_err(|cause| {
+            if cause.downcast_ref().is_some_and(StoreError::is_damage) {
+                self.consensus.stop(cause.to_string());
+            }
+        })
+    }
+}
+
+fn span_of(index: u64, batches: &[AppliedBatch]) -> Span {
+    let empty = Span { first: index, last: index, ..Span::default() };
+    let spans = batches.iter().map(|batch| Span {
+        events: batch.events.into(),
+        observed: (batch.observed_min, batch.observed_max),
+        received: (batch.received_at, batch.received_at),
+        ..empty
+    });
+    spans.fold(empty, Span::joined)
+}

@@ -1,0 +1,80 @@
+//! A cluster that begins with a snapshot instead of nothing: one node, its only member, on a volume that
+//! belongs to no other cluster.
+//!
+//! The snapshot's own cluster is over. Whoever is left of it is refused, since this one has another id;
+//! so nothing that was promised there binds anybody here.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use wardmesh_common::id::{ClusterId, NodeId};
+
+use super::admission::Standing;
+use super::log_store::{LogStore, end_process};
+use super::snapshot::Snapshots;
+use super::state_machine::Frozen;
+use super::types::{LeaderId, LogId, Member, Membership, SnapshotMeta, StoredMembership, Vote};
+
+/// That a volume may take a cluster's beginning: it belongs to none, and never did. Blocking.
+///
+/// # Errors
+/// The disk's, and what is in the way.
+pub fn check_vacant(data: &Path) -> io::Result<()> {
+    let taken = match Standing::open(data, 0)? {
+        Ok(standing) => standing.cluster().map(|cluster| format!("belongs to cluster {cluster}")),
+        Err(_) => Some("was a node's that was removed".to_owned()),
+    };
+    taken.map_or(Ok(()), |taken| Err(refused(data, &taken)))
+}
+
+fn refused(data: &Path, taken: &str) -> io::Error {
+    let what = format!(
+        "{} {taken}: a backup is restored onto an empty volume; move it away, or empty it",
+        data.display()
+    );
+    io::Error::new(io::ErrorKind::AlreadyExists, what)
+}
+
+/// Writes down that `node` is a cluster's only member and has a state as of log index `index`, whose earlier
+/// entries were those of the snapshot of `before`. Its next start leads. Blocking.
+///
+/// To be called again where it broke off, and before the node runs: what is there of an earlier try is
+/// thrown away.
+///
+/// # Errors
+/// The disk's, and what is in the way on the volume.
+pub fn begin(
+    data: &Path,
+    (node, member): (NodeId, Member),
+    cluster: ClusterId,
+    (before, index): (&SnapshotMeta, u64),
+    state: &dyn Frozen,
+) -> io::Result<()> {
+    let standing = Standing::open(data, node)?.map_err(io::Error::other)?;
+    let log = data.join("raft/log");
+    match standing.cluster() {
+        Some(own) if own != cluster => {
+            return Err(refused(data, &format!("belongs to cluster {own}")));
+        }
+        None if LogStore::is_in(&log)? && LogStore::open(&log, end_process())?.is_begun() => {
+            return Err(refused(data, "has a Raft log"));
+        }
+        _ => {}
+    }
+    match fs::remove_dir_all(data.join("raft")) {
+        Err(cause) if cause.kind() != io::ErrorKind::NotFound => return Err(cause),
+        _ => {}
+    }
+    standing.admit(cluster)?;
+    let last = before.last_log_id.map_or(LeaderId { term: 0, node_id: node }, |id| id.leader_id);
+    let members = BTreeMap::from([(node, member)]);
+    let membership = Membership::new(vec![[node].into()], members).map_err(io::Error::other)?;
+    let last_log_id = Some(LogId::new(last, index));
+    let last_membership = StoredMembership::new(last_log_id, membership);
+    let snapshots = Snapshots::open(&data.join("raft/snapshots"))?;
+    snapshots.write(&SnapshotMeta { last_log_id, last_membership }, state)?;
+    // A vote in a later term than any of the old entries: the log's order is theirs.
+    LogStore::open(&log, end_process())?.vote(Vote::new(last.term + 1, node))
+}
