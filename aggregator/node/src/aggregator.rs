@@ -15,7 +15,6 @@ use wardmesh_api::access::tls::TlsFiles;
 use wardmesh_api::access::{AdminToken, SignInSettings};
 use wardmesh_api::backend::Backend;
 use wardmesh_api::metrics::Metrics;
-use wardmesh_api::risk_trend;
 use wardmesh_api::{http, startup};
 use wardmesh_common::id::NodeId;
 use wardmesh_common::space::Space;
@@ -32,13 +31,9 @@ use crate::config::{Config, DeliveryConfig, Extras, HttpConfig, RollupsConfig};
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::{Ingest, Live};
 use crate::replica::Replica;
-use crate::tasks::check_policies::PolicyMonitor;
-use crate::tasks::classify::Classifier;
-use crate::tasks::notify::Dispatcher;
 use crate::tasks::renew_certificates::Identities;
 use crate::tasks::ship_history::Shipper;
-use crate::tasks::watch_indicators::Watcher;
-use crate::tasks::{archive, backfill, compare_digests};
+use crate::tasks::{Leader, Node, archive, backfill, compare_digests, compile_packs};
 use crate::{backup, listener};
 
 /// How long sensors' connections may linger so that they learn of the end.
@@ -125,37 +120,24 @@ impl Aggregator {
             archive_bytes: config.retention.archive_bytes,
             space: Arc::clone(&space),
         };
-        let dispatcher = Dispatcher {
-            replica: Arc::clone(&replica),
-            consensus: Arc::clone(&consensus),
-            environment,
-        };
         let shipper = history.map(|history| Shipper {
             replica: Arc::clone(&replica),
             consensus: Arc::clone(&consensus),
             history,
             metrics: Arc::clone(&metrics),
             archive_bytes: config.retention.archive_bytes,
+            failure: Arc::default(),
         });
-        let watcher = Watcher { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) };
-        let classifier =
-            Classifier { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) };
+        let leader = Leader {
+            node: Node { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) },
+            backend: Arc::clone(&backend),
+            environment,
+            shipper: shipper.clone(),
+        };
         let mut tasks = vec![
-            tokio::spawn(classifier.run(stopping.clone())),
-            tokio::spawn(crate::tasks::match_cmms::run(
-                Arc::clone(&replica),
-                Arc::clone(&consensus),
-                stopping.clone(),
-            )),
-            tokio::spawn(dispatcher.run(stopping.clone())),
+            tokio::spawn(leader.run(stopping.clone())),
+            tokio::spawn(compile_packs::run(Arc::clone(&replica), stopping.clone())),
             tokio::spawn(backfill.run(stopping.clone())),
-            tokio::spawn(PolicyMonitor::run(
-                Arc::clone(&replica),
-                Arc::clone(&consensus),
-                stopping.clone(),
-            )),
-            tokio::spawn(risk_trend::run(Arc::clone(&backend), stopping.clone())),
-            tokio::spawn(watcher.run(stopping.clone())),
             tokio::spawn(compare_digests::monitor(
                 Arc::clone(&replica),
                 Arc::clone(&consensus),
@@ -167,18 +149,12 @@ impl Aggregator {
             serve(api, tls, http::router(Arc::clone(&backend))),
             serve(probes.end().await?, None, http::metrics_router(Arc::clone(&backend))),
         ];
-        tasks.extend(shipper.map(|shipper| tokio::spawn(shipper.run(stopping.clone()))));
+        tasks.extend(shipper.map(|shipper| tokio::spawn(shipper.measure(stopping.clone()))));
         if let Some(rollups) = store.rollups().cloned() {
             let retention = Retention {
                 age: DAY * extras.rollups.days.into(),
                 bytes: extras.rollups.max_bytes,
             };
-            let rules = crate::tasks::check_traffic::run(
-                Arc::clone(&replica),
-                Arc::clone(&consensus),
-                stopping.clone(),
-            );
-            tasks.push(tokio::spawn(rules));
             let (replica, consensus) = (Arc::clone(&replica), Arc::clone(&consensus));
             let keeper = backfill::RollupKeeper { replica, consensus, rollups, retention };
             tasks.push(tokio::spawn(keeper.run(stopping.clone())));

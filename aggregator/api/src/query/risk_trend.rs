@@ -1,13 +1,11 @@
-//! The leader's task that records the risk trend.
+//! Measures the points of the risk trend.
 //!
 //! A site is scored as a caller limited to that site would see it, so its history tells nothing of other sites.
 //! The pass builds no search index and scores outside the state's lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
-use tokio::sync::watch;
 use wardmesh_analysis::risk::{Assessor, tally};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -24,26 +22,8 @@ use crate::access::principal::Principal;
 use crate::backend::Backend;
 use crate::http::problem::Problem;
 
-const CHECK_INTERVAL: Duration = Duration::from_secs(60);
-
-/// Records each tenant once in every clock hour, until `stop` turns true.
-pub async fn run(backend: Arc<dyn Backend>, mut stop: watch::Receiver<bool>) {
-    let recording = async {
-        loop {
-            tokio::time::sleep(CHECK_INTERVAL).await;
-            let status = backend.status();
-            if status.leader == Some(status.node_id) {
-                record_due(&backend).await;
-            }
-        }
-    };
-    tokio::select! {
-        _ = stop.wait_for(|stop| *stop) => {}
-        () = recording => {}
-    }
-}
-
-pub(crate) async fn record_due(backend: &Arc<dyn Backend>) {
+/// Measures and commits the risk of each tenant that has no measurement in this clock hour.
+pub async fn record_due(backend: &Arc<dyn Backend>) {
     let tenants = due(&backend.state());
     for tenant in tenants {
         if let Err(cause) = record(Api::new(Arc::clone(backend)), tenant).await {

@@ -1,4 +1,4 @@
-//! The task that checks traffic against policies while this node leads.
+//! The leader task that checks traffic against segmentation policies.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +7,6 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use wardmesh_analysis::exposures::{Catalogues, Matcher};
 use wardmesh_analysis::segmentation::monitor::Watched;
@@ -20,13 +19,12 @@ use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::alerts::Alerts;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::segmentation::{Revision, Rollout};
 use wardmesh_domain::state::{State, Stored};
-use wardmesh_raft::consensus::Consensus;
 use wardmesh_store::rollups::{Query, Rollups};
 
-use crate::replica::Replica;
+use super::{LeaderTask, Node, decision};
 
 /// The shortest pause between rounds.
 const PERIOD: Duration = Duration::from_secs(2);
@@ -52,54 +50,47 @@ pub(crate) struct PolicyMonitor {
     catalogues: Catalogues,
 }
 
-impl PolicyMonitor {
-    /// Works until `stop` turns true.
-    pub(crate) async fn run(
-        replica: Arc<Replica>,
-        consensus: Arc<Consensus>,
-        mut stop: watch::Receiver<bool>,
-    ) {
-        let work = async {
-            let (mut monitor, mut pause) = (Self::default(), PERIOD);
-            loop {
-                tokio::time::sleep(pause).await;
-                (monitor, pause) = match consensus.leading() {
-                    Some(_) => monitor.lead(Arc::clone(&replica), &consensus).await,
-                    None => (Self::default(), PERIOD),
-                };
-            }
-        };
-        tokio::select! {
-            _ = stop.wait_for(|stop| *stop) => {}
-            () = work => {}
-        }
-    }
+pub(super) struct CheckPolicies {
+    node: Node,
+    rollups: Arc<Rollups>,
+    monitor: PolicyMonitor,
+}
 
-    /// Runs one round and returns the pause before the next, which repeats anything that was not committed.
-    async fn lead(mut self, replica: Arc<Replica>, consensus: &Consensus) -> (Self, Duration) {
-        let begun = Instant::now();
+impl CheckPolicies {
+    pub(super) fn new(node: Node, rollups: Arc<Rollups>) -> Self {
+        Self { node, rollups, monitor: PolicyMonitor::default() }
+    }
+}
+
+impl LeaderTask for CheckPolicies {
+    const FIRST_PAUSE: Duration = PERIOD;
+
+    /// The next round repeats anything that was not committed.
+    async fn step(&mut self) -> Duration {
+        let (begun, mut monitor) = (Instant::now(), std::mem::take(&mut self.monitor));
+        let (replica, rollups) = (Arc::clone(&self.node.replica), Arc::clone(&self.rollups));
         let round = spawn_blocking(move || -> io::Result<_> {
-            let actions = match replica.store().rollups() {
-                Some(rollups) => self.round(|| replica.state(), rollups, replica.library())?,
-                None => Vec::new(),
-            };
-            Ok((self, actions))
+            let actions = monitor.round(|| replica.state(), &rollups, replica.library())?;
+            Ok((monitor, actions))
         });
-        let (monitor, actions) =
+        let actions;
+        (self.monitor, actions) =
             round.await.unwrap_or_else(|cause| Err(cause.into())).unwrap_or_else(|cause| {
                 tracing::warn!(%cause, "policies were not checked");
                 Default::default()
             });
         let pause = PERIOD.max(begun.elapsed() * PAUSE_FACTOR);
         for action in actions {
-            if let Err(cause) = consensus.propose(action).await {
+            if let Err(cause) = self.node.consensus.propose(action).await {
                 tracing::debug!(%cause, "policy findings were not committed");
                 break;
             }
         }
-        (monitor, pause)
+        pause
     }
+}
 
+impl PolicyMonitor {
     /// Checks every watched policy and returns the commands to commit, in order.
     pub(crate) fn round<S: Deref<Target = State>>(
         &mut self,
@@ -138,18 +129,8 @@ impl PolicyMonitor {
                     .alerts
                     .into_iter()
                     .map(|alert| Intent::Alerts(Alerts { raise: vec![alert], clear: Vec::new() }));
-                actions.extend(
-                    alerts.chain(report.drifts.into_iter().map(Intent::ReportDrift)).map(
-                        |intent| {
-                            Action::Decide(Decision {
-                                tenant: tenant.clone(),
-                                by: String::new(),
-                                reason: String::new(),
-                                intent,
-                            })
-                        },
-                    ),
-                );
+                let intents = alerts.chain(report.drifts.into_iter().map(Intent::ReportDrift));
+                actions.extend(intents.map(|intent| decision(tenant.clone(), intent)));
             }
         }
         Ok(actions)

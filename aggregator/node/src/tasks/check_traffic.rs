@@ -1,18 +1,16 @@
-//! The task that raises findings from the traffic rollups while this node leads: volumes and remote access.
+//! The leader task that raises findings from the traffic rollups: volumes and remote access.
 
 use std::io;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::sync::watch;
 use wardmesh_analysis::traffic_rules;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
-use wardmesh_raft::consensus::Consensus;
 use wardmesh_store::rollups::Rollups;
 
-use crate::replica::Replica;
+use super::{LeaderTask, Node};
 
 /// The pause between rounds is this many times a round's length, within [`PAUSES`].
 const IDLE_FACTOR: u32 = 100;
@@ -21,50 +19,47 @@ const PAUSES: (Duration, Duration) = (Duration::from_secs(2), Duration::from_min
 /// Recent log entries are evaluated in every round, because classes, vendors and the leader may have changed since.
 const LOOKBACK_ENTRIES: u64 = 100_000;
 
-/// Works until `stop` turns true.
-pub(crate) async fn run(
-    replica: Arc<Replica>,
-    consensus: Arc<Consensus>,
-    mut stop: watch::Receiver<bool>,
-) {
-    let Some(rollups) = replica.store().rollups() else { return };
-    let working = async {
-        let (mut done, mut pause) = (u64::MAX, PAUSES.0);
-        loop {
-            tokio::time::sleep(pause).await;
-            if consensus.leading().is_none() {
-                (done, pause) = (u64::MAX, PAUSES.0);
-                continue;
-            }
-            let (applied, began) = (replica.state().applied(), Instant::now());
-            done = done.min(applied.saturating_sub(LOOKBACK_ENTRIES));
-            // An incomplete baseline would make usual traffic look new.
-            if rollups.is_rebuilding() {
-                continue;
-            }
-            let (replica, rollups) = (Arc::clone(&replica), Arc::clone(rollups));
-            let actions =
-                tokio::task::spawn_blocking(move || evaluate(&rollups, || replica.state(), done))
-                    .await;
-            // One stalled round must not delay findings for minutes.
-            pause = (began.elapsed() * IDLE_FACTOR).clamp(PAUSES.0, PAUSES.1.min(pause * 3));
-            let committing = async {
-                for action in actions?? {
-                    consensus.propose(action).await.map_err(io::Error::other)?;
-                }
-                io::Result::Ok(())
-            };
-            match committing.await {
-                Ok(()) => done = applied,
-                Err(cause) => {
-                    tracing::warn!(%cause, "the traffic rules failed and will be retried")
-                }
-            }
+pub(super) struct CheckTraffic {
+    node: Node,
+    rollups: Arc<Rollups>,
+    /// The log index through which traffic has been evaluated.
+    done: u64,
+    pause: Duration,
+}
+
+impl CheckTraffic {
+    pub(super) const fn new(node: Node, rollups: Arc<Rollups>) -> Self {
+        Self { node, rollups, done: u64::MAX, pause: PAUSES.0 }
+    }
+}
+
+impl LeaderTask for CheckTraffic {
+    const FIRST_PAUSE: Duration = PAUSES.0;
+
+    async fn step(&mut self) -> Duration {
+        let Node { replica, consensus } = &self.node;
+        let (applied, began) = (replica.state().applied(), Instant::now());
+        self.done = self.done.min(applied.saturating_sub(LOOKBACK_ENTRIES));
+        // An incomplete baseline would make usual traffic look new.
+        if self.rollups.is_rebuilding() {
+            return self.pause;
         }
-    };
-    tokio::select! {
-        _ = stop.wait_for(|stop| *stop) => {}
-        () = working => {}
+        let (replica, rollups, done) = (Arc::clone(replica), Arc::clone(&self.rollups), self.done);
+        let actions =
+            tokio::task::spawn_blocking(move || evaluate(&rollups, || replica.state(), done)).await;
+        // One stalled round must not delay findings for minutes.
+        self.pause = (began.elapsed() * IDLE_FACTOR).clamp(PAUSES.0, PAUSES.1.min(self.pause * 3));
+        let committing = async {
+            for action in actions?? {
+                consensus.propose(action).await.map_err(io::Error::other)?;
+            }
+            io::Result::Ok(())
+        };
+        match committing.await {
+            Ok(()) => self.done = applied,
+            Err(cause) => tracing::warn!(%cause, "the traffic rules failed and will be retried"),
+        }
+        self.pause
     }
 }
 

@@ -1,13 +1,84 @@
-//! Background tasks.
+//! A node's background tasks.
+//!
+//! ```text
+//! leader:      state, archive, rollups ─► step ─► commands ─► consensus
+//!                                           └───► sinks, ClickHouse
+//! every node:  archive, backfill, compare_digests, compile_packs, renew_certificates
+//! ```
+//!
+//! A leader task implements [`LeaderTask`] and is listed in `Leader::start`.
 
 pub mod archive;
 pub mod backfill;
 pub(crate) mod check_policies;
 pub(crate) mod check_traffic;
-pub(crate) mod classify;
+mod classify;
 pub(crate) mod compare_digests;
-pub(crate) mod match_cmms;
-pub(crate) mod notify;
+pub(crate) mod compile_packs;
+mod leader;
+mod match_cmms;
+mod notify;
+mod record_risk;
 pub mod renew_certificates;
 pub(crate) mod ship_history;
-pub(crate) mod watch_indicators;
+mod watch_indicators;
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+use wardmesh_api::backend::Backend;
+use wardmesh_common::id::TenantId;
+use wardmesh_connectors::sinks::Environment;
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_raft::consensus::Consensus;
+
+pub use leader::{LeaderTask, LeaderTasks, while_leading};
+
+use crate::replica::Replica;
+
+/// The state that a leader task reads, and the consensus to which it proposes.
+#[derive(Clone)]
+pub(crate) struct Node {
+    pub(crate) replica: Arc<Replica>,
+    pub(crate) consensus: Arc<Consensus>,
+}
+
+/// The inputs of the leader tasks.
+pub(crate) struct Leader {
+    pub(crate) node: Node,
+    pub(crate) backend: Arc<dyn Backend>,
+    pub(crate) environment: Environment,
+    /// Present if ClickHouse is configured.
+    pub(crate) shipper: Option<ship_history::Shipper>,
+}
+
+impl Leader {
+    /// Runs the leader tasks whenever this node leads, until `stop` turns true.
+    pub(crate) async fn run(self, stop: watch::Receiver<bool>) {
+        while_leading(|| self.node.consensus.leading(), |tasks| self.start(tasks), stop).await;
+    }
+
+    fn start(&self, tasks: &mut LeaderTasks) {
+        let node = || self.node.clone();
+        tasks.spawn(classify::Classify::new(node()));
+        tasks.spawn(match_cmms::MatchCmms(node()));
+        tasks.spawn(notify::Deliver::new(node(), self.environment.clone()));
+        tasks.spawn(notify::AnnounceExposures::new(node()));
+        tasks.spawn(watch_indicators::WatchIndicators::new(node()));
+        tasks.spawn(record_risk::RecordRisk(Arc::clone(&self.backend)));
+        if let Some(rollups) = self.node.replica.store().rollups() {
+            tasks.spawn(check_policies::CheckPolicies::new(node(), Arc::clone(rollups)));
+            tasks.spawn(check_traffic::CheckTraffic::new(node(), Arc::clone(rollups)));
+        }
+        if let Some(shipper) = &self.shipper {
+            tasks.spawn(ship_history::Ship::new(shipper.clone()));
+            tasks.spawn(ship_history::Maintain::new(shipper.clone()));
+        }
+    }
+}
+
+/// An intent that the cluster proposes by itself, without an author.
+fn decision(tenant: TenantId, intent: Intent) -> Action {
+    Action::Decide(Decision { tenant, by: String::new(), reason: String::new(), intent })
+}

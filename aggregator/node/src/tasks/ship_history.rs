@@ -1,4 +1,4 @@
-//! The task that ships events to ClickHouse while this node leads, and measures the lag on every node.
+//! The leader tasks that ship events to ClickHouse and maintain its tables. Every node measures the lag.
 //!
 //! It reads the log and the archive as a query does, so ingest never waits for it. A span is committed
 //! after ClickHouse has its rows; a new leader repeats at most the insert that was under way.
@@ -15,13 +15,13 @@ use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::{ClusterId, TenantId};
 use wardmesh_connectors::clickhouse::lag::{self, Lag};
 use wardmesh_connectors::clickhouse::{self, History, coverage};
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::effects::AppliedBatch;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::shipped::Span;
 use wardmesh_raft::consensus::{Consensus, Consistency};
 use wardmesh_store::StoreError;
 
+use super::{LeaderTask, decision};
 use crate::replica::Replica;
 
 mod verify;
@@ -44,20 +44,88 @@ pub(crate) struct Shipper {
     pub(crate) history: Arc<History>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) archive_bytes: u64,
+    pub(crate) failure: Arc<Failure>,
 }
 
 /// The start and the latest error of a run of failures.
 type Failure = Mutex<Option<(Instant, String)>>;
 
+/// Inserts the events that ClickHouse lacks.
+pub(super) struct Ship {
+    shipper: Shipper,
+    is_migrated: bool,
+    pause: Duration,
+}
+
+impl Ship {
+    pub(super) const fn new(shipper: Shipper) -> Self {
+        Self { shipper, is_migrated: false, pause: PERIOD }
+    }
+}
+
+impl LeaderTask for Ship {
+    const FIRST_PAUSE: Duration = PERIOD;
+
+    async fn step(&mut self) -> Duration {
+        let Self { shipper, is_migrated, pause } = self;
+        let step = if shipper.leads().await { shipper.step(is_migrated).await } else { Ok(PERIOD) };
+        let mut failure = shipper.failure.lock();
+        match step {
+            Ok(next) => (*pause, *failure) = (next, None),
+            Err(cause) => {
+                (*is_migrated, *pause) = (false, (*pause * 2).clamp(PERIOD, RETRY_MAX));
+                shipper.metrics.history.failures.inc();
+                if failure.is_none() {
+                    tracing::warn!(%cause, "cannot ship events to ClickHouse; retrying");
+                }
+                failure.get_or_insert_with(|| (Instant::now(), String::new())).1 =
+                    cause.to_string();
+            }
+        }
+        *pause
+    }
+}
+
+impl Drop for Ship {
+    fn drop(&mut self) {
+        *self.shipper.failure.lock() = None;
+    }
+}
+
+/// Applies the retention period and recounts shipped spans.
+pub(super) struct Maintain {
+    shipper: Shipper,
+    verified: verify::Cursors,
+}
+
+impl Maintain {
+    pub(super) fn new(shipper: Shipper) -> Self {
+        Self { shipper, verified: verify::Cursors::default() }
+    }
+}
+
+impl LeaderTask for Maintain {
+    const FIRST_PAUSE: Duration = UPKEEP_PERIOD;
+
+    async fn step(&mut self) -> Duration {
+        let Self { shipper, verified } = self;
+        if shipper.leads().await && shipper.replica.state().shipped_from(0).next().is_some() {
+            let results = [shipper.expire().await, shipper.verify(verified).await];
+            if let Some(cause) = results.into_iter().find_map(Result::err) {
+                shipper.metrics.history.failures.inc();
+                tracing::warn!(%cause, "cannot maintain the ClickHouse tables; retrying");
+            }
+        }
+        UPKEEP_PERIOD
+    }
+}
+
 impl Shipper {
-    /// Works until `stop` turns true.
-    pub(crate) async fn run(self, mut stop: watch::Receiver<bool>) {
-        let failure = Failure::default();
+    /// Measures the lag until `stop` turns true.
+    pub(crate) async fn measure(self, mut stop: watch::Receiver<bool>) {
         tokio::select! {
             _ = stop.wait_for(|stop| *stop) => {}
-            () = self.keep_shipping(&failure) => {}
-            () = self.keep_maintaining() => {}
-            () = self.keep_measuring(&failure) => {}
+            () = self.keep_measuring() => {}
         }
     }
 
@@ -66,28 +134,6 @@ impl Shipper {
         self.consensus.leading().is_some()
             && self.consensus.read_index(Consistency::Leader).await.is_ok()
             && self.replica.state().cluster().is_some()
-    }
-
-    async fn keep_shipping(&self, failure: &Failure) {
-        let (mut is_migrated, mut pause) = (false, PERIOD);
-        loop {
-            sleep(pause).await;
-            let step =
-                if self.leads().await { self.step(&mut is_migrated).await } else { Ok(PERIOD) };
-            match step {
-                Ok(next) => (pause, *failure.lock()) = (next, None),
-                Err(cause) => {
-                    (is_migrated, pause) = (false, (pause * 2).clamp(PERIOD, RETRY_MAX));
-                    self.metrics.history.failures.inc();
-                    let mut failure = failure.lock();
-                    if failure.is_none() {
-                        tracing::warn!(%cause, "cannot ship events to ClickHouse; retrying");
-                    }
-                    failure.get_or_insert_with(|| (Instant::now(), String::new())).1 =
-                        cause.to_string();
-                }
-            }
-        }
     }
 
     /// Ships once, and returns the pause before the next time.
@@ -150,20 +196,6 @@ impl Shipper {
         Ok(span)
     }
 
-    async fn keep_maintaining(&self) {
-        let mut verified = verify::Cursors::default();
-        loop {
-            sleep(UPKEEP_PERIOD).await;
-            if self.leads().await && self.replica.state().shipped_from(0).next().is_some() {
-                let results = [self.expire().await, self.verify(&mut verified).await];
-                if let Some(cause) = results.into_iter().find_map(Result::err) {
-                    self.metrics.history.failures.inc();
-                    tracing::warn!(%cause, "cannot maintain the ClickHouse tables; retrying");
-                }
-            }
-        }
-    }
-
     /// Applies the retention period, first to the spans so that no reader expects dropped rows.
     async fn expire(&self) -> Result<()> {
         self.blocking(|this| Ok(this.history.migrate()?)).await?;
@@ -183,11 +215,12 @@ impl Shipper {
         self.blocking(move |this| Ok(this.history.drop_before(limit)?)).await
     }
 
-    async fn keep_measuring(&self, failure: &Failure) {
+    async fn keep_measuring(&self) {
         loop {
             sleep(PERIOD).await;
             let Ok(mut lag) = self.blocking(Self::lag).await else { continue };
-            lag.failure = failure.lock().clone().map(|(since, error)| (since.elapsed(), error));
+            lag.failure =
+                self.failure.lock().clone().map(|(since, error)| (since.elapsed(), error));
             self.metrics.history.lag.set(lag.age.as_secs_f64());
             self.metrics.history.unshipped.set(lag.share);
             let alerts = {
@@ -214,8 +247,7 @@ impl Shipper {
     }
 
     async fn commit(&self, intent: Intent) -> Result<()> {
-        let (tenant, by, reason) = (TenantId::default_tenant(), String::new(), String::new());
-        self.consensus.propose(Action::Decide(Decision { tenant, by, reason, intent })).await?;
+        self.consensus.propose(decision(TenantId::default_tenant(), intent)).await?;
         Ok(())
     }
 

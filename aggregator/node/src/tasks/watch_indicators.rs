@@ -1,24 +1,20 @@
-//! The task that matches new events against watched indicators while this node leads.
+//! The leader task that matches new events against watched indicators.
 //!
 //! It follows the archive, so ingest does no extra work. Cursors are committed with the hits, and a new leader resumes there.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use wardmesh_analysis::hunts::{Scan, end_of};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::hunts::{Search, SearchReport};
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_raft::consensus::Consensus;
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventQuery, StoreError, StoredEvent};
 
-use crate::replica::Replica;
+use super::{LeaderTask, Node, decision};
 
 /// The pause between rounds without a backlog, and the longest that a round reads for one tenant.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -28,11 +24,13 @@ const CHECKPOINT: Duration = Duration::from_secs(60);
 
 type Scans = BTreeMap<TenantId, Vec<Scan>>;
 
-#[derive(Clone)]
-pub(crate) struct Watcher {
-    pub(crate) replica: Arc<Replica>,
-    pub(crate) consensus: Arc<Consensus>,
+pub(super) struct WatchIndicators {
+    node: Node,
+    scans: Scans,
 }
+
+/// Runs one round on a blocking thread.
+struct Watcher(Node);
 
 #[derive(Default)]
 struct Round {
@@ -40,50 +38,42 @@ struct Round {
     has_backlog: bool,
 }
 
+impl LeaderTask for WatchIndicators {
+    async fn step(&mut self) -> Duration {
+        self.advance().await.unwrap_or_else(|cause| {
+            tracing::warn!(%cause, "matching watched indicators failed; resuming at the committed cursor");
+            PERIOD
+        })
+    }
+}
+
+impl WatchIndicators {
+    pub(super) const fn new(node: Node) -> Self {
+        Self { node, scans: Scans::new() }
+    }
+
+    /// Keeps the scans only if all their reports were accepted. Otherwise they restart at the committed cursors.
+    async fn advance(&mut self) -> anyhow::Result<Duration> {
+        let scans = std::mem::take(&mut self.scans);
+        if !Search::all(&self.node.replica.state()).any(|one| one.live.is_some()) {
+            return Ok(PERIOD);
+        }
+        let watcher = Watcher(self.node.clone());
+        let (round, scans) = spawn_blocking(move || watcher.round(scans)).await??;
+        for (tenant, report) in round.reports {
+            let action = decision(tenant, Intent::ReportSearch(report));
+            let (receipt, _) = self.node.consensus.propose(action).await?;
+            if receipt != Receipt::Accepted {
+                // Another leader has moved the cursor.
+                return Ok(PERIOD);
+            }
+        }
+        self.scans = scans;
+        Ok(if round.has_backlog { Duration::ZERO } else { PERIOD })
+    }
+}
+
 impl Watcher {
-    /// Works until `stop` turns true.
-    pub(crate) async fn run(self, mut stop: watch::Receiver<bool>) {
-        let work = async {
-            loop {
-                if let Err(cause) = self.lead().await {
-                    tracing::warn!(%cause, "matching watched indicators failed; resuming at the committed cursor");
-                }
-                tokio::time::sleep(PERIOD).await;
-            }
-        };
-        tokio::select! {
-            _ = stop.wait_for(|stop| *stop) => {}
-            () = work => {}
-        }
-    }
-
-    async fn lead(&self) -> anyhow::Result<()> {
-        let mut scans = Scans::new();
-        while self.consensus.leading().is_some()
-            && Search::all(&self.replica.state()).any(|one| one.live.is_some())
-        {
-            let this = self.clone();
-            let (round, kept) = spawn_blocking(move || this.round(scans)).await??;
-            scans = kept;
-            for (tenant, report) in round.reports {
-                let (by, reason, intent) =
-                    (String::new(), String::new(), Intent::ReportSearch(report));
-                let (receipt, _) = self
-                    .consensus
-                    .propose(Action::Decide(Decision { tenant, by, reason, intent }))
-                    .await?;
-                if receipt != Receipt::Accepted {
-                    // Another leader has moved the cursor.
-                    return Ok(());
-                }
-            }
-            if !round.has_backlog {
-                tokio::time::sleep(PERIOD).await;
-            }
-        }
-        Ok(())
-    }
-
     fn round(&self, scans: Scans) -> Result<(Round, Scans), StoreError> {
         let (mut round, mut scans) = (Round::default(), self.refresh(scans));
         for (tenant, scans) in &mut scans {
@@ -96,8 +86,10 @@ impl Watcher {
     fn refresh(&self, scans: Scans) -> Scans {
         let mut known: BTreeMap<_, _> =
             scans.into_values().flatten().map(|scan| (scan.search.id, scan)).collect();
-        let watches: Vec<_> =
-            Search::all(&self.replica.state()).filter(|one| one.live.is_some()).cloned().collect();
+        let watches: Vec<_> = Search::all(&self.0.replica.state())
+            .filter(|one| one.live.is_some())
+            .cloned()
+            .collect();
         let mut scans = Scans::new();
         for search in watches {
             let of_tenant = scans.entry(search.tenant.clone()).or_default();
@@ -105,7 +97,7 @@ impl Watcher {
                 scan.search = search;
                 of_tenant.push(scan);
             } else {
-                let list = self.replica.state().indicators_of(&search).into_owned();
+                let list = self.0.replica.state().indicators_of(&search).into_owned();
                 of_tenant.extend(Scan::of_watch(search, &list));
             }
         }
@@ -119,13 +111,13 @@ impl Watcher {
         scans: &mut [Scan],
         round: &mut Round,
     ) -> Result<(), StoreError> {
-        let (started, log) = (Instant::now(), self.consensus.log());
+        let (started, log) = (Instant::now(), self.0.consensus.log());
         let (applied, now) = {
-            let state = self.replica.state();
+            let state = self.0.replica.state();
             (state.applied(), state.at())
         };
         let peer = |one: &StoredEvent| {
-            self.replica.state().holder_of(
+            self.0.replica.state().holder_of(
                 tenant,
                 &one.site,
                 one.event.peer?.ip?,
@@ -138,7 +130,7 @@ impl Watcher {
             && started.elapsed() < PERIOD
             && !scans.iter().any(Scan::is_full)
         {
-            let page = self.replica.store().events(&query, &log, &*self.replica)?;
+            let page = self.0.replica.store().events(&query, &log, &*self.0.replica)?;
             let last = page.events.last().map(|last| last.reference).unwrap_or_default();
             Scan::read(scans, &page, (page.next.unwrap_or(last.max(end_of(applied))), now), peer);
             query.after = page.next;
