@@ -53,17 +53,21 @@ fn the_released_snapshot_is_rewritten_byte_for_byte() {
 
 #[test]
 fn the_released_state_keeps_its_records_through_the_upgrade() {
-    let state = released_state();
-    let mut fleet = Fleet { now: state.at(), state };
     let records = |fleet: &Fleet| {
         let devices: Vec<_> = fleet.devices().iter().map(|device| device.id).collect();
         let findings: Vec<_> = fleet.findings().into_iter().cloned().collect();
         (devices, findings, fleet.state.policies(&tenant()).cloned().collect::<Vec<_>>())
     };
-    let before = records(&fleet);
-    assert_eq!(fleet.decide(Intent::Upgrade(2)), Receipt::Accepted);
-    fleet.restart();
-    assert_eq!((fleet.state.apply_version(), records(&fleet)), (2, before));
+    for versions in [&[2][..], &[3], &[2, 3]] {
+        let state = released_state();
+        let mut fleet = Fleet { now: state.at(), state };
+        let before = records(&fleet);
+        for version in versions {
+            assert_eq!(fleet.decide(Intent::Upgrade(*version)), Receipt::Accepted);
+            fleet.restart();
+            assert_eq!((fleet.state.apply_version(), &records(&fleet)), (*version, &before));
+        }
+    }
 }
 
 #[test]

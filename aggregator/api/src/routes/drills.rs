@@ -199,7 +199,7 @@ async fn answer(
 ) -> Result<Response, Problem> {
     api.freshen(&asked.write()?, Consistency::Leader).await?;
     let answer = new.validate(&api.view(&asked), &id)?;
-    let (receipt, index) = api.decide(&asked, String::new(), Intent::AnswerDrill(answer)).await?;
+    let (receipt, index) = api.decide(&asked, String::new(), Intent::DrillAnswer(answer)).await?;
     decided(receipt, "drill", &id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
     let drill = detail(&api.view(&asked), &id)?;

@@ -2,6 +2,8 @@
 //!
 //! One action for all of it, with who decided, when and why; its bytes in the log are those of every row.
 
+mod declare;
+
 use wardmesh_common::id::{DeviceId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
@@ -15,7 +17,7 @@ use super::fleet::{enrolment, retirement};
 use super::inventory::{bindings, cmms, labels, merging, networks, oui, verdicts};
 use super::receipt::Receipt;
 use super::resources::{contacts, credentials, drills, packs, risk_history, segmentation, weights};
-use super::storage::record::{record, variants};
+use super::storage::record::{Record, record};
 pub use super::storage::text::REASON_LENGTH_MAX;
 use super::vulnerabilities::{
     device_dispositions, dispositions, epss, feeds, publications, recalls, sboms,
@@ -37,170 +39,147 @@ pub struct Decision {
 
 record!(Decision { tenant, by, reason, intent });
 
-/// Declares each intent once: its tag in the log, its payload, the apply version that introduced it and its handler.
-macro_rules! intents {
-    ($($(#[$about:meta])* $tag:literal => $name:ident($payload:ty), since $since:literal, $handler:expr;)*) => {
-        /// What is decided.
-        #[derive(Clone, Debug, PartialEq, Eq)]
-        pub enum Intent { $($(#[$about])* $name($payload),)* }
-
-        variants!(Intent { $($tag => $name),* });
-
-        impl Intent {
-            /// The apply version that introduced this intent.
-            pub(super) const fn since(&self) -> u16 {
-                match self { $(Self::$name(_) => $since,)* }
-            }
-
-            #[doc(hidden)]
-            pub fn scope(&self) -> Scope {
-                match self { $(Self::$name(payload) => ($handler.scope)(payload),)* }
-            }
-
-            fn apply(&self, state: &mut State, call: &mut Call<'_>) -> Receipt {
-                match self { $(Self::$name(payload) => ($handler.apply)(state, call, payload),)* }
-            }
-
-            fn audit(&self) -> Option<Audit<'_>> {
-                match self { $(Self::$name(payload) => $handler.audit.map(|audit| audit(payload)),)* }
-            }
-        }
-    };
-}
-
-intents! {
-    /// What people say of a device.
-    1 => Label(labels::Label), since 1, labels::LABEL;
-    /// Devices are one.
-    2 => Merge(merging::Assembly), since 1, merging::MERGE;
-    /// They are not.
-    3 => Split(merging::Assembly), since 1, merging::SPLIT;
-    /// What is done about a device that an advisory means.
-    4 => Treat(device_dispositions::Treat), since 1, device_dispositions::TREAT;
-    /// How likely vulnerabilities are to be used in attacks, by a list that somebody imported.
-    5 => Score(epss::Scores), since 1, epss::SCORE;
-    /// Some findings are not to be seen for a while.
-    6 => Suppress(suppressions::Suppress), since 1, suppressions::SUPPRESS;
-    /// They are, from now on; by the suppression's number.
-    7 => Lift(u64), since 1, suppressions::LIFT;
-    /// What devices of a kind may do.
-    8 => Allow(v1::policies::Policy), since 1, v1::policies::SET;
-    /// Signs of an attack are looked for.
-    9 => Hunt(v1::hunts::Quarry), since 1, v1::hunts::START;
-    /// How far that has come.
-    10 => Report(v1::hunts::Progress), since 1, v1::hunts::REPORT;
-    /// What a hospital's list of equipment says.
-    11 => List(v1::assets::Listing), since 1, v1::assets::LIST;
-    /// Whose blocks of addresses are, by a newer registry.
-    12 => Register(Vec<oui::Block>), since 1, oui::REGISTER;
-    /// All nodes run a build that knows this apply version: from now on it holds.
-    13 => Upgrade(u16), since 1, versions::UPGRADE;
-    /// Whoever has a token may come in.
-    30 => Invite(enrolment::Invite), since 1, enrolment::INVITE;
-    /// Nobody else may, by the token's number.
-    31 => Withdraw(u64), since 1, enrolment::WITHDRAW;
-    /// Somebody has a token.
-    32 => Redeem(enrolment::Redeem), since 1, enrolment::REDEEM;
-    /// A sensor has a new key.
-    33 => Rekey(enrolment::Rekey), since 1, enrolment::REKEY;
-    /// A sensor has to wait.
-    34 => Quarantine(SensorId), since 1, enrolment::QUARANTINE;
-    /// It need not any more.
-    35 => Approve(SensorId), since 1, enrolment::APPROVE;
-    /// Somebody gets a token.
-    40 => Grant(credentials::Grant), since 1, credentials::GRANT;
-    /// A token is good for nothing any more; by the credential's id.
-    41 => Rescind(u64), since 1, credentials::RESCIND;
-    /// A token was used.
-    42 => Use(u64), since 1, credentials::USE;
-    /// What is not agreed on in this log, or was refused, is remembered in it.
-    43 => Note(Note), since 1, NOTE;
-    /// Starts a browser session.
-    170 => SignIn(super::sessions::Login), since 2, super::sessions::SIGN_IN;
-    /// Ends a browser session, by ID.
-    171 => SignOut(u64), since 2, super::sessions::SIGN_OUT;
-    /// Sets and removes site networks.
-    60 => ChangeNetworks(networks::NetworkChange), since 2, networks::CHANGE;
-    /// Binds IP addresses to MAC addresses from an ARP or lease table.
-    61 => BindAddresses(bindings::AddressTable), since 2, bindings::IMPORT;
-    /// Sets the learning period of one site or of all.
-    110 => SetLearningPeriod(settings::LearningPeriod), since 2, settings::SET_LEARNING;
-    /// Authorises a scanner or server.
-    111 => AuthoriseHost(settings::Authorisation), since 2, settings::AUTHORISE;
-    /// Revokes such an authorisation.
-    112 => RevokeHost(settings::Authorisation), since 2, settings::REVOKE;
-    /// Sets or clears a site's end date.
-    113 => SetSiteEnd((SiteId, Option<Timestamp>)), since 2, retirement::SET_END;
-    /// Retires a site.
-    114 => RetireSite(SiteId), since 2, retirement::RETIRE;
-    /// Reopens a retired site.
-    115 => ReopenSite(SiteId), since 2, retirement::REOPEN;
-    /// A leader task raises and clears findings.
-    100 => Alerts(alerts::Alerts), since 2, alerts::REPORT;
-    /// Changes the status, assignee or notes of several findings.
-    101 => Triage(update::Triage), since 2, update::TRIAGE;
-    /// Sets and removes entries of an equipment list.
-    70 => ChangeList(cmms::ListChange), since 2, cmms::CHANGE;
-    /// The leader links entries to devices that appeared after the import.
-    71 => JoinEntries(cmms::Joins), since 2, cmms::JOIN;
-    /// Records a check of a vulnerability feed.
-    72 => CheckFeed(feeds::Check), since 2, feeds::CHECK;
-    /// Imports a CSAF document, unless a newer revision is stored.
-    80 => PublishAdvisory(Box<publications::Publication>), since 2, publications::PUBLISH;
-    /// Attaches an SBOM or VEX statements to a model.
-    81 => AttachSbom(Box<sboms::Sbom>), since 2, sboms::ATTACH;
-    /// Removes an SBOM and its VEX statements, by ID.
-    82 => RemoveSbom(String), since 2, sboms::REMOVE;
-    /// Adds or updates FDA recalls.
-    83 => ImportRecalls(Vec<recalls::Recall>), since 2, recalls::IMPORT;
-    /// Sets or clears the disposition of a model or a CMMS entry.
-    84 => Dispose(Box<dispositions::Dispose>), since 2, dispositions::DISPOSE;
-    /// Approves a vendor's remote access.
-    130 => ApproveVendor(super::remote_access::Vendor), since 2, super::remote_access::APPROVE;
-    /// Ends that approval.
-    131 => RemoveVendor(super::remote_access::VendorKey), since 2, super::remote_access::REMOVE;
-    /// Sets or resets weights of the risk score.
-    90 => ChangeWeights(weights::WeightChange), since 2, weights::CHANGE;
-    /// Replaces a site's contacts.
-    180 => SetContacts(contacts::ContactList), since 2, contacts::SET;
-    /// The leader records today's point of the risk trend.
-    181 => RecordRisk(risk_history::Measurement), since 2, risk_history::RECORD;
-    /// Starts a drill.
-    182 => StartDrill(drills::DrillStart), since 2, drills::START;
-    /// Answers a step of a drill.
-    183 => AnswerDrill(drills::DrillAnswer), since 2, drills::ANSWER;
-    /// Starts a hunt, lookup or watch.
-    102 => StartSearch(hunts::NewSearch), since 2, hunts::START;
-    /// A node reports a hunt's hits.
-    103 => ReportSearch(hunts::SearchReport), since 2, hunts::REPORT;
-    /// Ends a watch, by the hunt's id.
-    104 => StopWatch(u64), since 2, hunts::STOP;
-    /// The leader commits the classifications of devices.
-    50 => Classify(verdicts::Verdicts), since 2, classified::COMMIT;
-    /// Imports or replaces a fingerprint pack.
-    51 => ImportPack(packs::Pack), since 2, packs::IMPORT;
-    /// Removes a fingerprint pack, by name.
-    52 => RemovePack(String), since 2, packs::REMOVE;
-    /// Saves, simulates, approves, confirms, withdraws or removes a segmentation policy.
-    140 => ChangePolicy(segmentation::PolicyChange), since 2, segmentation::CHANGE;
-    /// The leader reports that deployed rules have drifted.
-    141 => ReportDrift(segmentation::Drift), since 2, segmentation::DRIFT;
-    /// Changes a site's do-not-block list.
-    142 => Exempt(segmentation::Exemption), since 2, segmentation::EXEMPT;
-    /// Adds or replaces a sink.
-    120 => AddSink(Box<sinks::AddSink>), since 2, sinks::ADD;
-    /// Removes a sink, by name.
-    121 => RemoveSink(String), since 2, sinks::REMOVE;
-    /// The leader commits the progress of sinks.
-    122 => CheckpointSinks(sinks::Checkpoint), since 2, sinks::CHECKPOINT;
-    /// The leader has shipped a span of events to ClickHouse.
-    190 => RecordShipped(super::shipped::Span), since 2, super::shipped::RECORD;
-    /// The spans through this log index are older than the retention period.
-    191 => ExpireShipped(u64), since 2, super::shipped::EXPIRE;
-    /// The leader commits the exposures that began or ended.
-    123 => AnnounceExposures(announced::ExposureDelta), since 2, announced::ANNOUNCE;
-    /// Sets or removes a device's category, with other labels.
-    53 => Categorise(labels::CategoryLabel), since 2, labels::CATEGORISE;
+declare::intents! {
+    released {
+        /// What people say of a device.
+        1 => Label(labels::Label), since 1, labels::LABEL;
+        /// Devices are one.
+        2 => Merge(merging::Assembly), since 1, merging::MERGE;
+        /// They are not.
+        3 => Split(merging::Assembly), since 1, merging::SPLIT;
+        /// What is done about a device that an advisory means.
+        4 => Treat(device_dispositions::Treat), since 1, device_dispositions::TREAT;
+        /// How likely vulnerabilities are to be used in attacks, by a list that somebody imported.
+        5 => Score(epss::Scores), since 1, epss::SCORE;
+        /// Some findings are not to be seen for a while.
+        6 => Suppress(suppressions::Suppress), since 1, suppressions::SUPPRESS;
+        /// They are, from now on; by the suppression's number.
+        7 => Lift(u64), since 1, suppressions::LIFT;
+        /// What devices of a kind may do.
+        8 => Allow(v1::policies::Policy), since 1, v1::policies::SET;
+        /// Signs of an attack are looked for.
+        9 => Hunt(v1::hunts::Quarry), since 1, v1::hunts::START;
+        /// How far that has come.
+        10 => Report(v1::hunts::Progress), since 1, v1::hunts::REPORT;
+        /// What a hospital's list of equipment says.
+        11 => List(v1::assets::Listing), since 1, v1::assets::LIST;
+        /// Whose blocks of addresses are, by a newer registry.
+        12 => Register(Vec<oui::Block>), since 1, oui::REGISTER;
+        /// All nodes run a build that knows this apply version: from now on it holds.
+        13 => Upgrade(u16), since 1, versions::UPGRADE;
+        /// Whoever has a token may come in.
+        30 => Invite(enrolment::Invite), since 1, enrolment::INVITE;
+        /// Nobody else may, by the token's number.
+        31 => Withdraw(u64), since 1, enrolment::WITHDRAW;
+        /// Somebody has a token.
+        32 => Redeem(enrolment::Redeem), since 1, enrolment::REDEEM;
+        /// A sensor has a new key.
+        33 => Rekey(enrolment::Rekey), since 1, enrolment::REKEY;
+        /// A sensor has to wait.
+        34 => Quarantine(SensorId), since 1, enrolment::QUARANTINE;
+        /// It need not any more.
+        35 => Approve(SensorId), since 1, enrolment::APPROVE;
+        /// Somebody gets a token.
+        40 => Grant(credentials::Grant), since 1, credentials::GRANT;
+        /// A token is good for nothing any more; by the credential's id.
+        41 => Rescind(u64), since 1, credentials::RESCIND;
+        /// A token was used.
+        42 => Use(u64), since 1, credentials::USE;
+        /// What is not agreed on in this log, or was refused, is remembered in it.
+        43 => Note(Note), since 1, NOTE;
+        /// Starts a browser session.
+        170 => SignIn(super::sessions::Login), since 2, super::sessions::SIGN_IN;
+        /// Ends a browser session, by ID.
+        171 => SignOut(u64), since 2, super::sessions::SIGN_OUT;
+        /// Sets and removes site networks.
+        60 => ChangeNetworks(networks::NetworkChange), since 2, networks::CHANGE;
+        /// Binds IP addresses to MAC addresses from an ARP or lease table.
+        61 => BindAddresses(bindings::AddressTable), since 2, bindings::IMPORT;
+        /// Sets the learning period of one site or of all.
+        110 => SetLearningPeriod(settings::LearningPeriod), since 2, settings::SET_LEARNING;
+        /// Authorises a scanner or server.
+        111 => AuthoriseHost(settings::Authorisation), since 2, settings::AUTHORISE;
+        /// Revokes such an authorisation.
+        112 => RevokeHost(settings::Authorisation), since 2, settings::REVOKE;
+        /// Sets or clears a site's end date.
+        113 => SetSiteEnd((SiteId, Option<Timestamp>)), since 2, retirement::SET_END;
+        /// Retires a site.
+        114 => RetireSite(SiteId), since 2, retirement::RETIRE;
+        /// Reopens a retired site.
+        115 => ReopenSite(SiteId), since 2, retirement::REOPEN;
+        /// A leader task raises and clears findings.
+        100 => Alerts(alerts::Alerts), since 2, alerts::REPORT;
+        /// Changes the status, assignee or notes of several findings.
+        101 => Triage(update::Triage), since 2, update::TRIAGE;
+        /// Sets and removes entries of an equipment list.
+        70 => ChangeList(cmms::ListChange), since 2, cmms::CHANGE;
+        /// The leader links entries to devices that appeared after the import.
+        71 => JoinEntries(cmms::Joins), since 2, cmms::JOIN;
+        /// Records a check of a vulnerability feed.
+        72 => CheckFeed(feeds::Check), since 2, feeds::CHECK;
+        /// Imports a CSAF document, unless a newer revision is stored.
+        80 => PublishAdvisory(Box<publications::Publication>), since 2, publications::PUBLISH;
+        /// Attaches an SBOM or VEX statements to a model.
+        81 => AttachSbom(Box<sboms::Sbom>), since 2, sboms::ATTACH;
+        /// Removes an SBOM and its VEX statements, by ID.
+        82 => RemoveSbom(String), since 2, sboms::REMOVE;
+        /// Adds or updates FDA recalls.
+        83 => ImportRecalls(Vec<recalls::Recall>), since 2, recalls::IMPORT;
+        /// Sets or clears the disposition of a model or a CMMS entry.
+        84 => Dispose(Box<dispositions::Dispose>), since 2, dispositions::DISPOSE;
+        /// Approves a vendor's remote access.
+        130 => ApproveVendor(super::remote_access::Vendor), since 2, super::remote_access::APPROVE;
+        /// Ends that approval.
+        131 => RemoveVendor(super::remote_access::VendorKey), since 2, super::remote_access::REMOVE;
+        /// Sets or resets weights of the risk score.
+        90 => ChangeWeights(weights::WeightChange), since 2, weights::CHANGE;
+        /// Replaces a site's contacts.
+        180 => SetContacts(contacts::ContactList), since 2, contacts::SET;
+        /// The leader records today's point of the risk trend.
+        181 => RecordRisk(risk_history::Measurement), since 2, risk_history::RECORD;
+        /// Starts a drill.
+        182 => StartDrill(drills::DrillStart), since 2, drills::START;
+        /// Starts a hunt, lookup or watch.
+        102 => StartSearch(hunts::NewSearch), since 2, hunts::START;
+        /// A node reports a hunt's hits.
+        103 => ReportSearch(hunts::SearchReport), since 2, hunts::REPORT;
+        /// Ends a watch, by the hunt's id.
+        104 => StopWatch(u64), since 2, hunts::STOP;
+        /// The leader commits the classifications of devices.
+        50 => Classify(verdicts::Verdicts), since 2, classified::COMMIT;
+        /// Imports or replaces a fingerprint pack.
+        51 => ImportPack(packs::Pack), since 2, packs::IMPORT;
+        /// Removes a fingerprint pack, by name.
+        52 => RemovePack(String), since 2, packs::REMOVE;
+        /// Saves, simulates, approves, confirms, withdraws or removes a segmentation policy.
+        140 => ChangePolicy(segmentation::PolicyChange), since 2, segmentation::CHANGE;
+        /// The leader reports that deployed rules have drifted.
+        141 => ReportDrift(segmentation::Drift), since 2, segmentation::DRIFT;
+        /// Changes a site's do-not-block list.
+        142 => Exempt(segmentation::Exemption), since 2, segmentation::EXEMPT;
+        /// Adds or replaces a sink.
+        120 => AddSink(Box<sinks::AddSink>), since 2, sinks::ADD;
+        /// Removes a sink, by name.
+        121 => RemoveSink(String), since 2, sinks::REMOVE;
+        /// The leader commits the progress of sinks.
+        122 => CheckpointSinks(sinks::Checkpoint), since 2, sinks::CHECKPOINT;
+        /// The leader has shipped a span of events to ClickHouse.
+        190 => RecordShipped(super::shipped::Span), since 2, super::shipped::RECORD;
+        /// The spans through this log index are older than the retention period.
+        191 => ExpireShipped(u64), since 2, super::shipped::EXPIRE;
+        /// The leader commits the exposures that began or ended.
+        123 => AnnounceExposures(announced::ExposureDelta), since 2, announced::ANNOUNCE;
+        /// Sets or removes a device's category, with other labels.
+        53 => Categorise(labels::CategoryLabel), since 2, labels::CATEGORISE;
+    }
+    // Add new intents here.
+    carried by AnswerDrill {
+        /// Answers a step of a drill.
+        183 => DrillAnswer(drills::DrillAnswer), since 2, drills::ANSWER;
+        /// A note that needs apply version 3.
+        #[cfg(test)]
+        255 => TestNote(Note), since 3, NOTE;
+    }
 }
 
 /// Something that somebody did, or wanted to.

@@ -4,7 +4,7 @@
 
 use wardmesh_domain::state::Scope;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::{Carried, Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
 
 use super::View;
@@ -55,7 +55,9 @@ impl View<'_> {
             Intent::Lift(number) => self.suppressions().any(|one| one.number == *number),
             Intent::Rescind(id) => self.credentials().any(|one| one.grant.id() == *id),
             Intent::ReportSearch(report) => self.hunt(report.hunt).is_some(),
-            Intent::AnswerDrill(answer) => self.drills().any(|one| one.id == answer.drill),
+            _ if let Some(Carried::DrillAnswer(answer)) = intent.carried() => {
+                self.drills().any(|one| one.id == answer.drill)
+            }
             Intent::StopWatch(id) => self.hunt(*id).is_some(),
             Intent::Triage(triage) => triage.findings.iter().all(|id| self.owns_finding(*id)),
             Intent::Note(_) | Intent::SignIn(_) => true,

@@ -1,14 +1,15 @@
-//! The step from apply version 1 to version 2.
+//! The steps from one apply version to the next.
 
 use wardmesh_common::id::{FindingId, MintedId};
 use wardmesh_common::mud::Allowed;
 
-use crate::state::command::{Action, ReportCertificate};
+use crate::state::command::{Action, Command, ReportCertificate};
 use crate::state::device_dispositions::{Remedy, TREATMENTS_MAX, Treat};
 use crate::state::evidence::Field;
 use crate::state::findings::{FINDINGS_MAX, Finding, Status};
-use crate::state::intents::Intent;
+use crate::state::intents::{Decision, Intent, Note};
 use crate::state::receipt::Receipt;
+use crate::state::storage::record::Record;
 use crate::state::testkit::*;
 use crate::state::v1::policies::{POLICIES_MAX, Policy};
 
@@ -94,4 +95,29 @@ fn ended_dispositions_make_room_from_version_2() {
             [version == 2, version == 2, false]
         );
     }
+}
+
+#[test]
+fn a_carried_intent_has_its_own_tag_and_version() {
+    let note = Note { what: "test".into(), about: "carrier".into(), detail: String::new() };
+    let (mut expected, mut bytes) = (vec![255], Vec::new());
+    note.write(&mut expected);
+    let intent = Intent::TestNote(note);
+    intent.write(&mut bytes);
+    assert_eq!(bytes, expected);
+
+    let (by, reason) = ("admin".to_owned(), String::new());
+    let action = Action::Decide(Decision { tenant: tenant(), by, reason, intent: intent.clone() });
+    let command = Command::new(at(0), action);
+    assert_eq!(command.apply_version, 3);
+    assert_eq!(Command::decode(command.encode().unwrap()), Ok(command));
+
+    let mut fleet = Fleet::of_version(2, &[]);
+    let refusal = fleet.decide(intent.clone());
+    assert!(matches!(&refusal, Receipt::Refused(why) if why.contains("needs apply version 3")));
+    assert_eq!((fleet.state.apply_version(), fleet.state.core.deeds), (2, 0));
+    fleet.decide(Intent::Upgrade(3));
+    assert_eq!(fleet.decide(intent), Receipt::Accepted);
+    fleet.restart();
+    assert_eq!((fleet.state.apply_version(), fleet.state.core.deeds), (3, 2));
 }

@@ -432,7 +432,7 @@ fn training() -> [Intent; 4] {
         Intent::SetContacts(("a".parse().unwrap(), vec![desk])),
         Intent::RecordRisk(vec![("a".parse().ok(), tally)]),
         Intent::StartDrill(DrillStart { exercise: "ransomware".into(), sites: Vec::new() }),
-        Intent::AnswerDrill(DrillAnswer { drill: 7, step: 1, choice: 2 }),
+        Intent::DrillAnswer(DrillAnswer { drill: 7, step: 1, choice: 2 }),
     ]
 }
 
