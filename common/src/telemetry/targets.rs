@@ -1,0 +1,115 @@
+//! Translates log filters that name the `wardmesh_aggregator` facade to the crates that do the logging.
+
+const FACADE: &str = "wardmesh_aggregator";
+
+/// The crates behind the facade that can log. The first has every module that [`MOVED`] does not list.
+const CRATES: [&str; 5] =
+    ["wardmesh_node", "wardmesh_api", "wardmesh_connectors", "wardmesh_raft", "wardmesh_store"];
+
+/// A released module that logs, and its present target.
+const MOVED: &[(&str, &str)] = &[
+    ("access", "wardmesh_api::access"),
+    ("backfill", "wardmesh_node::tasks::backfill"),
+    ("classifier", "wardmesh_node::tasks::classify"),
+    ("classifier", "wardmesh_node::tasks::compile_packs"),
+    ("dispatcher", "wardmesh_node::tasks::notify"),
+    ("divergence", "wardmesh_node::tasks::compare_digests"),
+    ("history", "wardmesh_connectors::clickhouse"),
+    ("housekeeping", "wardmesh_node::tasks::archive"),
+    ("http", "wardmesh_api::http"),
+    ("http::risk_recorder", "wardmesh_api::query::risk_trend"),
+    ("http::routes", "wardmesh_api::routes"),
+    ("http::routes::hunts::search", "wardmesh_api::query::hunts"),
+    ("http::warm", "wardmesh_api::query::prewarm"),
+    ("identities", "wardmesh_node::tasks::renew_certificates"),
+    ("joiner", "wardmesh_node::tasks::match_cmms"),
+    ("outbound", "wardmesh_connectors::outbound"),
+    ("policy_monitor", "wardmesh_node::tasks::check_policies"),
+    ("raft", "wardmesh_raft"),
+    ("raft::consensus::hand_over", "wardmesh_raft::consensus::transfer_leader"),
+    ("raft::consensus::room", "wardmesh_raft::consensus::disk_space"),
+    ("raft::standing", "wardmesh_raft::admission"),
+    ("refusals", "wardmesh_api::denials"),
+    ("shipper", "wardmesh_node::tasks::ship_history"),
+    ("store", "wardmesh_store"),
+    ("store::keeping", "wardmesh_store::archiver"),
+    ("traffic_rules", "wardmesh_node::tasks::check_traffic"),
+    ("waiting", "wardmesh_api::startup"),
+    ("watcher", "wardmesh_node::tasks::watch_indicators"),
+];
+
+/// Adds directives for the present targets. The filter's own directives stay and take precedence.
+pub(super) fn translate(filter: &str) -> String {
+    let mut directives: Vec<_> = filter
+        .split(',')
+        .map(|one| one.split_at(one.find(['[', '=']).unwrap_or(one.len())))
+        .collect();
+    // Of two directives for one target the later wins, so the more specific origin must come last.
+    directives.sort_by_key(|(target, _)| target.len());
+    let added = directives.into_iter().flat_map(|(target, rest)| {
+        targets_of(target).into_iter().map(move |target| format!("{target}{rest},"))
+    });
+    added.chain([filter.to_owned()]).collect()
+}
+
+/// The present targets of all that a released target matched. Like the filter, this compares prefixes.
+fn targets_of(target: &str) -> Vec<String> {
+    let module = match target.strip_prefix(FACADE) {
+        Some("" | "::") => return CRATES.map(str::to_owned).into(),
+        Some(rest) if let Some(module) = rest.strip_prefix("::") => module,
+        _ => return Vec::new(),
+    };
+    let parent =
+        MOVED.iter().filter(|(old, _)| module.starts_with(old)).max_by_key(|(old, _)| old.len());
+    let own = match parent {
+        Some((old, new)) => format!("{new}{}", &module[old.len()..]),
+        None => format!("{}::{module}", CRATES[0]),
+    };
+    let below = MOVED.iter().filter(|(old, new)| old.starts_with(module) && !new.starts_with(&own));
+    below.map(|(_, new)| (*new).to_owned()).chain([own.clone()]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use tracing::{Level, enabled};
+    use tracing_subscriber::layer::SubscriberExt;
+
+    use crate::telemetry::LogConfig;
+
+    /// The targets among a fixed few for which a filter enables debug events.
+    fn debugged(filter: &str) -> Vec<&'static str> {
+        let filter =
+            LogConfig { filter: filter.to_owned(), ..LogConfig::default() }.parsed().unwrap();
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(filter), || {
+            let all = [
+                ("server", enabled!(target: "wardmesh_raft::server", Level::DEBUG)),
+                ("admission", enabled!(target: "wardmesh_raft::admission", Level::DEBUG)),
+                ("auth", enabled!(target: "wardmesh_api::http::auth", Level::DEBUG)),
+                ("hunts", enabled!(target: "wardmesh_api::query::hunts", Level::DEBUG)),
+                ("session", enabled!(target: "wardmesh_node::ingest::session", Level::DEBUG)),
+                ("notify", enabled!(target: "wardmesh_node::tasks::notify", Level::DEBUG)),
+                ("sensor", enabled!(target: "wardmesh_sensor::uplink", Level::DEBUG)),
+            ];
+            all.into_iter().filter_map(|(name, is_enabled)| is_enabled.then_some(name)).collect()
+        })
+    }
+
+    #[test]
+    fn a_released_filter_selects_the_same_code() {
+        for (filter, expected) in [
+            ("info", ""),
+            ("wardmesh_sensor=debug,info", "sensor"),
+            ("wardmesh_aggregator=debug", "server admission auth hunts session notify"),
+            ("info,wardmesh_aggregator::raft=debug", "server admission"),
+            ("wardmesh_aggregator::raft::standing", "admission"),
+            ("wardmesh_aggregator::raft::server=debug", "server"),
+            ("wardmesh_aggregator::http=debug", "auth hunts"),
+            ("wardmesh_aggregator::ingest=debug", "session"),
+            ("wardmesh_aggregator::dispatch=debug", "notify"),
+            ("wardmesh_aggregator::http::routes=warn,wardmesh_aggregator::http=debug", "auth"),
+            ("wardmesh_raft=debug,wardmesh_aggregator=info", "server admission"),
+        ] {
+            assert_eq!(debugged(filter).join(" "), expected, "{filter}");
+        }
+    }
+}
