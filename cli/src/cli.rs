@@ -219,6 +219,11 @@ impl Ask {
     }
 }
 
+/// The whole tree of commands, with its help.
+pub(crate) fn program() -> clap::Command {
+    crate::help::grouped(Program::command())
+}
+
 /// Reads the command line and carries the command out; errors go to standard error. The program is also a node or a
 /// sensor where it is called so: a container's image has one file for all.
 #[must_use]
@@ -230,7 +235,7 @@ pub fn run() -> ExitCode {
         Some("wardmesh-sensor") => return wardmesh_sensor::cli::start(),
         _ => {}
     }
-    let matches = Program::command().get_matches();
+    let matches = program().get_matches();
     let program = Program::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let command = match program.command {
         #[cfg(feature = "sensor")]

@@ -9,6 +9,7 @@ pub mod cli;
 mod commands;
 pub mod failure;
 mod feeds;
+mod help;
 mod input;
 pub mod list;
 pub mod local;
