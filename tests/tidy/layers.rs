@@ -34,6 +34,7 @@ const COMMON: Layers = &[
     ("wire", &["event", "golden", "id", "net", "sighting", "time"]),
     ("tls", &["id", "time"]),
     ("offload", &[]),
+    ("quota", &[]),
     ("random", &["clock"]),
     ("link", &["time", "tls", "wire"]),
 ];
@@ -95,71 +96,43 @@ const SENSOR: Layers = &[
     ("cli", ALL),
 ];
 
-const AGGREGATOR: Layers = &[
+const DOMAIN: Layers = &[
+    ("command_log", &[]),
     ("correlate", &[]),
-    ("guides", &[]),
-    ("exercises", &[]),
     ("packs", &[]),
-    ("metrics", &[]),
-    ("shares", &[]),
-    ("outbound", &[]),
-    ("access", &["outbound", "state"]),
-    ("config", &["access", "outbound", "state"]),
     ("state", &["correlate", "packs"]),
-    ("refusals", &["state"]),
-    ("facets", &["state"]),
-    ("store", &["correlate", "state"]),
-    ("analysis", &["correlate", "exposures", "facets", "guides", "packs", "state", "store"]),
-    ("raft", &["shares", "state"]),
-    ("ingest", &["metrics", "raft", "refusals", "shares", "state"]),
-    (
-        "http",
-        &[
-            "access",
-            "analysis",
-            "correlate",
-            "exercises",
-            "export",
-            "exposures",
-            "facets",
-            "guides",
-            "history",
-            "metrics",
-            "refusals",
-            "shares",
-            "state",
-            "store",
-        ],
-    ),
-    ("export", &["analysis", "correlate", "guides", "outbound", "state"]),
-    ("history", &["analysis", "config", "outbound", "state", "store"]),
-    ("shipper", &["history", "metrics", "raft", "replica", "state", "store"]),
-    ("dispatcher", &["analysis", "export", "raft", "replica", "state"]),
-    ("listener", &["ingest", "metrics", "shares"]),
-    ("identities", &["config", "listener", "metrics", "raft"]),
-    ("replica", &["analysis", "facets", "ingest", "raft", "state", "store"]),
-    ("housekeeping", &["facets", "metrics", "raft", "replica", "state", "store"]),
-    ("divergence", &["metrics", "raft", "replica", "state"]),
-    (
-        "backend",
-        &[
-            "analysis", "access", "export", "facets", "history", "http", "metrics", "raft",
-            "replica", "state", "store",
-        ],
-    ),
-    ("classifier", &["analysis", "raft", "replica", "state"]),
-    ("joiner", &["analysis", "raft", "replica"]),
-    ("traffic_rules", &["analysis", "raft", "replica", "state", "store"]),
-    ("backfill", &["raft", "replica", "state", "store"]),
-    ("backup", &["raft", "replica", "state", "store"]),
-    ("policy_monitor", &["analysis", "raft", "replica", "state", "store"]),
-    ("offline", &["analysis", "http", "policy_monitor", "state", "store", "traffic_rules"]),
-    ("watcher", &["analysis", "raft", "replica", "state", "store"]),
-    ("waiting", &["access", "http"]),
-    ("fuzzing", &["analysis", "history", "http", "raft", "store"]),
+    ("classify", &["packs", "state"]),
+    ("profiling", &["classify", "state"]),
+];
+
+/// `http` serves the routes and authenticates through a view. Routes and queries use its problems and parameters.
+const API: Layers = &[
+    ("access", &[]),
+    ("denials", &[]),
+    ("drill_scripts", &[]),
+    ("metrics", &[]),
+    ("backend", &["access", "metrics"]),
+    ("query", &["access", "backend", "http"]),
+    ("routes", &["access", "backend", "drill_scripts", "http", "metrics", "query"]),
+    ("http", &["access", "backend", "denials", "drill_scripts", "metrics", "query", "routes"]),
+    ("startup", &["access", "http"]),
+];
+
+const NODE: Layers = &[
+    ("config", &[]),
+    ("fuzzing", &[]),
+    ("ingest", &[]),
+    ("listener", &["ingest"]),
+    ("replica", &["ingest"]),
+    ("backend", &["replica"]),
+    ("backup", &["replica"]),
+    ("tasks", &["config", "listener", "replica"]),
+    ("offline", &["tasks"]),
     ("aggregator", ALL),
     ("cli", ALL),
 ];
+
+const STATE_FOLDER: &str = "aggregator/domain/src/state/";
 
 /// The folders of `state/`, lowest first. A folder may name those in earlier rows.
 const STATE: &[&[&str]] = &[
@@ -173,17 +146,39 @@ const STATE: &[&[&str]] = &[
 /// Modules at the root of `state/` that every folder but `storage` may name.
 const STATE_SHARED: &[&str] = &["actor", "effects", "receipt"];
 
-const CRATES: &[(&str, Layers)] =
-    &[("common/src/", COMMON), ("sensor/src/", SENSOR), ("aggregator/src/", AGGREGATOR)];
+/// The facade has no modules of its own.
+const CRATES: &[(&str, Layers)] = &[
+    ("common/src/", COMMON),
+    ("sensor/src/", SENSOR),
+    ("aggregator/domain/src/", DOMAIN),
+    ("aggregator/api/src/", API),
+    ("aggregator/node/src/", NODE),
+    ("aggregator/src/", &[]),
+];
 
-/// Which of the workspace's packages a package may depend on. Sides never know each other.
+/// The workspace's packages that a package may depend on, without their prefix. Sides never know each other.
 const PACKAGES: &[(&str, &[&str])] = &[
     ("common/", &[]),
-    ("sensor/", &["wardmesh-common"]),
-    ("aggregator/console/", &["wardmesh-common"]),
-    ("aggregator/", &["wardmesh-common", "wardmesh-console"]),
-    ("cli/", &["wardmesh-aggregator", "wardmesh-common", "wardmesh-console", "wardmesh-sensor"]),
+    ("sensor/", &["common"]),
+    ("aggregator/console/", &["common"]),
+    ("aggregator/domain/", &["common"]),
+    ("aggregator/raft/", &["common", "domain"]),
+    ("aggregator/store/", &["common", "domain"]),
+    ("aggregator/analysis/", &["common", "domain", "store"]),
+    ("aggregator/connectors/", &["analysis", "common", "domain", "store"]),
+    ("aggregator/api/", &["analysis", "common", "connectors", "console", "domain", "store"]),
+    (
+        "aggregator/",
+        &["analysis", "api", "common", "connectors", "domain", "node", "raft", "store"],
+    ),
+    ("cli/", &["aggregator", "common", "console", "sensor"]),
 ];
+
+/// The paths that these rules name.
+pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
+    let packages = PACKAGES.iter().map(|(path, _)| *path);
+    CRATES.iter().map(|(path, _)| *path).chain(packages).chain([STATE_FOLDER])
+}
 
 /// Names of modules that a file's product code may not name.
 pub(crate) fn faults(source: &Source) -> Vec<String> {
@@ -212,7 +207,7 @@ pub(crate) fn faults(source: &Source) -> Vec<String> {
 
 /// Imports in a folder of `state/` that point upward, sideways or at a compatibility re-export.
 fn state_faults(source: &Source, code: &str) -> Vec<String> {
-    let Some(inside) = source.path.strip_prefix("aggregator/src/state/") else { return Vec::new() };
+    let Some(inside) = source.path.strip_prefix(STATE_FOLDER) else { return Vec::new() };
     let rank = |name: &str| STATE.iter().position(|row| row.contains(&name));
     let folder = inside.split('/').next().unwrap_or_default();
     let Some(own) = rank(folder) else { return Vec::new() };
@@ -238,7 +233,7 @@ pub(crate) fn manifest_faults(source: &Source) -> Vec<String> {
     let dependencies = source.text.split("dependencies]").skip(1).flat_map(str::lines);
     dependencies
         .filter_map(|line| line.split(['.', ' ', '=']).next())
-        .filter(|name| name.starts_with("wardmesh-") && !allowed.contains(name))
+        .filter(|name| name.strip_prefix("wardmesh-").is_some_and(|name| !allowed.contains(&name)))
         .map(|name| source.fault(0, &format!("{prefix} may not depend on {name}")))
         .collect()
 }
@@ -300,13 +295,14 @@ fn a_use_of_a_higher_layer_is_a_fault() {
         ("sensor/src/decode/ip.rs", "use crate::{capture::Link, uplink::Uplink};"),
         ("sensor/src/decode/mod.rs", "use super::flow::Flow;"),
         ("sensor/src/decode/ip/v6.rs", "type F = super::super::super::flow::Flow;"),
-        ("aggregator/src/correlate/mod.rs", "fn f(s: &crate::state::State) {}"),
-        ("aggregator/src/store/archive.rs", "use crate::raft;"),
-        ("aggregator/src/http/routes/sites.rs", "use crate::raft;"),
-        ("aggregator/src/state/fleet/a.rs", "use crate::state::inventory::devices;"),
-        ("aggregator/src/state/fleet/a.rs", "use super::super::detection::raise;"),
-        ("aggregator/src/state/pipeline/a.rs", "use crate::state::devices::Device;"),
-        ("aggregator/src/state/storage/a.rs", "use crate::state::State;"),
+        ("aggregator/domain/src/correlate/mod.rs", "fn f(s: &crate::state::State) {}"),
+        ("aggregator/node/src/replica.rs", "use crate::tasks;"),
+        ("aggregator/api/src/query/view.rs", "use crate::routes;"),
+        ("aggregator/src/logic.rs", ""),
+        ("aggregator/domain/src/state/fleet/a.rs", "use crate::state::inventory::devices;"),
+        ("aggregator/domain/src/state/fleet/a.rs", "use super::super::detection::raise;"),
+        ("aggregator/domain/src/state/pipeline/a.rs", "use crate::state::devices::Device;"),
+        ("aggregator/domain/src/state/storage/a.rs", "use crate::state::State;"),
         ("common/src/novel.rs", ""),
     ];
     for (path, text) in bad {
@@ -317,7 +313,10 @@ fn a_use_of_a_higher_layer_is_a_fault() {
         ("sensor/src/decode/ip.rs", "// crate::flow\nuse super::flow;"),
         ("sensor/src/decode/tests.rs", "use crate::flow;"),
         ("sensor/src/decode/ip.rs", "#[cfg(test)]\nmod tests { use crate::flow; }"),
-        ("aggregator/src/state/detection/a.rs", "use crate::state::{State, actor, fleet::sites};"),
+        (
+            "aggregator/domain/src/state/detection/a.rs",
+            "use crate::state::{State, actor, fleet::sites};",
+        ),
         ("sensor/src/cli.rs", "use crate::uplink;"),
     ];
     for (path, text) in good {

@@ -5,20 +5,14 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-#[path = "tidy/documents.rs"]
 mod documents;
-#[path = "tidy/layers.rs"]
 mod layers;
-#[path = "tidy/owners.rs"]
 mod owners;
-#[path = "tidy/purity.rs"]
 mod purity;
-#[path = "tidy/registries.rs"]
 mod registries;
-#[path = "tidy/repository.rs"]
 mod repository;
-#[path = "tidy/source.rs"]
 mod source;
+mod workspace;
 
 use source::{Source, root, rust_sources, text_files};
 
@@ -41,6 +35,18 @@ fn modules_use_only_what_is_below_them() {
 #[test]
 fn crates_use_only_what_is_below_them() {
     report(text_files().iter().flat_map(layers::manifest_faults).collect());
+}
+
+#[test]
+fn every_path_in_a_rule_matches_a_file() {
+    let paths =
+        layers::paths().chain(owners::paths()).chain(purity::paths()).chain(registries::paths());
+    report(repository::unmatched_paths(paths, &text_files()));
+}
+
+#[test]
+fn the_workspace_lists_every_package_and_dependency() {
+    report(workspace::faults(&text_files()));
 }
 
 #[test]

@@ -2,24 +2,27 @@
 
 use crate::source::{Source, places};
 
+const API: &str = "aggregator/api/src";
+const ROUTES: &str = "aggregator/api/src/routes/";
+
 /// A library and the modules that may name it.
 const OWNERS: &[(&str, &[&str])] = &[
-    ("openraft", &["aggregator/src/raft"]),
-    ("raft_log", &["aggregator/src/raft"]),
+    ("openraft", &["aggregator/raft"]),
+    ("raft_log", &["aggregator/raft"]),
     ("sled", &["sensor/src/spool"]),
-    ("axum", &["aggregator/src/http", "aggregator/console"]),
-    ("utoipa", &["aggregator/src/http"]),
-    ("utoipa_axum", &["aggregator/src/http"]),
-    ("utoipa_swagger_ui_vendored", &["aggregator/build.rs"]),
+    ("axum", &[API, "aggregator/console"]),
+    ("utoipa", &[API]),
+    ("utoipa_axum", &[API]),
+    ("utoipa_swagger_ui_vendored", &["aggregator/api/build.rs"]),
     ("pcap_parser", &["sensor/src/capture"]),
     ("etherparse", &["sensor/src/decode"]),
     ("quick_xml", &["sensor/src/dissect/reader"]),
-    ("oui_data", &["aggregator/src/state"]),
+    ("oui_data", &["aggregator/domain/src/state"]),
     ("libc", &["sensor/src/capture/live", "sensor/src/confine"]),
-    ("aho_corasick", &["common/src/fingerprint", "aggregator/src/analysis/classify/pattern"]),
-    ("regex_automata", &["common/src/fingerprint", "aggregator/src/analysis/classify/pattern"]),
-    ("regex_syntax", &["common/src/fingerprint", "aggregator/src/analysis/classify/pattern"]),
-    ("jsonwebtoken", &["aggregator/src/access"]),
+    ("aho_corasick", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
+    ("regex_automata", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
+    ("regex_syntax", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
+    ("jsonwebtoken", &["aggregator/api/src/access"]),
     ("landlock", &["sensor/src/confine"]),
     ("seccompiler", &["sensor/src/confine"]),
 ];
@@ -29,6 +32,12 @@ const UNCHECKED: &str = "sensor/src/capture/live/sys.rs";
 
 /// Packages that are the product; tests and benches may hold libraries against each other.
 const PRODUCT: &[&str] = &["common/", "sensor/", "aggregator/", "cli/"];
+
+/// The paths that these rules name.
+pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
+    let owners = OWNERS.iter().flat_map(|(_, owners)| *owners);
+    owners.chain(PRODUCT).chain(&[ROUTES, UNCHECKED]).copied()
+}
 
 /// Libraries named outside their folder, tests of the product included.
 pub(crate) fn faults(source: &Source) -> Vec<String> {
@@ -48,12 +57,12 @@ pub(crate) fn faults(source: &Source) -> Vec<String> {
     faults
 }
 
-/// What reads or changes the state past what whoever asks may see (`aggregator/src/http/view.rs`).
+/// What reads or changes the state past what whoever asks may see (`aggregator/api/src/query/view.rs`).
 const UNSEEN: &[&str] = &["backend.state", "backend.events", "backend.event", "backend.propose"];
 
 /// Routes that could show or change what whoever asks may not see.
 pub(crate) fn unseen_faults(source: &Source) -> Vec<String> {
-    if !source.path.starts_with("aggregator/src/http/routes/") {
+    if !source.path.starts_with(ROUTES) {
         return Vec::new();
     }
     let code: String = source.product().split_whitespace().collect();
@@ -72,8 +81,8 @@ pub(crate) fn unsafe_faults(source: &Source) -> Vec<String> {
 #[test]
 fn a_route_past_the_view_is_a_fault() {
     let text = "fn f(api: &Api) { api\n    .backend\n    .state().devices() }";
-    assert_eq!(unseen_faults(&Source::of("aggregator/src/http/routes/sites.rs", text)).len(), 1);
-    assert_eq!(unseen_faults(&Source::of("aggregator/src/http/view.rs", text)).len(), 0);
+    assert_eq!(unseen_faults(&Source::of("aggregator/api/src/routes/sites.rs", text)).len(), 1);
+    assert_eq!(unseen_faults(&Source::of("aggregator/api/src/query/view.rs", text)).len(), 0);
 }
 
 #[test]
@@ -86,8 +95,8 @@ fn unsafe_code_elsewhere_is_a_fault() {
 #[test]
 fn a_library_outside_its_folder_is_a_fault() {
     let text = "use sled::Db;\nuse crate::unsled::X;";
-    assert_eq!(faults(&Source::of("aggregator/src/http/mod.rs", text)).len(), 1);
-    assert_eq!(faults(&Source::of("aggregator/src/state/mod.rs", "axum::Json")).len(), 1);
+    assert_eq!(faults(&Source::of("aggregator/api/src/http/mod.rs", text)).len(), 1);
+    assert_eq!(faults(&Source::of("aggregator/domain/src/state/mod.rs", "axum::Json")).len(), 1);
     assert_eq!(faults(&Source::of("sensor/src/spool/store.rs", text)).len(), 0);
     assert_eq!(faults(&Source::of("benches/src/sled.rs", text)).len(), 0);
 }

@@ -22,13 +22,15 @@ const PURE: &[&str] = &[
     "sensor/src/pipeline",
     "sensor/src/privacy",
     "sensor/src/tally",
-    "aggregator/src/analysis",
-    "aggregator/src/correlate",
-    "aggregator/src/export/feed",
-    "aggregator/src/export/formats",
-    "aggregator/src/export/worker",
-    "aggregator/src/state",
+    "aggregator/analysis/src",
+    "aggregator/connectors/src/sinks/feed",
+    "aggregator/connectors/src/sinks/formats",
+    "aggregator/connectors/src/sinks/worker",
+    "aggregator/domain/src",
 ];
+
+/// Seeds its hash maps at random, because devices choose the keys.
+const RANDOMLY_HASHED: &[&str] = &["aggregator/analysis/src/device_index"];
 
 /// What belongs at the edges.
 const EDGES: &[&str] = &[
@@ -53,10 +55,15 @@ const EDGES: &[&str] = &[
 ];
 
 /// Modules whose every value is the same on every replica.
-const DETERMINISTIC: &[&str] = &["aggregator/src/correlate", "aggregator/src/state"];
+const DETERMINISTIC: &[&str] = &["aggregator/domain/src/correlate", "aggregator/domain/src/state"];
 
 /// What differs between machines, builds or runs.
 const DIVERGENT: &[&str] = &["f32", "f64", "HashMap", "HashSet", "DefaultHasher", "usize::MAX"];
+
+/// The paths that these rules name.
+pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
+    PURE.iter().chain(DETERMINISTIC).chain(RANDOMLY_HASHED).copied()
+}
 
 fn within(source: &Source, modules: &[&str]) -> bool {
     modules.iter().any(|module| {
@@ -77,7 +84,9 @@ fn words(source: &Source, modules: &[&str], words: &[&str], why: &str) -> Vec<St
 
 /// I/O, clocks and randomness in a pure module.
 pub(crate) fn io_faults(source: &Source) -> Vec<String> {
-    words(source, PURE, EDGES, "belongs at the edges")
+    let is_banned = |word: &&str| *word != "RandomState" || !within(source, RANDOMLY_HASHED);
+    let banned: Vec<_> = EDGES.iter().copied().filter(is_banned).collect();
+    words(source, PURE, &banned, "belongs at the edges")
 }
 
 /// Floats and unordered maps in the replicated state.
@@ -99,9 +108,9 @@ fn io_in_a_pure_module_is_a_fault() {
 #[test]
 fn a_float_in_the_state_is_a_fault() {
     for text in ["let weight: f64 = 0.5;", "HashMap<u8, u8>"] {
-        let path = "aggregator/src/state/devices.rs";
+        let path = "aggregator/domain/src/state/devices.rs";
         assert_eq!(determinism_faults(&Source::of(path, text)).len(), 1, "{text}");
     }
-    let edge = Source::of("aggregator/src/http/mod.rs", "let weight: f64 = 0.5;");
+    let edge = Source::of("aggregator/api/src/http/mod.rs", "let weight: f64 = 0.5;");
     assert_eq!(determinism_faults(&edge).len(), 0);
 }

@@ -21,14 +21,19 @@ const REGISTRIES: &[Registry] = &[
         slice: "KINDS",
         shared: &["mod", "header", "line", "portion", "record", "stations"],
     },
-    Registry { folder: "aggregator/src/correlate/rules/", slice: "RULES", shared: &["mod"] },
+    Registry { folder: "aggregator/domain/src/correlate/rules/", slice: "RULES", shared: &["mod"] },
     // Probes stand beside the API, not below it, and on the metrics port.
     Registry {
-        folder: "aggregator/src/http/routes/",
+        folder: "aggregator/api/src/routes/",
         slice: "RESOURCES",
         shared: &["mod", "probes"],
     },
 ];
+
+/// The paths that these rules name.
+pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
+    REGISTRIES.iter().map(|registry| registry.folder)
+}
 
 /// Files that are in no slice.
 pub(crate) fn faults(sources: &[Source]) -> Vec<String> {

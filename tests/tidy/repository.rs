@@ -78,6 +78,24 @@ pub(crate) fn header_faults(source: &Source) -> Vec<String> {
     vec![source.fault(0, "no `//!` header that says why the file exists")]
 }
 
+/// Reports a rule's path with which no file begins: such a rule would check nothing.
+pub(crate) fn unmatched_paths<'a>(
+    paths: impl Iterator<Item = &'a str>,
+    files: &[Source],
+) -> Vec<String> {
+    let unmatched = paths.filter(|path| !files.iter().any(|file| file.path.starts_with(path)));
+    unmatched
+        .map(|path| format!("a rule of tests/tidy names {path}, which matches no file"))
+        .collect()
+}
+
+#[test]
+fn a_path_without_a_file_is_a_fault() {
+    let files = [Source::of("a/src/b.rs", "")];
+    assert_eq!(unmatched_paths(["a/src/b", "a/"].into_iter(), &files).len(), 0);
+    assert_eq!(unmatched_paths(["a/src/c"].into_iter(), &files).len(), 1);
+}
+
 #[test]
 fn a_file_without_a_header_is_a_fault() {
     assert_eq!(header_faults(&Source::of("a.rs", "//! Why.\nuse a;")).len(), 0);
