@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   maxUnavailable: 1
   # A node that does not get ready holds up no drain.
@@ -30,10 +30,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
   annotations:
     # Backups outlive what they are of.
     helm.sh/resource-policy: keep
@@ -53,10 +53,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   # Retries for about an hour, until the cluster is initialised.
   backoffLimit: 16
@@ -139,10 +139,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   schedule: "17 2 * * 1"
   concurrencyPolicy: Forbid
@@ -236,10 +236,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   schedule: "47 3 1 * *"
   concurrencyPolicy: Forbid
@@ -336,10 +336,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   # With its growing pauses an hour, in which volumes and Secrets may still come.
   backoffLimit: 16
@@ -457,10 +457,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 data:
   aggregator.toml: |
     [delivery]
@@ -519,10 +519,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   schedule: "23 15 * * *"
   concurrencyPolicy: Forbid
@@ -629,10 +629,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -656,10 +656,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
     release: prometheus
 spec:
   selector:
@@ -680,10 +680,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
     release: prometheus
 spec:
   groups:
@@ -955,10 +955,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -1027,10 +1027,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -1059,10 +1059,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -1155,10 +1155,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -1181,10 +1181,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   type: ClusterIP
   selector:
@@ -1205,10 +1205,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   type: ClusterIP
   selector:
@@ -1227,10 +1227,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.1.0
+    helm.sh/chart: wardmesh-aggregator-0.3.0
 spec:
   replicas: 3
   serviceName: wardmesh-nodes
