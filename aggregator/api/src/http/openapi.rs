@@ -17,8 +17,9 @@ use crate::routes::{RESOURCES, probes};
             are `application/problem+json` with a stable `code`. Times are RFC 3339 UTC. The \
             `Wardmesh-Applied-Index`, `Wardmesh-Leader` and `Wardmesh-Last-Contact-Ms` headers \
             report data freshness. Authentication uses bearer tokens, with role-based access \
-            control (RBAC). Requests from the node's own host need no token unless \
-            `http.admin_token` is set.",
+            control (RBAC). Requests from the node's own host need no token if \
+            `http.trust_loopback` is on, which is the default only with neither \
+            `http.admin_token` nor single sign-on.",
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
         contact()
     ),
