@@ -1,6 +1,7 @@
-"""Rolls three loaded nodes from the release to this build, back and forward, then upgrades the cluster.
+"""Rolls three loaded nodes from a release to this build, back and forward, then upgrades the cluster.
 
-Usage: rolling.py RELEASED_BINARIES CURRENT_BINARIES. The sensors, the CLI and all tokens are the release's.
+Usage: rolling.py APPLY_VERSION RELEASED_BINARIES CURRENT_BINARIES.
+The apply version, the sensors, the CLI and all tokens are the release's.
 """
 
 import signal
@@ -17,8 +18,8 @@ from writes import write_everything
 class Scenario:
     """A cluster of three, a spare node, two busy sensors and one that enrols after the upgrade."""
 
-    def __init__(self, old: Path, new: Path, folder: Path) -> None:
-        self.old, self.new, self.folder = old, new, folder
+    def __init__(self, apply_version: int, old: Path, new: Path, folder: Path) -> None:
+        self.apply_version, self.old, self.new, self.folder = apply_version, old, new, folder
         *self.nodes, self.spare = [Node(folder, number) for number in range(1, 5)]
         *self.sensors, self.late = [Sensor(old, folder, site, self.nodes) for site in "abc"]
         self.cli = self.viewer = Client(old)
@@ -92,7 +93,7 @@ class Scenario:
 
         upgraded = self.cli(first, "cluster upgrade")
         print(f"upgraded: {upgraded}")
-        assert upgraded["was"] == 1 < upgraded["apply_version"]
+        assert upgraded["was"] == self.apply_version < upgraded["apply_version"]
         self.check_digests()
 
         print("the released build can neither join nor start on an upgraded volume")
@@ -130,10 +131,10 @@ class Scenario:
             node.kill()
 
 
-def main(old: str, new: str) -> None:
+def main(apply_version: str, old: str, new: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="wardmesh-upgrade-") as folder:
-        scenario = Scenario(Path(old).resolve(), Path(new).resolve(), Path(folder))
+        scenario = Scenario(int(apply_version), Path(old).resolve(), Path(new).resolve(), Path(folder))
         try:
             scenario.initialise()
             scenario.roll()
