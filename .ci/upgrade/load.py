@@ -24,9 +24,12 @@ class Sensor:
             f"[uplink]\naddresses={json.dumps([node.ingest for node in nodes])}\nbackoff_max_ms=2000\n"
         )
 
+    def enrol(self, token: str) -> None:
+        run(self.program, "enroll", "--server", self.ingest, "--token", token, "--config", self.config)
+
     def start(self, token: str) -> None:
         """Enrol, then replay ten hours of traffic over twenty minutes."""
-        run(self.program, "enroll", "--server", self.ingest, "--token", token, "--config", self.config)
+        self.enrol(token)
         capture = self.home / "traffic.pcap"
         simulate = (self.build / "wardmesh", "simulate", "--site", self.site, "-o", capture)
         # In a complete capture, a device moves between the sites and raises a finding.

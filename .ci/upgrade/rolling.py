@@ -5,6 +5,7 @@ The apply version, the sensors, the CLI and all tokens are the release's.
 """
 
 import signal
+import socket
 import sys
 import tempfile
 from functools import partial
@@ -13,6 +14,7 @@ from pathlib import Path
 from load import Sensor
 from nodes import TIMEOUT, Client, Node, run, until
 from writes import write_everything
+from writes_v2 import Writes
 
 
 class Scenario:
@@ -24,6 +26,9 @@ class Scenario:
         *self.sensors, self.late = [Sensor(old, folder, site, self.nodes) for site in "abc"]
         self.cli = self.viewer = Client(old)
         self.tokens: dict[str, str] = {}
+        # The receiver of all sinks. Nothing reads it: the kernel drops what its buffer cannot hold.
+        self.syslog = socket.socket(type=socket.SOCK_DGRAM)
+        self.syslog.bind(("127.0.0.1", 0))
 
     def initialise(self) -> None:
         first = self.nodes[0]
@@ -40,7 +45,13 @@ class Scenario:
             self.tokens[site] = self.cli(first, f"token create --site {site} --name {site} --ttl 1d")["token"]
         for sensor in self.sensors:
             sensor.start(self.tokens[sensor.site])
-        write_everything(self.cli, first, self.folder)
+        self.write(first)
+
+    def write(self, node: Node) -> None:
+        """Send every kind of write that the release accepts to `node`."""
+        write_everything(self.cli, node, self.folder)
+        if self.apply_version >= 2:
+            Writes(self.cli, node, self.folder, f"127.0.0.1:{self.syslog.getsockname()[1]}").write_all()
 
     def check_digests(self) -> None:
         """Compare all nodes at an index that covers every write so far."""
@@ -59,7 +70,7 @@ class Scenario:
         node.start(build)
         self.check_digests()
         self.cli(node, f"cluster transfer-leader --to {node.get('cluster')['node_id']}")
-        write_everything(self.cli, node, self.folder)
+        self.write(node)
         for sensor in self.sensors:
             sensor.await_progress()
         assert self.viewer(node, "devices list")
@@ -129,6 +140,7 @@ class Scenario:
             sensor.kill()
         for node in (*self.nodes, self.spare):
             node.kill()
+        self.syslog.close()
 
 
 def main(apply_version: str, old: str, new: str) -> None:

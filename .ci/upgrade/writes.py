@@ -1,4 +1,4 @@
-"""Every kind of write that the release accepts, apart from cluster administration."""
+"""Every kind of write that apply version 1 accepts, apart from cluster administration."""
 
 import json
 import uuid
@@ -41,7 +41,7 @@ def write_everything(cli: Client, node: Node, folder: Path) -> None:
     upload("advisories import", "kev.json", json.dumps(kev))
     upload("advisories import", "epss.csv", "cve,epss,percentile\nCVE-2026-0001,0.5,0.9\n")
     until("an exposure and a finding", lambda: node.rows("exposures") and node.rows("findings"))
-    exposure = node.rows("exposures")[0]
+    exposure = next(row for row in node.rows("exposures") if row.get("seen", True))
     cli(node, f"exposures set {exposure['device']} {exposure['advisory']} --state mitigated --reason {tag}")
     cli(node, f"findings set {node.rows('findings')[0]['id']} --status ack --assignee {tag} --note {tag}")
 
