@@ -1,4 +1,34 @@
-//! The released paths of the aggregator.
+//! The aggregator's released API. This crate only re-exports, under the names that the modules were released with.
+//!
+//! ```text
+//! common ─► domain ─┬─► raft ───────────────────────────────────┬─► node ─► this crate
+//!                   └─► store ─► analysis ─► connectors ─► api ─┘
+//! ```
+//!
+//! | Modules | Crate |
+//! |---|---|
+//! | [`state`], [`correlate`], [`packs`] | `wardmesh-domain` |
+//! | [`raft`], [`store`] | `wardmesh-raft`, `wardmesh-store` |
+//! | [`analysis`], [`facets`], [`guides`] | `wardmesh-analysis` |
+//! | [`export`], [`history`], [`outbound`] | `wardmesh-connectors` |
+//! | [`http`], [`access`], [`metrics`], [`refusals`] | `wardmesh-api` |
+//! | [`aggregator`], [`offline`], [`config`] and the others | `wardmesh-node` |
+//!
+//! Only these paths stay compatible between releases. The paths within those crates can change.
+//!
+//! # Example
+//!
+//! Run the state machine in memory, without a cluster:
+//!
+//! ```
+//! use wardmesh_aggregator::offline::Offline;
+//! use wardmesh_common::{map::HashKey, time::Timestamp};
+//!
+//! let mut node = Offline::new(HashKey([7; 16]), Timestamp::from_parts(1_767_600_000, 0));
+//! let sensor = node.sensor(&"north".parse()?)?;
+//! assert_eq!(node.state().sensor(sensor).unwrap().site.as_str(), "north");
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 pub use wardmesh_analysis::{device_index as facets, exposures, guides};
 pub use wardmesh_api::{denials as refusals, metrics};

@@ -1,7 +1,28 @@
-//! The operator's `wardmesh` command: one file a subcommand, one client for all of them.
+//! The `wardmesh` command.
 //!
-//! Data goes to standard output, everything else to standard error; the exit code says what kind of
-//! failure it was ([`failure::Exit`]).
+//! ```text
+//! arguments ─► cli ─► commands ─► api: one client for all of them ─► output
+//!                        └─► local (the demo's processes), simulate (generated captures)
+//! ```
+//!
+//! Data goes to standard output and everything else to standard error. The exit code gives the kind of failure
+//! ([`failure::Exit`]).
+//!
+//! # Example
+//!
+//! A command is parsed into its `Args`, and writes to any output:
+//!
+//! ```
+//! use clap::{CommandFactory, Parser};
+//! use wardmesh_cli::cli::{Arguments, Command};
+//!
+//! let Command::Completions(args) = Arguments::parse_from(["wardmesh", "completions", "bash"]).command else {
+//!     unreachable!()
+//! };
+//! let mut script = Vec::new();
+//! wardmesh_cli::manual::complete(&args, Arguments::command(), &mut script).unwrap();
+//! assert!(String::from_utf8(script).unwrap().contains("devices"));
+//! ```
 
 pub mod access;
 pub mod api;

@@ -1,4 +1,4 @@
-//! Asking again until something is so, or the time is over that `--timeout` gives.
+//! Repeats a request until a condition holds or `--timeout` has passed.
 
 use std::time::{Duration, Instant};
 

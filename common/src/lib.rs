@@ -1,8 +1,36 @@
-//! The contract between sensors and aggregators: what an event is, how it is named, timed, hashed,
-//! framed and signed for.
+//! The contract between sensors and aggregators, which both depend on this crate and never on each other.
 //!
-//! Everything here except [`telemetry`], [`config`], [`space`] and [`tls`] is pure: values in, values out, time
-//! as an argument. Both sides depend on this crate and never on each other.
+//! ```text
+//! event ─► wire: batch and frame ─► link ═ tls ═► link ─► wire ─► sighting
+//! ```
+//!
+//! The data model ([`event`], [`id`], [`net`], [`time`]) and [`wire`] are pure. [`link`], [`tls`], [`config`],
+//! [`telemetry`] and [`space`] do I/O.
+//!
+//! # Example
+//!
+//! A new protocol needs no format change, because an event carries its attributes by name:
+//!
+//! ```
+//! use wardmesh_common::event::{Attribute, Event, EventKind, Party};
+//! use wardmesh_common::wire::v1::{BatchBuilder, open};
+//! use wardmesh_common::{id::SensorId, time::Timestamp};
+//!
+//! let event = Event {
+//!     observed_at: Timestamp::from_parts(1_767_600_000, 0),
+//!     kind: EventKind::Observation,
+//!     interface: 0,
+//!     device: Party { mac: "00:03:b1:00:00:01".parse().ok(), ip: None, vlan: None },
+//!     peer: None,
+//!     service: None,
+//!     attributes: vec![Attribute { key: "greeting.version".into(), values: vec!["1".into()] }],
+//!     counters: Vec::new(),
+//! };
+//! let mut batch = BatchBuilder::new(SensorId([1; 16]), &["eth0".to_owned()]);
+//! batch.push(&event);
+//! let (bytes, count) = batch.finish().unwrap();
+//! assert_eq!(open(&bytes, count).unwrap().event(0), Some(event));
+//! ```
 
 pub mod advisory;
 pub mod clock;

@@ -1,4 +1,4 @@
-//! What one host may have of something that all need, so that it cannot keep it from the others.
+//! A per-host quota of a shared resource, so that one host cannot keep it from the others.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};

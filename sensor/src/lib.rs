@@ -1,4 +1,38 @@
-//! The capture agent: frames in, events out, kept until the aggregator has them.
+//! The sensor: turns frames, logs and NetFlow into events, and keeps them until the aggregator has them.
+//!
+//! ```text
+//! capture ─► decode ─► flow ─► dissect ─► pipeline ─► privacy ─► batch ─► spool ─► uplink
+//!                       logs, netflow ───────────────────┘
+//! ```
+//!
+//! [`reader`] parses untrusted bytes in a confined process, which [`worker`] supervises. [`sensor`] connects the parts.
+//!
+//! # Example
+//!
+//! A protocol is a [`Dissector`](dissect::Dissector), listed in [`DISSECTORS`](dissect::DISSECTORS):
+//!
+//! ```
+//! use wardmesh_sensor::dissect::{DISSECTORS, Dissector, Observations, Payload, Probe, Progress};
+//!
+//! struct Greeting;
+//!
+//! impl Dissector for Greeting {
+//!     fn protocol(&self) -> &'static str {
+//!         "greeting"
+//!     }
+//!
+//!     fn probe(&self, payload: &Payload<'_>) -> Probe {
+//!         if payload.bytes.starts_with(b"HELLO/1 ") { Probe::Yes } else { Probe::No }
+//!     }
+//!
+//!     fn dissect(&self, _payload: &Payload<'_>, found: &mut Observations) -> Progress {
+//!         found.say("greeting.version", "1");
+//!         Progress::REST
+//!     }
+//! }
+//!
+//! assert!(DISSECTORS.iter().all(|known| known.protocol() != Greeting.protocol()));
+//! ```
 
 pub mod batch;
 pub mod capture;

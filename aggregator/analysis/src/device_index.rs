@@ -1,10 +1,7 @@
-//! Which devices have a class, a maker, a site or an address: so that a filtered page reads what it
-//! shows and not the whole state.
+//! Indexes devices by class, vendor, site and address, so that a filtered page reads only its own devices.
 //!
-//! Derived from the state and beside it: `apply` only notes which devices are found by something else
-//! than before, and whoever asks brings the index up to date first. A device may still stand under an
-//! address that it lost, so that readers look at the device itself; nothing is ever missing, and a page
-//! costs what it shows.
+//! `apply` marks the changed devices, and each query updates the index first. A device can still be listed under
+//! an address that it lost, so readers check the device itself. No device is ever missing.
 
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher, DefaultHasher, Hash, Hasher, RandomState};

@@ -1,6 +1,6 @@
-//! What to do about a finding, in words for who is on call: a file for each rule in `guides/`.
+//! Response guides for findings, one file for each rule in `aggregator/guides/`.
 //!
-//! Never tells anybody to cut off what may be treating a patient; a test reads every one of them.
+//! A guide never advises disconnecting a device that may be treating a patient. A test checks every guide.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

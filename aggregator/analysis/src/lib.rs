@@ -1,6 +1,26 @@
-//! Results derived from devices and events, for routes and background tasks alike.
+//! Imports, and results derived from devices and events: exposures, risk, search and segmentation.
 //!
-//! Callers pass data that is already filtered by tenant and site. Nothing here does I/O.
+//! ```text
+//! imported file ─► files ─► advisories, sbom, cmms, indicators, networks ─► intent
+//! state, rollups ─► exposures, risk, search, flows, segmentation ─► a response, or alerts for a leader task
+//! ```
+//!
+//! Callers pass data that is already filtered by tenant and site. This crate opens no file or socket and reads no clock.
+//! Nothing here is replicated, so it can improve without a new apply version.
+//!
+//! # Example
+//!
+//! An importer is a function from bytes to values. It reports what it leaves out:
+//!
+//! ```
+//! use wardmesh_analysis::indicators::IndicatorList;
+//!
+//! let mut list = IndicatorList::default();
+//! list.add_file(b"192.0.2.7\nevil[.]example\n")?;
+//! assert_eq!(list.values(), ["192.0.2.7", "evil.example"]);
+//! assert!(list.add("not an indicator").is_err());
+//! # Ok::<(), String>(())
+//! ```
 
 pub mod advisories;
 #[allow(missing_docs)]

@@ -1,5 +1,4 @@
-//! What the routes need of the node. They name neither Raft nor the store's files: the composition
-//! root implements this, tests do with a fake.
+//! The API's interface to the node, which hides Raft and the store's files. The node implements it, and tests use a fake.
 
 use std::net::SocketAddr;
 use std::ops::Deref;

@@ -1,5 +1,4 @@
-//! Who was turned away, for the audit: the first at once, what follows counted and told together, so that nobody can push
-//! the rest out of it.
+//! Audits denied requests: the first at once and further ones as a count, so that they cannot flood the audit log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,19 @@
-//! The HTTP API.
+//! The HTTP API: transport, access control, routes and queries within a caller's scope.
+//!
+//! ```text
+//! request ─► http ─► routes ─► query ─► backend ─► the node
+//!             └─► access, denials
+//! ```
+//!
+//! # Example
+//!
+//! A resource is a module of `routes`. Registering it there also describes it in the OpenAPI document:
+//!
+//! ```
+//! let document: serde_json::Value = serde_json::from_str(&wardmesh_api::http::openapi_json())?;
+//! assert!(document["paths"]["/api/v1/devices"]["get"]["summary"].is_string());
+//! # Ok::<(), serde_json::Error>(())
+//! ```
 
 pub mod access;
 pub mod backend;

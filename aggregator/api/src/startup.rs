@@ -1,4 +1,4 @@
-//! A start waits for room instead of failing over and over: opening the volume writes to it.
+//! Serves the probes while a node starts. With too little disk space the start waits, because opening the volume writes to it.
 
 use std::io;
 use std::sync::Arc;

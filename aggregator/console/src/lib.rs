@@ -1,7 +1,21 @@
 //! The web console and the posture report.
 //!
-//! Pages are rendered from the JSON of the HTTP API, which is called with the visitor's identity. Permissions and site
-//! scope are therefore enforced by the API alone.
+//! ```text
+//! request ─► pages ─► api: JSON, read as the visitor ─► ui and layout ─► HTML
+//! ```
+//!
+//! Pages call the HTTP API with the visitor's identity, so the API alone enforces permissions and site scope.
+//!
+//! # Example
+//!
+//! A page gets all its data from API paths. The report takes the function that reads them:
+//!
+//! ```
+//! use wardmesh_console::{ReportScope, posture_report};
+//!
+//! let html = posture_report(ReportScope::AllSites, |path, _count| Err(format!("cannot read {path}")));
+//! assert!(html.unwrap_err().starts_with("cannot read /"));
+//! ```
 
 mod api;
 mod assets;

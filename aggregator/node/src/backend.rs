@@ -1,4 +1,4 @@
-//! The node as the HTTP routes see it: each method is one call into consensus, state or store.
+//! The node's implementation of the API's backend. Each method is one call into consensus, the state or the store.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! The node's configuration: the sum of its parts' structs.
+//! The node's configuration: read from a file and the environment, checked, and passed to each part as its own struct.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Where sensors come in: the QUIC endpoint, TCP at the same port, and their limits.
+//! Accepts sensors' connections over QUIC, and over TCP on the same port, and passes them to `ingest`.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,8 +1,7 @@
-//! Where this node stands: to which cluster its volume was admitted, and who is out for good.
+//! Records which cluster admitted this node's volume, and which nodes were removed.
 //!
-//! Two marks lie beside the node's id. Without `cluster-id` an empty volume takes neither log nor
-//! votes, so that a member that lost its disk cannot vote a second time; with `removed` it never
-//! starts again. It decides nothing about the membership.
+//! Two files lie beside the node's ID. Without `cluster-id`, an empty volume accepts no log and casts no vote, so a member
+//! that lost its disk cannot vote twice. With `removed`, the node never starts again. Membership is decided elsewhere.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,6 +1,8 @@
-//! One replica's consensus as the rest of the node sees it: submit, propose, read, stand, stop.
+//! A node's handle on consensus: submit, propose, read, change membership and stop.
 //!
-//! It ties openraft to the log, the peers and the proposer; nobody outside `raft/` needs more.
+//! ```text
+//! caller ─► proposer ─► openraft ─► log_store, peers ─► state_machine ─► receipt
+//! ```
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! Openraft's way to its peers: each of its calls as one call of [`rpc`](super::rpc) over QUIC.
+//! Sends openraft's calls to its peers, each as one [`rpc`](super::rpc) over QUIC.
 //!
-//! A call has a stream of its own, so that a heartbeat never waits behind an append or a snapshot.
-//! It must not retry: openraft decides that from the error it is told.
+//! Every call has its own stream, so a heartbeat never waits behind an append or a snapshot.
+//! Nothing here retries: openraft decides that from the error.
 
 use std::future::Future;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! What the volume of a stopped node holds, as a snapshot: where a majority is lost for good, it is the most that is left.
+//! Turns the volume of a stopped node into a snapshot, for when the majority is lost.
 //!
-//! All of its log is applied. What it had not heard to be agreed on may have been, on nodes that are gone; what was not, it
-//! can only add. The volume stays as it was: the others may come back after all.
+//! The whole log is applied, because lost nodes may have committed its tail, and uncommitted entries only add data.
+//! The volume is not changed, since the other nodes may return.
 
 use std::io;
 use std::path::Path;

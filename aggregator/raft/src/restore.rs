@@ -1,8 +1,6 @@
-//! A cluster that begins with a snapshot instead of nothing: one node, its only member, on a volume that
-//! belongs to no other cluster.
+//! Bootstraps a one-node cluster from a snapshot, on a volume that belongs to no other cluster.
 //!
-//! The snapshot's own cluster is over. Whoever is left of it is refused, since this one has another id;
-//! so nothing that was promised there binds anybody here.
+//! The new cluster has another ID and refuses the nodes of the old one, so their votes and promises bind nobody.
 
 use std::collections::BTreeMap;
 use std::fs;

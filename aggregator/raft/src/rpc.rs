@@ -1,4 +1,4 @@
-//! What nodes ask each other, and its bytes: Raft's messages and our own calls.
+//! The requests and replies between nodes, and their encoding: Raft's messages and Wardmesh's own calls.
 //!
 //! One QUIC stream a call: `[length u32][version u8][kind u8][from u64][cluster 16][body]` one way,
 //! `[version u8][kind u8][body]` back; a snapshot's file follows its request. Pure: it opens no stream.

@@ -1,4 +1,4 @@
-//! Snapshots on disk: one file each, complete or not there, the newest two kept.
+//! Snapshots on disk, one file each. A file is complete or absent, and the newest two are kept.
 //!
 //! A file is written beside, synced, renamed and its folder synced. One that does not read is never
 //! passed over: the state would silently be older than what the log was purged for.

@@ -1,4 +1,4 @@
-//! The seam between openraft and the state: it hands on committed entries and remembers how far.
+//! Passes committed entries from openraft to the state, and tracks the applied index.
 //!
 //! It knows nothing of what a command means. The state lives in memory: at start the newest snapshot
 //! is restored and openraft applies the log up to the saved commit again.

@@ -1,5 +1,4 @@
-//! The event archive: applied commands, the very bytes of the log, and the rows that applying them
-//! gave, in immutable files that know whom they are about.
+//! The event archive: immutable files with the log's bytes of applied commands and their rows, indexed by device.
 //!
 //! The Raft log is purged only through what is archived here, so a file counts only once it is
 //! synced and renamed. Damage is an error that names file and offset; nothing is ever skipped.

@@ -1,6 +1,6 @@
-//! How applied entries get into the archive, and old ones out of it.
+//! Moves applied entries into the archive.
 //!
-//! Only applying tells an entry's rows; they wait in memory until the archive takes them.
+//! Only applying an entry yields its rows, so they wait in memory until it is archived.
 
 use super::{AppliedBatch, CommandLog, Rows, Store, StoreError};
 

@@ -1,7 +1,46 @@
-//! What a node keeps beside the Raft log: applied commands, and what applying them gave.
+//! A node's own data beside the Raft log: the event archive and the traffic rollups.
 //!
-//! The latest rows wait in memory, all others lie in archive files that know whom they are about; so
-//! an event can be found as soon as it is applied, and nothing has to be built for it.
+//! ```text
+//! apply ─► rows in memory ─► archive files ─► event queries
+//!   └────► rollups ─► traffic queries
+//! ```
+//!
+//! The latest rows wait in memory and all others are in indexed files, so an event can be found once it is applied.
+//!
+//! # Example
+//!
+//! The store reads unarchived commands through a [`CommandLog`], which the Raft log implements:
+//!
+//! ```
+//! use std::io;
+//!
+//! use bytes::Bytes;
+//! use wardmesh_store::{CommandLog, Store};
+//!
+//! /// A log that has only Raft's own entries.
+//! struct NoCommands;
+//!
+//! impl CommandLog for NoCommands {
+//!     fn read(&self, _index: u64) -> io::Result<Option<Bytes>> {
+//!         Ok(None)
+//!     }
+//!
+//!     fn first(&self) -> u64 {
+//!         0
+//!     }
+//!
+//!     fn bytes_from(&self, _index: u64) -> u64 {
+//!         0
+//!     }
+//! }
+//!
+//! let folder = tempfile::tempdir()?;
+//! let store = Store::open(folder.path(), 0)?;
+//! (0..=2).for_each(|index| store.commit(index, Vec::new()));
+//! store.archive_up_to(2, &NoCommands)?;
+//! assert_eq!(store.archived_through(), Some(2));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,5 +1,8 @@
-//! What guards the HTTP API and comes from files: its certificate, the first administrator's token, and the keys of an
-//! identity provider. Who may do what is decided in `http`.
+//! Access control's inputs: the TLS certificate, the bootstrap admin token and an identity provider's keys.
+//!
+//! ```text
+//! token or session ─► http::auth ─► principal ─► http::permits and query::view
+//! ```
 
 mod files;
 pub mod oidc;

@@ -1,4 +1,4 @@
-//! Whoever asks: for whose data, as what, at which sites.
+//! The caller of a request: its tenant, roles and sites.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,4 @@
-//! How fresh an answer is: waits for what the request demands, then says it in headers and `meta`.
+//! Waits for the consistency that a request asks for, and reports the answer's freshness in headers and `meta`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! How values look in answers: the same everywhere.
+//! Formats values alike in all responses.
 
 use std::fmt::Display;
 use std::time::Duration;

@@ -1,7 +1,10 @@
-//! The HTTP API: reads the agreed state, and proposes changes to it.
+//! HTTP transport: connections, authentication, parameters, paging and errors.
 //!
-//! The only folder that names axum. A resource is a file in `routes` and two lines in its `mod.rs`;
-//! what all share (problems, paging, freshness, principals) stands here, once.
+//! ```text
+//! serve ─► layers ─► auth ─► permits ─► route ─► page or problem
+//! ```
+//!
+//! The console is mounted here, and calls the same routes in process.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! Query parameters: what a route does not know is refused, never ignored, since an ignored filter
-//! silently widens the answer.
+//! Query parameters. An unknown one is refused, because an ignored filter would silently widen the answer.
 
 use std::fmt::Display;
 use std::hash::{BuildHasher, Hash, Hasher};

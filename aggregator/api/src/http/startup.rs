@@ -1,4 +1,4 @@
-//! What a node answers while it starts, and may wait for room on its volume: that it lives, that it is not ready, and why.
+//! The routes of a node that is starting or waiting for disk space: alive, not ready, and the reason.
 
 use std::sync::Arc;
 

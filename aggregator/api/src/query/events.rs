@@ -1,4 +1,4 @@
-//! Events for whoever asks: of one tenant and the sites that the principal may look at, a few scans at a time.
+//! Scans archived events within the caller's tenant and sites, a few scans at a time.
 
 use std::sync::Arc;
 

@@ -1,6 +1,4 @@
-//! Which sensors are silent, so that an answer over all sites says what it does not know.
-//!
-//! A node that lost touch with the leader knows of no sensor: what it last heard is no sign of life.
+//! Finds silent sensors, so that an answer over several sites can state which data it lacks.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,7 +1,6 @@
-//! The agreed state as whoever asks may see it: one tenant, and of it the sites that the principal may look at.
+//! The replicated state within a caller's scope: one tenant, and the sites that the principal may see.
 //!
-//! Routes read the state through it alone, and have commands agreed on that it lets through (tests/tidy holds both): no
-//! route can forget whose data it shows.
+//! Routes read the state and propose commands only through a view, so none can skip the scope. `tests/tidy` checks this.
 
 use std::borrow::Cow;
 use std::cell::Cell;

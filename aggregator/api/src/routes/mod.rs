@@ -1,4 +1,8 @@
-//! The resources of the API: a file each, and its line below.
+//! The resources of the API, one module each, registered in `RESOURCES`.
+//!
+//! ```text
+//! request ─► parse ─► query (reads) or propose (writes) ─► serialise
+//! ```
 
 use utoipa_axum::router::OpenApiRouter;
 

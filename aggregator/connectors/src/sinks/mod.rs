@@ -1,7 +1,7 @@
 //! Turns the change feed into messages, and sends them to sinks.
 //!
 //! ```text
-//! state ─► feed ─► message ─► formats ─► transport      one `worker` a sink, started by `wardmesh_node::dispatcher`
+//! state ─► feed ─► message ─► formats ─► transport      one `worker` a sink, started by the `notify` task
 //!            └──► GET /api/v1/stream
 //! ```
 

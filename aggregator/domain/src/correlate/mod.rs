@@ -1,7 +1,11 @@
-//! The rules: what the state shows them, and what they make of it.
+//! Stateless detection rules.
 //!
-//! A rule keeps nothing: it judges a subject as it stands, so that the order in which batches came
-//! plays no part and a verdict changes when later evidence does. Pure, and below `state`.
+//! ```text
+//! state ─► Subject ─► Rule::judge ─► Verdict ─► finding
+//! ```
+//!
+//! A rule evaluates a subject as it is now, so the order of batches does not matter, and later evidence changes the
+//! verdict. This module is pure and does not import `state`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The replicated intent: what a log entry asks of every replica, and its bytes.
+//! Commands: the content of a log entry, which every replica applies, and its encoding.
 //!
 //! A command's bytes are a small envelope and then the sensors' frames as they were sent: nothing
 //! re-encodes an event. Pure; an entry that cannot be decoded stops the node (the caller's part).

@@ -1,6 +1,6 @@
-//! What people decide: it stands beside what is observed, which never overwrites it.
+//! Intents: the changes that operators and the leader request, each with its author and reason.
 //!
-//! One action for all of it, with who decided, when and why; its bytes in the log are those of every row.
+//! They are stored beside observed data, which never overwrites them. The log encodes them as rows are encoded.
 
 mod declare;
 

@@ -1,7 +1,11 @@
-//! What all replicas agree on: the same commands in the same order give the same state, byte for byte.
+//! The replicated state machine: the same commands in the same order give every replica the same bytes.
 //!
-//! Pure: no clock, no randomness, no floats, no I/O. [`State::apply`] is the only place where it
-//! changes and cannot fail; its clone is cheap, so that a snapshot or a reader never stops it.
+//! ```text
+//! command ─► apply ─► pipeline (events), intents (changes) or a tick ─► tables ─► detection ─► Effects
+//! ```
+//!
+//! There is no clock, randomness, float or I/O. Only [`State::apply`] changes the state, and it cannot fail.
+//! A clone is cheap, so snapshots and readers never block it.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher};

@@ -1,4 +1,4 @@
-//! A device or finding as who may look at some sites only sees it: what was seen of it there, and nothing of where else it was.
+//! Reduces a device or finding to what was observed at a caller's sites, with no trace of other sites.
 
 use std::borrow::Cow;
 

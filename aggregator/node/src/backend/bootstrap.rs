@@ -1,8 +1,7 @@
-//! The cluster's init, and the admin token that goes with it: asked again, it is the same one.
+//! Initialises the cluster and its admin token. A repeated request returns the same token.
 //!
-//! Whether a command took effect may not be known: no answer in time, or nobody left to tell. What was
-//! drawn stays in memory until it is certain whose token holds, and only that one is handed out. A node that was
-//! given a token draws none.
+//! The command's outcome can be unknown after a timeout. A generated token therefore stays in memory until it is certain
+//! which one was committed, and only that one is returned. A node with a configured token generates none.
 
 use sha2::{Digest, Sha256};
 use tokio::sync::Mutex;

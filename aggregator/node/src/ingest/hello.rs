@@ -1,4 +1,4 @@
-//! The beginning of a lane: hello in, epoch opened by a command, welcome or refusal out.
+//! Opens a lane: reads the hello, commits the epoch, and answers with a welcome or a refusal.
 
 use std::time::Duration;
 

@@ -1,6 +1,10 @@
-//! Sensors in: sessions, and the one door through which their bytes become batches.
+//! Sensor sessions, and the one place where their bytes become batches.
 //!
-//! Any node takes any sensor; what is admitted goes to the leader. Nothing here is replicated.
+//! ```text
+//! listener ─► hello ─► session ─► admission ─► consensus ─► acknowledgement
+//! ```
+//!
+//! Any node accepts any sensor and forwards admitted batches to the leader. Nothing here is replicated.
 
 use std::sync::Arc;
 

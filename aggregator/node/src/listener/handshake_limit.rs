@@ -1,9 +1,7 @@
-//! How many handshakes are worked on at once, when a whole fleet comes back.
+//! Limits concurrent handshakes when a whole fleet reconnects.
 //!
-//! A node that takes up a thousand at once finishes none before those who asked have given up, and
-//! does the same again for their next attempt. So a few are under way, the others wait untouched, and
-//! whoever has waited too long is forgotten: who still wants in asks again by itself. An address that
-//! lets many of them hang gets no more of the places, which all others need.
+//! A node that starts a thousand at once finishes none before the sensors time out and retry. So only a few run, the
+//! others wait untouched, and those that waited too long are dropped. An address with many stalled handshakes gets no more.
 
 use std::future::Future;
 use std::net::IpAddr;

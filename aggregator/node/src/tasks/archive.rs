@@ -1,5 +1,4 @@
-//! What a node does beside serving: archives applied commands and keeps to its retention. One thread,
-//! never inside `apply`. Damage that it meets stops the node.
+//! Archives applied commands and applies the retention, on its own thread. Damage that it finds stops the node.
 
 use std::mem::{Discriminant, discriminant};
 use std::sync::atomic::{AtomicBool, Ordering};

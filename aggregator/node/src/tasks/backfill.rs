@@ -1,8 +1,6 @@
-//! Fetches the history that a node lacks from its peers: after a snapshot from another node, and on
-//! a new node.
+//! Fetches missing history from peers, on a new node or after a snapshot was installed.
 //!
-//! The newest first, whole files by range, slowly beside live traffic. History begins earlier once every
-//! record of a file was checked.
+//! Whole files are fetched slowly, the newest first. A file extends the history once all its records are verified.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};

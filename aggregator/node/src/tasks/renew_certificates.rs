@@ -1,4 +1,4 @@
-//! Who this node is, to sensors and to the other nodes, and that it stays so while it runs.
+//! Loads the node's certificates for sensors and for peers, and renews them while it runs.
 
 use std::path::PathBuf;
 use std::sync::Arc;

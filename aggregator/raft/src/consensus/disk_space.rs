@@ -1,8 +1,6 @@
-//! What a node does about a volume that runs full: refuses before it writes, hands leadership to who
-//! has room, and has it reported.
+//! Handles low disk space: refuses writes, transfers leadership to a node with space, and reports it.
 //!
-//! A write that finds no room may leave half of itself behind and ends the process; so nothing is
-//! begun that could get that far.
+//! A write that finds no space may be left incomplete and ends the process, so no such write is started.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,7 +1,6 @@
-//! Leadership goes to another node, by request or because this one stops (Raft dissertation, section
-//! 3.10). What was proposed before stays: the successor has it in its log and commits it.
+//! Transfers leadership, on request or at shutdown (Raft dissertation, section 3.10).
 //!
-//! What comes meanwhile waits in the queue and goes to the successor; nothing is refused.
+//! The successor commits earlier proposals. New ones wait in the queue and go to the successor, so none is refused.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

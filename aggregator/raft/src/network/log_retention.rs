@@ -1,4 +1,4 @@
-//! What of the log is kept for who is behind, and who is too far behind for that.
+//! Decides how much of the log is kept for lagging followers, and which are too far behind.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What requests and replies are made of.
+//! The encoding of the fields in requests and replies.
 
 use wardmesh_common::id::{ClusterId, NodeId};
 use wardmesh_common::time::Timestamp;

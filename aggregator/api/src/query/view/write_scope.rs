@@ -1,6 +1,4 @@
-//! Which commands a principal can have agreed on: those about what it may see.
-//!
-//! What it may not see is answered as what does not exist, by the same words.
+//! Decides whether a command stays within the caller's scope.
 
 use wardmesh_domain::state::Scope;
 use wardmesh_domain::state::command::Action;

@@ -1,4 +1,4 @@
-//! The registry of rules: a new one costs one file and two adjacent lines here.
+//! The registry of rules. A new rule is a file in this folder and an entry in `RULES`.
 
 use wardmesh_common::id::NodeId;
 

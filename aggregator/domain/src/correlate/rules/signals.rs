@@ -1,4 +1,4 @@
-//! What the sensors of a site notice, and what is new there: one finding for each kind and site, whatever its number.
+//! Rules on sensors' signals and on baseline deviations: one finding for each kind and site.
 
 use wardmesh_common::id::SiteId;
 

@@ -1,8 +1,7 @@
-//! What is new of a device, told once things have settled: a device, a service, a class that nobody knew.
+//! Baseline deviations of a device: a new device, service or class.
 //!
-//! At each tick some devices are looked at, so that all had their turn after `ROUND_TICKS`. One that changed is judged
-//! [`LATENESS`] after it did, by the event times of its evidence: in whatever order batches came, the same is told. And
-//! nothing is new in the first days of a site.
+//! Each tick sweeps some devices, and all of them within `ROUND_TICKS`. A changed device is evaluated [`LATENESS`]
+//! after the change, by event time, so the order of batches does not matter. A site's learning period raises nothing.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! Volumes that ran full, as nodes and sensors say of themselves: one finding each, kept as it is
-//! until they say otherwise.
+//! Findings about full volumes. Nodes and sensors report their own, and a finding stays until the next report.
 
 use wardmesh_common::id::{NodeId, TenantId};
 

@@ -1,4 +1,8 @@
 //! Findings, baselines and health checks.
+//!
+//! ```text
+//! signals, sweeps, leader tasks ─► alerts or correlate's rules ─► raise ─► findings ─► change feed
+//! ```
 
 mod accumulate;
 pub mod alerts;

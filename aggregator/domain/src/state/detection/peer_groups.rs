@@ -1,6 +1,6 @@
-//! Devices of one maker, model and firmware, over all sites: what each does is held against what the others do.
+//! Peer groups: devices of one vendor, model and firmware at all sites, whose behaviour is compared.
 //!
-//! Counted anew in each round over the devices (`news`), and judged at its end.
+//! Each sweep of `deviations` counts them afresh, and they are evaluated at its end.
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;

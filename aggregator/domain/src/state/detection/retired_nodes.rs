@@ -1,7 +1,7 @@
-//! Nodes that left the cluster: their ids are never used again.
+//! Nodes that left the cluster. Their IDs are never reused.
 //!
-//! A node that lost its disk may have voted, and one that comes back with an old disk may believe
-//! that it still does; whoever left is therefore remembered for ever, with the entry that put it out.
+//! A node that lost its disk may have voted, and one that returns with an old disk may believe that it is a voter.
+//! Each is therefore kept for ever, with the log entry that removed it.
 
 use wardmesh_common::id::{NodeId, TenantId};
 use wardmesh_common::time::Timestamp;

@@ -1,4 +1,4 @@
-//! Which batches were applied: a watermark and the latest chain hashes for each sensor, start, lane.
+//! Deduplicates batches with a watermark and the latest chain hashes for each sensor, epoch and lane.
 //!
 //! ```text
 //! within WINDOW below the watermark   same chain: Duplicate, or PassedOver     other chain: Forked

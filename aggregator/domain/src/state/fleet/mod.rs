@@ -1,4 +1,8 @@
 //! Sites, sensors, enrolment and batch deduplication.
+//!
+//! ```text
+//! token ─► enrolment ─► sensor ─► open epoch ─► watermark, which admits or refuses each batch
+//! ```
 
 pub mod dedup;
 pub mod enrolment;

@@ -1,4 +1,4 @@
-//! The list of equipment that a hospital keeps (CMMS), as it was imported last: what ought to be there.
+//! The entries of a CMMS inventory, as every apply version stores them.
 
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::net::MacAddress;

@@ -1,4 +1,4 @@
-//! The names of one batch, resolved once: what its events' indices mean to the state.
+//! Resolves the key table of a batch once, so that its events' attributes can be read by index.
 
 use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 

@@ -1,4 +1,4 @@
-//! Named equipment lists, from apply version 2 on. Version 1 keeps a single list in [`super::assets`].
+//! Named CMMS inventories, from apply version 2 on. Version 1 keeps a single list in `v1::assets`.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

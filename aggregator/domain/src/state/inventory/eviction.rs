@@ -1,6 +1,6 @@
-//! Who makes room where the fleet is full: what is known by an address that changes, as a telephone's own, and was not seen
-//! for a month. What has an address for good or one purpose, what people spoke of and what is a part of something is never
-//! forgotten.
+//! Evicts devices from a full inventory: those with a changing address, such as phones, that were unseen for a month.
+//!
+//! Devices with a permanent address or manual changes, fixed-function devices and members of a merged device are kept.
 
 use std::time::Duration;
 

@@ -1,7 +1,6 @@
-//! Devices that are one: several interfaces of a machine, a card that was changed, a pump that its gateway reports for.
+//! Merged devices: the interfaces of one machine, a replaced network card, or a pump and its gateway's record of it.
 //!
-//! Each keeps its own row, which events find as before; together they are shown as one. So whoever was wrong takes it
-//! back, and nothing is lost.
+//! Each member keeps its row and receives its own events. They are combined on read, so a split loses nothing.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -1,4 +1,9 @@
 //! Devices: identity, evidence and labels.
+//!
+//! ```text
+//! event ─► identity ─► device row: facts, evidence, traffic ◄─ verdicts, labels, CMMS entries
+//!                          └─► merged on read
+//! ```
 
 pub(super) mod aliases;
 pub mod assets;

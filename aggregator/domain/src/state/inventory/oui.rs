@@ -1,7 +1,6 @@
-//! Who made a device, by the block that its address is in (IEEE MA-L, MA-M, MA-S): by the registry of this build, and what a
-//! newer one says otherwise.
+//! The vendor of a MAC address, from the built-in IEEE OUI registry (MA-L, MA-M, MA-S) and imported updates.
 //!
-//! The node that takes a newer one in compares them; only what differs is agreed on.
+//! The node that imports a registry compares the two, and only the differences are replicated.
 
 use wardmesh_common::id::TenantId;
 use wardmesh_common::net::MacAddress;

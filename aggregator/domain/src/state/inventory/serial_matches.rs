@@ -1,8 +1,8 @@
-//! Devices that evidence shows to be one: two interfaces that say the same serial number, a card that was changed, what a
-//! gateway reports for and the network shows too.
+//! Merges devices that report the same serial number: two interfaces, a replaced network card, or a device that
+//! a gateway reports and the network also shows.
 //!
-//! A wrong join is worse than a missed one: model and maker have to be the same, no two of the rows may say two numbers,
-//! and nobody is at two sites at a time. Later evidence parts them again; what people did stays.
+//! A wrong merge is worse than a missed one. Vendor and model must agree, no row may report another number, and the
+//! device must not be at two sites at once. Later evidence undoes such a merge, but never a manual one.
 
 use wardmesh_common::advisory::Maker;
 use wardmesh_common::id::{DeviceId, TenantId};

@@ -1,4 +1,8 @@
-//! Applying a batch of events.
+//! Applies a batch of events.
+//!
+//! ```text
+//! frame ─► admit ─► merge duplicates ─► attribute to a device ─► observe ─► inventory, signals, flows
+//! ```
 
 mod admit;
 mod attribute;

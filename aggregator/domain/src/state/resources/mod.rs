@@ -1,4 +1,8 @@
-//! Configuration that operators manage.
+//! Configuration that operators manage. Each module has a table, and the handlers of the intents that write it.
+//!
+//! ```text
+//! intent ─► handler ─► table ─► reads on `State`
+//! ```
 
 pub mod contacts;
 pub mod credentials;

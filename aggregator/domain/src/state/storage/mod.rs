@@ -1,4 +1,9 @@
 //! Row encoding, copy-on-write tables and the digest.
+//!
+//! ```text
+//! row ─► Record bytes ─► snapshot section
+//!             └─► keyed hash ─► digest
+//! ```
 
 pub mod digest;
 pub(super) mod order;

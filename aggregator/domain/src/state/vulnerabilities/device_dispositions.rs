@@ -1,4 +1,4 @@
-//! What people do about a device that an advisory means: it is fixed, kept from harm, or lived with for a while.
+//! The disposition of one device's exposure: fixed, mitigated, or accepted for a time.
 
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;

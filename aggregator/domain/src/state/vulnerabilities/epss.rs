@@ -1,5 +1,6 @@
-//! How likely each vulnerability is to be used in an attack within a month (EPSS), a row for each year of CVE ids: the
-//! whole list has 300,000, and a command should be short.
+//! EPSS scores: the probability that a vulnerability is exploited within a month.
+//!
+//! The list has 300,000 entries, so each CVE year is one row and one command.
 
 use wardmesh_common::advisory::Scored;
 use wardmesh_common::id::TenantId;

@@ -1,4 +1,4 @@
-//! Which vulnerabilities are used in attacks, as CISA and others list them.
+//! The catalogue of known exploited vulnerabilities (KEV), as CISA and others publish it.
 
 use std::collections::BTreeSet;
 

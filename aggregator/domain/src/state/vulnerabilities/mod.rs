@@ -1,4 +1,8 @@
-//! Advisories, KEV, EPSS and dispositions.
+//! Stores advisories, KEV, EPSS, SBOMs, recalls and dispositions. Matching them to devices is not replicated.
+//!
+//! ```text
+//! imported file ─► intent ─► table ─► wardmesh_analysis::exposures
+//! ```
 
 pub mod advisories;
 pub mod device_dispositions;

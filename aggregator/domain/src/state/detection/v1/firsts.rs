@@ -1,10 +1,7 @@
-//! What no device of one purpose had done before, at any site: whom it speaks to outside, and as which TLS client.
+//! First-seen destinations and TLS clients of fixed-function devices. `baseline` replaces this from apply version 2.
 //!
-//! A pump speaks to the same few addresses for years, with the same software. The first of its fleet that does not is
-//! worth a look, the second is not. Told once, after [`LATENESS`], of the site where it was earliest; of an address once more
-//! for each other site that comes to speak to it.
-//!
-//! Apply version 1 only; `baseline` replaces it.
+//! Only the first device of the fleet to use one raises a finding: after [`LATENESS`], at the site where it was
+//! earliest. An address is reported once more for each further site that contacts it.
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::net::ip_text;

@@ -1,6 +1,6 @@
-//! Hunts that were started under apply version 1. `searches` has the later ones.
+//! Hunts that were started under apply version 1. `detection::hunts` has the later ones.
 //!
-//! A node searches its archive, which has the events of all sites; what it found comes here in pieces.
+//! A node searches its archive, which has the events of all sites, and reports the hits in parts.
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::indicator::Indicator;

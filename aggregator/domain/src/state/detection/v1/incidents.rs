@@ -1,6 +1,6 @@
-//! Signals and deviations under apply version 1: a row for each kind of signal at each site, whatever their number.
+//! Signals and deviations under apply version 1: one row for each kind of signal at each site.
 //!
-//! By event time and by spells, as visits are: in whatever order batches arrive, the same comes of them.
+//! Rows hold active intervals by event time, so the order of batches does not matter.
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;

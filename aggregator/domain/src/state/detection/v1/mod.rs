@@ -1,4 +1,4 @@
-//! Detection under apply version 1.
+//! Detection that only apply version 1 runs. Frozen: released logs must replay to their digests.
 
 pub mod firsts;
 pub mod hunts;

@@ -1,8 +1,7 @@
-//! Starts that ended long ago: a row of their own each, so that the sensor's own row stays small.
+//! Sensor epochs that ended long ago, one row each, so that the sensor's own row stays small.
 //!
-//! Remembered with where they stood. An image of the sensor's disk may bring back batches of any of
-//! them: they are recalled then and go on from there, never from zero. The rows of a sensor are a ring:
-//! the start that ended first makes room for the next, since an image is the likelier the younger it is.
+//! A restored disk image can resend batches of any epoch, which then resumes at its stored watermark. A sensor's
+//! rows form a ring: the epoch that ended first is replaced, because recent images are the likeliest to return.
 
 use std::cmp::Reverse;
 use std::ops::Bound::Included;

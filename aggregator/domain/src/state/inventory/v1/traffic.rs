@@ -1,4 +1,4 @@
-//! What one event says of its device: its traffic, its service, and what it is.
+//! Records one event for its device: traffic, service and evidence.
 
 use wardmesh_common::event::EventKind;
 use wardmesh_common::net::is_public;
