@@ -150,7 +150,7 @@ pub enum Ask {
     Exposures(exposures::Args),
     /// Suppress findings until an expiry time
     Suppressions(suppressions::Args),
-    /// Search archived events for indicators of compromise (IOCs)
+    /// Search the event history for indicators of compromise (IOCs)
     Hunts(hunts::Args),
     /// Learn, simulate, approve and export segmentation policies
     Policies(policies::Args),

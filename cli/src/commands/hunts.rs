@@ -71,7 +71,7 @@ enum Verb {
         /// Select the hunt by ID, as shown by `hunts list`
         id: u64,
     },
-    /// Search the event archive for IOCs, and optionally watch new traffic
+    /// Search the event history for IOCs, and optionally watch new traffic
     #[command(after_help = "Examples:\n  \
         wardmesh hunts start --lookup 198.51.100.0/24 'evil[.]example' --since=-30d\n  \
         wardmesh hunts start --file bundle.json --watch --expires 90d --reason 'H-ISAC alert'\n\n\

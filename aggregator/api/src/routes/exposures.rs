@@ -90,7 +90,7 @@ fn read_key(key: &[u8]) -> Option<(u16, DeviceId, u32)> {
 
 /// List exposures
 ///
-/// Sorted by descending risk score. Includes CMMS entries that no sensor has seen.
+/// Sorted by descending exposure priority. Includes CMMS entries that no sensor has seen.
 #[utoipa::path(get, path = "/exposures", tag = "advisories",
     operation_id = "list_exposures",
     params(
@@ -136,7 +136,7 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 
 /// List a device's exposures
 ///
-/// Sorted by descending risk score.
+/// Sorted by descending exposure priority.
 #[utoipa::path(get, path = "/devices/{id}/exposures", tag = "devices",
     operation_id = "of_device",
     params(("id" = String, Path, description = "Device ID."), ReadParameters),

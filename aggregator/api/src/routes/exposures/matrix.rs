@@ -28,7 +28,7 @@ pub(super) struct MatrixRow {
     /// The advisory's CVEs that are known exploited, according to the latest imported KEV
     /// catalogue.
     known_exploited: Vec<String>,
-    /// Highest risk score among the advisory's exposures, from 0 to 1,000.
+    /// Highest priority among the advisory's exposures, from 0 to 1,000.
     score: u16,
     /// Device counts by site and exposure status: `{"north": {"affected": 3}}`. Listed equipment
     /// without a site is under `(no site)`.
@@ -61,7 +61,7 @@ fn row(survey: &Survey, most_urgent: &Surveyed) -> Option<MatrixRow> {
 
 /// Count exposures by advisory and site
 ///
-/// Lists advisories that match at least one device, sorted by descending risk score.
+/// Lists advisories that match at least one device, sorted by descending priority.
 #[utoipa::path(get, path = "/exposures/matrix", tag = "advisories",
     operation_id = "matrix",
     params(PageParameters, ReadParameters),

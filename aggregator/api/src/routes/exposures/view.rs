@@ -41,7 +41,7 @@ pub(super) struct ExposureView {
     state: &'static str,
     /// Reason for the exposure status.
     reason: String,
-    /// Risk score and its factors.
+    /// Exposure priority and its factors.
     priority: PriorityView,
     /// The device's product that determined the status.
     installed: InstalledView,
@@ -51,11 +51,11 @@ pub(super) struct ExposureView {
     treatment: Option<TreatmentView>,
 }
 
-/// The risk score of an exposure: the product of three factors.
+/// The priority of an exposure: the product of three factors.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Priority)]
 struct PriorityView {
-    /// Risk score, from 0 to 1,000.
+    /// Exposure priority, from 0 to 1,000.
     score: u16,
     /// Confidence that the device is vulnerable.
     exposure: TermView,
@@ -65,7 +65,7 @@ struct PriorityView {
     criticality: TermView,
 }
 
-/// One factor of a risk score.
+/// One factor of an exposure priority.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PriorityTerm)]
 struct TermView {
