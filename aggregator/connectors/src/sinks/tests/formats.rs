@@ -1,11 +1,14 @@
 //! Escaping and size limits. `.ci/delivery` checks the formats with outside validators.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::at;
 
 use super::*;
 use crate::sinks::formats::syslog::{RECORD_BYTES_MAX, record};
 use crate::sinks::formats::{alertmanager, render, text};
+use crate::sinks::settings::formats;
 
 const MARKUP: &str = "a|b\\ src=1\r\nBcc: x <!channel> [y](z) {{DATE()}}";
 
@@ -99,4 +102,14 @@ fn an_escalation_ends_the_alert_with_the_former_labels() {
         .map(|one| json!([one["labels"]["severity"], is_over(one)]))
         .collect();
     assert_eq!(found, [json!(["low", true]), json!(["high", false])]);
+}
+
+#[test]
+fn every_format_has_its_own_renderer_and_a_type_of_sink() {
+    let rendered: BTreeSet<_> =
+        Format::ALL.iter().map(|format| render(*format, &[named("pump")])).collect();
+    assert_eq!(rendered.len(), Format::ALL.len());
+    for format in Format::ALL {
+        assert!(SinkType::ALL.iter().any(|kind| formats(*kind).contains(format)), "{format}");
+    }
 }

@@ -7,6 +7,7 @@ use wardmesh_domain::state::testkit::at;
 
 use super::*;
 use crate::sinks::Environment;
+use crate::sinks::settings::formats;
 use crate::sinks::transport::{Failure, Sender};
 
 /// Sends a message to a receiver that serves one connection.
@@ -92,4 +93,17 @@ fn only_files_in_the_tenants_directory_are_secrets() {
         assert_eq!(read("default", name), None, "{name}");
     }
     assert_eq!(read("other", "own"), None);
+}
+
+#[test]
+fn every_type_of_sink_has_a_format_and_a_transport() {
+    for kind in SinkType::ALL {
+        let opens = |scheme: &&str| {
+            let mut settings = sink(*kind, formats(*kind)[0], Topic::Findings).settings;
+            settings.url = Some(format!("{scheme}://localhost:9"));
+            settings.to = vec!["soc@example.org".to_owned()];
+            Sender::new(Environment::default(), tenant(), settings).check().is_ok()
+        };
+        assert!(["http", "tcp", "smtp"].iter().any(opens), "{kind}");
+    }
 }
