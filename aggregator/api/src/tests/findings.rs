@@ -202,7 +202,7 @@ async fn a_lookup_raises_nothing_and_a_repeated_hunt_reopens_nothing() {
 }
 
 #[tokio::test]
-async fn hits_past_the_limit_are_flagged_and_still_raise_findings() {
+async fn every_hit_of_a_long_list_raises_a_finding() {
     let client = hospitals(2, |place| {
         (1..=7).map(|n| host(place, n, &[&format!("dns.query=h{place}{n}.example")])).collect()
     });
@@ -212,9 +212,18 @@ async fn hits_past_the_limit_are_flagged_and_still_raise_findings() {
             .await;
     assert_eq!(
         json!([found["indicator_count"], found["met"], found["truncated"]]),
-        json!([2_500, 16, true])
+        json!([2_500, 21, false])
     );
     assert_eq!(list(&client, "findings?rule=indicator-seen").await.len(), 21);
+}
+
+#[tokio::test]
+async fn a_hunt_past_the_limit_of_hits_says_so() {
+    let mut fleet = Fleet::at(&SITES);
+    let id = fleet.hunt("north", 16_385, true);
+    let client = Client::of(Fake { state: fleet.state.into(), ..fake() }).0;
+    let found = &list(&client, "hunts?consistency=leader").await[0];
+    assert_eq!(json!([found["id"], found["met"], found["truncated"]]), json!([id, 16_384, true]));
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_analysis::cmms::join;
+use wardmesh_domain::state::assets::ASSETS_MAX;
 use wardmesh_domain::state::cmms::ListChange;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::Intent;
@@ -280,7 +281,8 @@ async fn bad_files_lose_nothing() {
     );
     assert_eq!(hospital.import("", "tag,model\n").await.json()["removed"], 0);
     assert_eq!(hospital.import("", "tag,model\nA,x\nB,y,z").await.json()["refused"], 1);
-    assert_eq!(hospital.import("list=full", "tag\n1\n2\n3\n4\n5\n6\n7").await.status, 409);
+    let one_too_many: String = (1..ASSETS_MAX).map(|tag| format!("\n{tag}")).collect();
+    assert_eq!(hospital.import("list=full", format!("tag{one_too_many}")).await.status, 409);
     let outdated =
         ListChange { list: "default".into(), remove: vec!["A".into()], ..ListChange::default() };
     assert!(matches!(

@@ -18,9 +18,12 @@ use super::devices::Device;
 use super::effects::Effects;
 use super::findings::{Finding, Severity};
 use super::flows::COUNTERS;
+use super::hunts::{NewSearch, Options, SearchReport};
+use super::indicator_hits::IndicatorHit;
 use super::intents::{Decision, Intent};
 use super::receipt::{BatchReceipt, Receipt};
 use super::sinks::{AddSink, Filter, Format, Settings, SinkType, Topic};
+use crate::correlate::Spell;
 use crate::profiling::Profiler;
 
 /// Seconds after the scene's beginning, 2026-01-05T08:00:00Z.
@@ -231,6 +234,25 @@ impl Fleet {
     pub fn decide(&mut self, intent: Intent) -> Receipt {
         let (tenant, by, reason) = (tenant(), "admin".to_owned(), String::new());
         self.apply(Action::Decide(Decision { tenant, by, reason, intent })).receipt
+    }
+
+    /// Runs a hunt that hits this many indicators at a site, and returns its ID.
+    pub fn hunt(&mut self, name: &str, hits: u32, is_lookup: bool) -> u64 {
+        let (hunt, options) =
+            (self.state.applied() + 1, Options { is_lookup, ..Options::default() });
+        self.decide(Intent::StartSearch(NewSearch { options, list: "example".into() }));
+        let hit = |number| IndicatorHit {
+            indicator: format!("h{number}.example"),
+            site: site(name),
+            count: 1,
+            period: Spell { from: self.now, to: self.now, evidence: Default::default() },
+            devices: Vec::new(),
+            has_more_devices: false,
+        };
+        let report =
+            SearchReport { hunt, hits: (0..hits).map(hit).collect(), ..Default::default() };
+        assert_eq!(self.decide(Intent::ReportSearch(report)), Receipt::Accepted);
+        hunt
     }
 
     /// Writes audit entries without a command for each.

@@ -71,3 +71,11 @@ fn a_sensors_counters_and_interfaces_are_bounded() {
     }
     assert_eq!((known.interfaces.len(), known.interface("one more")), (INTERFACES_MAX, u16::MAX));
 }
+
+#[test]
+fn hits_past_the_limit_are_flagged_and_still_raise_findings() {
+    let mut fleet = Fleet::at(&["east"]);
+    let id = fleet.hunt("east", 21, false);
+    let hunt = fleet.state.search(&tenant(), id).unwrap();
+    assert_eq!((hunt.hit_count, hunt.is_truncated, fleet.findings().len()), (16, true, 21));
+}
