@@ -193,6 +193,8 @@ impl Ward {
         let is_command = |argument: &std::ffi::OsString| argument == "run" || argument == "replay";
         let role = std::env::args_os().skip(1).take_while(|argument| !is_command(argument));
         let child = Command::new("/proc/self/exe")
+            // `wardmesh` can take its role from the name that it was called by.
+            .arg0(std::env::args_os().next().unwrap_or_default())
             .args(role)
             .arg(COMMAND)
             .env_clear()

@@ -30,6 +30,7 @@ mod netflow;
 mod no_patient;
 mod packs;
 mod ports;
+mod program_name;
 mod restart;
 mod restore;
 mod rollups;
