@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::every_node_answers::{PLAIN, routes};
-use crate::harness::{NODES, World, scenario};
+use crate::harness::{NODES, World, scenario, wait_until};
 
 const CANARY: &[u8] = b"CANARY";
 
@@ -26,9 +26,14 @@ fn holds_canary(path: &Path) -> bool {
         || DISGUISED.iter().any(|word| holds(word))
 }
 
+/// Waits out a 503, which a node answers during an election.
 fn body(world: &World, node: usize, path: &str) -> String {
     let url = format!("http://{}{path}", world.mesh.nodes()[node].http_address);
-    ureq::get(&url).call().unwrap().body_mut().read_to_string().unwrap()
+    let mut answer = None;
+    wait_until(&format!("{path} of node {node} is available"), || {
+        !matches!(answer.insert(ureq::get(&url).call()), Err(ureq::Error::StatusCode(503)))
+    });
+    answer.unwrap().unwrap().body_mut().read_to_string().unwrap()
 }
 
 /// Security checklist C19.
