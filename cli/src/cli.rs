@@ -9,9 +9,10 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::access::note;
 use crate::commands::{
-    advisories, audit, certs, cluster, credentials, debug, devices, doctor, events, exposures,
-    findings, flows, hunts, manual, networks, packs, policies, risks, sensors, sinks, sites,
-    snapshot, status, suppressions, tokens, top,
+    advisories, audit, certs, cluster, contacts, credentials, debug, detection, devices, doctor,
+    drills, events, exposures, findings, flows, guides, hunts, manual, networks, packs, patches,
+    policies, recalls, remote_access, report, risks, sboms, sensors, sinks, sites, snapshot,
+    status, suppressions, tokens, top,
 };
 #[cfg(feature = "sensor")]
 use crate::commands::{analyze, demo, serve};
@@ -53,27 +54,27 @@ enum Top {
     #[cfg(feature = "sensor")]
     Serve(serve::Args),
     /// Propose, verify and export virtual patches for vulnerable devices
-    Patches(crate::commands::patches::Args),
+    Patches(patches::Args),
     /// Manage site networks, find blind spots and import ARP or lease tables
     Networks(networks::Args),
     /// Set the learning period and authorise scanners and servers
-    Detection(crate::commands::detection::Args),
+    Detection(detection::Args),
     /// Attach SBOMs and VEX to models, so that components are matched too
     #[command(alias = "sbom")]
-    Sboms(crate::commands::sboms::Args),
+    Sboms(sboms::Args),
     /// Import FDA recalls and find the equipment that they name
-    Recalls(crate::commands::recalls::Args),
+    Recalls(recalls::Args),
     /// List remote sessions of medical devices and approve vendors' access
-    RemoteAccess(crate::commands::remote_access::Args),
+    RemoteAccess(remote_access::Args),
     /// Write a printable security posture report as one HTML file
-    Report(crate::commands::report::Args),
+    Report(report::Args),
     /// Show response cards for security, biomedical, network and clinical staff
-    Guides(crate::commands::guides::Args),
+    Guides(guides::Args),
     /// Manage the site contacts that response cards show
-    Contacts(crate::commands::contacts::Args),
+    Contacts(contacts::Args),
     /// Practise incident response in timed exercises with a debrief
     #[command(alias = "drill")]
-    Drills(crate::commands::drills::Args),
+    Drills(drills::Args),
     /// Send findings to webhooks, chat, e-mail, a SIEM or Alertmanager
     Sinks(sinks::Args),
     /// Rank devices by risk, with the reasons and what to do
@@ -243,32 +244,32 @@ pub fn run() -> ExitCode {
         #[cfg(feature = "sensor")]
         Top::Serve(args) => return exit(serve::run(args)).into(),
         Top::Detection(args) => {
-            return exit(printed(|out| crate::commands::detection::run(&args, out))).into();
+            return exit(printed(|out| detection::run(&args, out))).into();
         }
         Top::Patches(args) => {
-            return exit(printed(|out| crate::commands::patches::run(&args, out))).into();
+            return exit(printed(|out| patches::run(&args, out))).into();
         }
         Top::Networks(args) => return exit(printed(|out| networks::run(&args, out))).into(),
         Top::Sboms(args) => {
-            return exit(printed(|out| crate::commands::sboms::run(&args, out))).into();
+            return exit(printed(|out| sboms::run(&args, out))).into();
         }
         Top::Recalls(args) => {
-            return exit(printed(|out| crate::commands::recalls::run(&args, out))).into();
+            return exit(printed(|out| recalls::run(&args, out))).into();
         }
         Top::RemoteAccess(args) => {
-            return exit(printed(|out| crate::commands::remote_access::run(&args, out))).into();
+            return exit(printed(|out| remote_access::run(&args, out))).into();
         }
         Top::Report(args) => {
-            return exit(printed(|out| crate::commands::report::run(&args, out))).into();
+            return exit(printed(|out| report::run(&args, out))).into();
         }
         Top::Guides(args) => {
-            return exit(printed(|out| crate::commands::guides::run(&args, out))).into();
+            return exit(printed(|out| guides::run(&args, out))).into();
         }
         Top::Contacts(args) => {
-            return exit(printed(|out| crate::commands::contacts::run(&args, out))).into();
+            return exit(printed(|out| contacts::run(&args, out))).into();
         }
         Top::Drills(args) => {
-            return exit(printed(|out| crate::commands::drills::run(&args, out))).into();
+            return exit(printed(|out| drills::run(&args, out))).into();
         }
         Top::Sinks(args) => return exit(printed(|out| sinks::run(&args, out))).into(),
         Top::Risks(args) => return exit(printed(|out| risks::run(&args, out))).into(),

@@ -12,7 +12,7 @@
 //! A protocol is a [`Dissector`](dissect::Dissector), listed in [`DISSECTORS`](dissect::DISSECTORS):
 //!
 //! ```
-//! use wardmesh_sensor::dissect::{DISSECTORS, Dissector, Observations, Payload, Probe, Progress};
+//! use wardmesh_sensor::dissect::{DISSECTORS, Dissector, Observation, Observations, Payload, Probe, Progress};
 //!
 //! struct Greeting;
 //!
@@ -26,7 +26,9 @@
 //!     }
 //!
 //!     fn dissect(&self, _payload: &Payload<'_>, found: &mut Observations) -> Progress {
-//!         found.say("greeting.version", "1");
+//!         let mut observation = Observation::default();
+//!         observation.say("greeting.version", "1");
+//!         found.0.push(observation);
 //!         Progress::REST
 //!     }
 //! }

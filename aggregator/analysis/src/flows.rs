@@ -97,6 +97,7 @@ impl Totals {
         Self { step, by_size, after, totals: BTreeMap::new() }
     }
 
+    #[allow(clippy::len_without_is_empty, reason = "only the size is asked for")]
     pub fn len(&self) -> usize {
         self.totals.len()
     }

@@ -1,7 +1,7 @@
 //! What must hold, one file each; the numbers are those of the design of reliability.
 //!
 //! Not here: I13, that no answer tells one tenant of another, since nothing in the simulation answers
-//! tenants; the tests of `http/` have it.
+//! tenants; the tests of `wardmesh-api` have it.
 
 use crate::judge::Fact;
 

@@ -1,4 +1,4 @@
-//! Dispositions for a model, a CMMS entry or the devices of a virtual patch. `treatments` has those for one device.
+//! Dispositions for a model, a CMMS entry or the devices of a virtual patch. `device_dispositions` has those for one device.
 
 use wardmesh_common::id::{DeviceId, MintedId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;

@@ -1,6 +1,6 @@
 //! Segmentation policies of apply version 2: their revisions, and their rollout at each site.
 //!
-//! `apply` stores them and guards the order simulate, approve, confirm. `analysis::segmentation` evaluates them.
+//! `apply` stores them and guards the order simulate, approve, confirm. `wardmesh_analysis::segmentation` evaluates them.
 
 #[allow(missing_docs)]
 mod change;
