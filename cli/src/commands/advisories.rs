@@ -1,4 +1,4 @@
-//! `wardmesh advisories`: what makers and agencies publish about the security of their products.
+//! `wardmesh advisories`: imports, updates and lists vulnerability advisories.
 
 pub mod files;
 #[cfg(test)]

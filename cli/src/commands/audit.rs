@@ -1,4 +1,4 @@
-//! `wardmesh audit`: who changed what, when, from where and why, who was refused, and whether that is all of it.
+//! `wardmesh audit`: lists and verifies the audit log of changes and denied requests.
 
 use std::io::Write;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! `wardmesh certs`: the authorities that a cluster begins with, and the certificate of its API.
+//! `wardmesh certs`: creates a cluster's certificate authorities and its API certificate.
 
 use std::io::Write;
 use std::net::IpAddr;

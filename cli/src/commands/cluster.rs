@@ -1,4 +1,4 @@
-//! `wardmesh cluster`: the nodes and their agreement.
+//! `wardmesh cluster`: initialises, inspects and upgrades the cluster.
 
 use std::io::Write;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! `wardmesh credentials` and `wardmesh whoami`: who may ask the cluster, and as whom one does.
+//! `wardmesh credentials` and `wardmesh whoami`: API tokens, and the caller's identity.
 
 use std::io::{self, IsTerminal, Write};
 

@@ -1,5 +1,4 @@
-//! `wardmesh debug bundle`: what somebody needs who looks into a cluster from afar, in one file. It has counts
-//! of devices and findings and none of them, and no secret of a configuration.
+//! `wardmesh debug bundle`: a support bundle. It has counts of devices and findings, but not their data, and no secrets.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

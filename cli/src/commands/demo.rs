@@ -1,7 +1,6 @@
-//! `wardmesh demo`: a small hospital group on this machine, from captures to an agreed inventory.
+//! `wardmesh demo`: a simulated hospital group on this machine, with real nodes, sensors and certificates.
 //!
-//! Real nodes, real sensors, real certificates; only the hospital is made up. Nothing is left behind
-//! without `--keep`, however it ends.
+//! Without `--keep` it leaves nothing behind, however it ends.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

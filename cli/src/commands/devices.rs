@@ -1,4 +1,4 @@
-//! `wardmesh devices`: what is on the network, and why we believe it.
+//! `wardmesh devices`: the inventory and its evidence.
 
 use std::io::Write;
 

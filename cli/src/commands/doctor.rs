@@ -1,7 +1,6 @@
-//! `wardmesh doctor`: asks every node and looks at this machine; says what is wrong with a cluster, and the
-//! way out. It changes nothing.
+//! `wardmesh doctor`: checks every node and this machine, and suggests fixes. It changes nothing.
 //!
-//! Asking and judging are apart: what an answer means is a pure function.
+//! The checks are pure functions of the collected answers.
 
 use std::io::Write;
 

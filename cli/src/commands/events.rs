@@ -1,4 +1,4 @@
-//! `wardmesh events`: what the sensors saw, in log order.
+//! `wardmesh events`: sensor events in log order.
 
 use std::io::Write;
 

@@ -1,4 +1,4 @@
-//! `wardmesh exposures`: which devices the advisories mean.
+//! `wardmesh exposures`: the devices that advisories match.
 
 mod set;
 

@@ -1,4 +1,4 @@
-//! `wardmesh findings`: what the rules raised.
+//! `wardmesh findings`: lists, shows and triages findings.
 
 use std::io::{IsTerminal, Write};
 

@@ -1,4 +1,4 @@
-//! `wardmesh flows`: who spoke to whom over what, by hour or day.
+//! `wardmesh flows`: traffic by device, peer and service, for each hour or day.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::HashMap;

@@ -1,4 +1,4 @@
-//! `wardmesh hunts`: signs of an attack, looked for in all that was seen.
+//! `wardmesh hunts`: searches the event history for indicators of compromise.
 
 use std::io::Write;
 

@@ -1,4 +1,4 @@
-//! `wardmesh completions` and `man`: what the commands say of themselves, for shells and for `man`.
+//! `wardmesh completions` and `man`: shell completions and manual pages, generated from the commands' help.
 
 use std::io::Write;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! `wardmesh pack`: the open fingerprints that devices are recognised by.
+//! `wardmesh pack`: fingerprint packs and the OUI registry.
 
 use std::io::Write;
 use std::path::PathBuf;

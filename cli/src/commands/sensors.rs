@@ -1,4 +1,4 @@
-//! `wardmesh sensors`: the capture agents and their admission.
+//! `wardmesh sensors`: lists, enrols, quarantines and revokes sensors.
 
 use std::io::{self, IsTerminal, Write};
 

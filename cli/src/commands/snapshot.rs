@@ -1,4 +1,4 @@
-//! `wardmesh snapshot`: backups of all that the nodes agree on, and a new cluster from one.
+//! `wardmesh snapshot`: backs up the replicated state, and restores a cluster from it.
 
 use std::fs::File;
 use std::io::{Seek, Write};

@@ -1,5 +1,4 @@
-//! `wardmesh status`: one screen over everything. What one part cannot say is named; the other parts
-//! are shown still.
+//! `wardmesh status`: a one-screen summary. A part that cannot be read is named, and the others are still shown.
 
 use std::collections::BTreeMap;
 use std::io::Write;

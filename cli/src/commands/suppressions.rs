@@ -1,4 +1,4 @@
-//! `wardmesh suppressions`: findings that are not to be seen for a while.
+//! `wardmesh suppressions`: hides findings until an expiry time.
 
 use std::io::Write;
 

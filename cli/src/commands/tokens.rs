@@ -1,4 +1,4 @@
-//! `wardmesh token`: what lets machines in as sensors.
+//! `wardmesh token`: sensor enrolment tokens.
 
 use std::io::Write;
 

@@ -1,5 +1,4 @@
-//! `wardmesh top`: a screen that refreshes: what comes in, how far behind the members are, which sites are
-//! silent. Plain text, so that it works on every terminal and in a file.
+//! `wardmesh top`: event rates, replication lag and silent sites, refreshed as plain text for any terminal or file.
 
 use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};

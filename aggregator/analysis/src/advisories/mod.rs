@@ -1,5 +1,10 @@
 //! Reads advisories, and the vendor names, product names and version ranges that they give as free text.
 //!
+//! ```text
+//! CSAF file ─► csaf ─► Publication ─► intent
+//! stored text ─► company, name, range ─► exposures
+//! ```
+//!
 //! `wardmesh_common::advisory` is the reader that wrote the rows of apply version 1.
 
 pub(crate) mod company;

@@ -1,4 +1,9 @@
 //! CMMS inventories: parsing an export, matching its rows to devices and comparing the two.
+//!
+//! ```text
+//! file ─► columns ─► list ─► matching ─► import ─► intents
+//! stored entries + new devices ─► join ─► intents
+//! ```
 
 mod columns;
 pub mod differences;

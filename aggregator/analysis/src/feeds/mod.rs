@@ -1,4 +1,9 @@
 //! The KEV catalogue and EPSS scores: reading their files, and judging the age of feeds.
+//!
+//! ```text
+//! file ─► kev or epss ─► command
+//! stored version ─► freshness
+//! ```
 
 mod epss;
 #[doc(hidden)]

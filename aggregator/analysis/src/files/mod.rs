@@ -1,5 +1,9 @@
 //! The reader behind every import: text in any usual encoding, JSON, CSV and Excel workbooks.
 //!
+//! ```text
+//! bytes ─► encoding or workbook ─► rows ─► header ─► sheet
+//! ```
+//!
 //! Each limit is checked before the memory that it protects is allocated.
 
 mod cells;

@@ -1,4 +1,8 @@
 //! Indicators of compromise (IOCs) from STIX, MISP and text lists.
+//!
+//! ```text
+//! file ─► stix, misp or text ─► IndicatorList ─► matcher
+//! ```
 
 use std::collections::BTreeSet;
 

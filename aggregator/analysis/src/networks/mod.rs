@@ -1,4 +1,8 @@
 //! Readers for network lists and for ARP and lease tables.
+//!
+//! ```text
+//! file ─► list or addresses ─► intent
+//! ```
 
 pub mod addresses;
 mod expiry;

@@ -1,4 +1,8 @@
 //! Remote access sessions of medical devices, and whether a vendor's terms allow them.
+//!
+//! ```text
+//! rollup rows ─► sessions + vendor approvals ─► verdict ─► alert
+//! ```
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;

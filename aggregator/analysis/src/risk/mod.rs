@@ -1,4 +1,8 @@
 //! Scores a device's risk, with the reasons and the remedies. Derived on demand and never stored.
+//!
+//! ```text
+//! device + exposures + findings ─► concerns ─► score ─► remedy, tally
+//! ```
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -1,5 +1,9 @@
 //! Writes a policy as rules for firewalls, switches and intrusion prevention systems.
 //!
+//! ```text
+//! ruleset ─► one module for each format ─► text
+//! ```
+//!
 //! A format that cannot express a rule allows more and says so in the header, or refuses. It never blocks more.
 
 mod aerleon;

@@ -1,5 +1,9 @@
 //! Searches, filters, sorts and counts the devices of one scope, in a dictionary-encoded index.
 //!
+//! ```text
+//! devices ─► index ─► filter ─► order, group or facet
+//! ```
+//!
 //! A filter is evaluated once for each distinct value, so a query reads a few numbers for each device.
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! `/advisories`: what makers and agencies published about the security of products.
+//! `/advisories`: vulnerability advisories from vendors and agencies.
 
 use axum::extract::{Path, State};
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! `/audit`: who changed what, when and why, and who was refused.
+//! `/audit`: the audit log of changes and denied requests.
 
 use axum::extract::State;
 use axum::response::Response;

@@ -1,5 +1,4 @@
-//! `GET /cluster/snapshot`: the asked node's snapshot as a file. It holds everything that the nodes agree
-//! on, the hashes of credentials too.
+//! `GET /cluster/snapshot`: this node's snapshot as a file. It holds the whole replicated state, with the credentials' hashes.
 
 use std::fs::File;
 use std::io;

@@ -1,7 +1,6 @@
-//! `/cluster`: where this node and the others stand, the digest to compare them by, and the founding.
+//! `/cluster`: the status and digest of each node, and the cluster's initialisation.
 //!
-//! Answers with what this node knows by itself unless more is asked for: it is read when things are
-//! broken.
+//! By default the answer is this node's own knowledge, because it is read when the cluster is broken.
 
 use axum::extract::State;
 use axum::http::StatusCode;

@@ -1,4 +1,4 @@
-//! `/credentials` and `/whoami`: who may ask this API, and as whom one does.
+//! `/credentials` and `/whoami`: API tokens, and the caller's identity.
 
 use axum::Json;
 use axum::extract::{Path, State};

@@ -1,4 +1,4 @@
-//! `/devices`: the inventory in the order of discovery, and why it says what it says.
+//! `/devices`: the inventory in the order of discovery, with its evidence.
 
 use std::borrow::Cow;
 use std::hash::BuildHasher;

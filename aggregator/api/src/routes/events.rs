@@ -1,5 +1,4 @@
-//! `/events`: what the sensors saw, in log order, each event once; and one by the id that evidence
-//! names.
+//! `/events`: sensor events in log order, each once, and a single event by the ID that evidence cites.
 
 use axum::extract::{Path, State};
 use axum::response::Response;

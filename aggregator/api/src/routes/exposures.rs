@@ -1,4 +1,4 @@
-//! `/exposures`: which devices the advisories mean, why, how urgent that is, and what people do about it.
+//! `/exposures`: the devices that advisories match, with the reason, priority and disposition.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! `/findings`: what the rules raised, newest first.
+//! `/findings`: findings, newest first.
 
 use std::hash::{BuildHasher, Hasher};
 

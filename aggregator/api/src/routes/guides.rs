@@ -1,4 +1,4 @@
-//! `/guides`: what to do about the findings of a rule.
+//! `/guides`: the response guide of each rule.
 
 use axum::extract::{Path, State};
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! `/cluster/members`: who belongs to the cluster, and who leads. Any node takes a change to the leader.
+//! `/cluster/members`: membership and leadership changes. Any node forwards them to the leader.
 
 use axum::Json;
 use axum::extract::{Path, State};

@@ -1,4 +1,4 @@
-//! `POST /registry/import`: a newer registry of address blocks than the one of the build.
+//! `POST /registry/import`: updates the built-in IEEE OUI registry.
 
 use axum::Json;
 use axum::extract::State;

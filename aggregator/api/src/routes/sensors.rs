@@ -1,4 +1,4 @@
-//! `/sensors`: the capture agents, what each could not see, and how far each has been applied.
+//! `/sensors`: sensors, their capture losses and their applied positions.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;

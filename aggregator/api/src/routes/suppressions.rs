@@ -1,4 +1,4 @@
-//! `/suppressions`: what people do not want to see for a while, and what that hides.
+//! `/suppressions`: temporary suppressions, and the findings that they hide.
 
 use std::borrow::Cow;
 use std::cmp::Reverse;

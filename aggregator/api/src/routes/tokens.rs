@@ -1,4 +1,4 @@
-//! `/enrolment-tokens`: what lets machines in as sensors, without anybody carrying a key to them.
+//! `/enrolment-tokens`: tokens with which sensors enrol and get their certificates.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

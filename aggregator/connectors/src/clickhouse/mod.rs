@@ -1,5 +1,9 @@
 //! Event history in ClickHouse: its tables, and writing and reading their rows. Everything here blocks.
 //!
+//! ```text
+//! events ─► row ─► client ─► ClickHouse ─► read, with coverage ─► events
+//! ```
+//!
 //! A row's key is the event's place in the log, which is the same on every node. Writing a row again is
 //! therefore harmless: merges remove the copy, and readers skip it until then.
 

@@ -1,5 +1,9 @@
 //! Keeps the devices of a state classified.
 //!
+//! ```text
+//! changed devices ─► take ─► run: classify ─► `Classify` intents
+//! ```
+//!
 //! [`Profiler::take`] copies references under the state's lock, [`Work::run`] classifies without the lock, and the
 //! caller commits the actions. One round must end before the next begins.
 

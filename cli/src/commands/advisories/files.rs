@@ -1,4 +1,4 @@
-//! Advisories as files: which there are, and whether they are what was published.
+//! Finds advisory files and verifies their published checksums.
 
 use std::fs;
 use std::path::{Path, PathBuf};

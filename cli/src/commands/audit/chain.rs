@@ -1,4 +1,4 @@
-//! Whether entries of the audit follow each other as they were agreed on: each has the hash of the one before.
+//! Verifies the audit log's hash chain.
 
 use serde_json::{Value, json};
 use wardmesh_aggregator::state::audit::{BEGINNING, Deed};

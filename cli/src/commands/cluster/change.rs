@@ -1,5 +1,4 @@
-//! `wardmesh cluster promote`, `remove`, `replace`, `transfer-leader` and `snapshot`: one member, and who
-//! leads.
+//! `wardmesh cluster promote`, `remove`, `replace`, `transfer-leader` and `snapshot`, which each concern one node.
 
 use std::io::{self, IsTerminal, Write};
 

@@ -1,5 +1,4 @@
-//! `wardmesh cluster add` and `prune`: a cluster grows and shrinks by several members, one after the other.
-//! Both can be run again and again: what is done already is left as it is.
+//! `wardmesh cluster add` and `prune`: add or remove several members in turn. Both are idempotent.
 
 use std::io::Write;
 use std::net::ToSocketAddrs;

@@ -1,4 +1,4 @@
-//! What the demo found, asked over HTTP like anybody would.
+//! Reads the demo's results through the HTTP API.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;

@@ -1,4 +1,4 @@
-//! What people say of a device, as flags.
+//! The flags that set a device's manual labels.
 
 use clap::{ArgGroup, Args};
 use serde_json::Value;

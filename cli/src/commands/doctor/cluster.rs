@@ -1,5 +1,4 @@
-//! What the members say of each other: who leads, who is heard, who is behind, whose clock or version
-//! differs.
+//! Checks of the members' reports: leader, reachability, lag, clocks and versions.
 
 use std::collections::BTreeMap;
 

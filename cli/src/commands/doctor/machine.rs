@@ -1,5 +1,4 @@
-//! This machine, where a node runs on it: whether its kernel keeps the packets that come while all cores are
-//! busy.
+//! Checks that the kernel's socket buffers are large enough for a node on this machine.
 
 use std::fs;
 

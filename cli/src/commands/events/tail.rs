@@ -1,4 +1,4 @@
-//! `wardmesh events tail`: asks again and again for what came after the last event that was shown.
+//! `wardmesh events tail`: polls for the events after the last one shown.
 
 use std::io::Write;
 use std::time::{Duration, Instant};

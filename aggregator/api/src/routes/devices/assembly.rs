@@ -1,4 +1,4 @@
-//! `POST /devices/merge` and `/devices/{id}/split`: which devices are one, as people know better.
+//! `POST /devices/merge` and `/devices/{id}/split`: manual merges.
 
 use axum::Json;
 use axum::extract::{Path, State};

@@ -1,4 +1,4 @@
-//! `PATCH /devices/{id}`: what people say of a device, which no observation overwrites.
+//! `PATCH /devices/{id}`: manual labels, which no observation overwrites.
 
 use axum::Json;
 use axum::extract::{Path, State};

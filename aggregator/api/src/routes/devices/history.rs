@@ -1,4 +1,4 @@
-//! `GET /devices/{id}/history`: what became known of a device, who said or decided what, and what was found.
+//! `GET /devices/{id}/history`: a device's evidence, manual changes and findings over time.
 
 use axum::extract::{Path, State};
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! Checks what a user typed: a device's name, or a class.
+//! Validates a device name or a class that a user typed.
 
 use std::collections::BTreeSet;
 

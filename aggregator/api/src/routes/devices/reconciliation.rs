@@ -1,4 +1,4 @@
-//! `GET /devices/reconciliation`: what was seen against what is listed, both ways.
+//! `GET /devices/reconciliation`: compares observed devices with the CMMS inventory, in both directions.
 
 use axum::extract::State;
 use axum::response::Response;

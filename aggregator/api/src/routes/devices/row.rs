@@ -1,4 +1,4 @@
-//! A device as a list shows it: what tells it from others, within a bound of bytes.
+//! A device as a list shows it: its distinguishing fields, within a size limit.
 
 use std::cmp::Reverse;
 use std::net::IpAddr;

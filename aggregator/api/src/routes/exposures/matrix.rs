@@ -1,4 +1,4 @@
-//! `GET /exposures/matrix`: each advisory with the devices that it means, site by site.
+//! `GET /exposures/matrix`: each advisory with its matching devices at each site.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! `PATCH /exposures/{id}`: what people do about a device that an advisory means.
+//! `PATCH /exposures/{id}`: the disposition of one exposure.
 
 use axum::Json;
 use axum::extract::{Path, State};

@@ -1,4 +1,4 @@
-//! `PATCH /findings/{id}`: what people decide about a finding, against the revision that they saw.
+//! `PATCH /findings/{id}`: triages a finding, if it still has the revision that the caller saw.
 
 use axum::Json;
 use axum::extract::{Path, State};

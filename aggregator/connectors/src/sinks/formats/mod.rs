@@ -1,4 +1,8 @@
 //! Pure renderers. Names and titles come from the network, so each format escapes them for its own syntax.
+//!
+//! ```text
+//! messages ─► render ─► the text that a transport sends
+//! ```
 
 use serde_json::{Value, json};
 use wardmesh_domain::state::sinks::Format;

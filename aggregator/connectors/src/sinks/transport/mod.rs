@@ -1,4 +1,8 @@
 //! Blocking clients for the types of sinks. No error contains a URL, a secret or a receiver's text.
+//!
+//! ```text
+//! batch of messages ─► Sender ─► http, syslog or email
+//! ```
 
 use std::time::Duration;
 

@@ -1,5 +1,9 @@
 //! Segmentation policies of apply version 2: their revisions, and their rollout at each site.
 //!
+//! ```text
+//! definition ─► revision ─► simulation ─► rollout at each site
+//! ```
+//!
 //! `apply` stores them and guards the order simulate, approve, confirm. `wardmesh_analysis::segmentation` evaluates them.
 
 #[allow(missing_docs)]
