@@ -189,6 +189,27 @@ fn one_command_serves_a_private_inventory_that_survives_a_kill() {
 }
 
 #[test]
+fn a_backup_restores_into_the_nodes_folder_and_is_refused_beside_it() {
+    let machine = Machine::new();
+    let expected = machine.expected_events();
+    let server = machine.serve(REPLAY);
+    server.await_events(expected);
+    server.ask("snapshot save backup.snapshot");
+    server.stop();
+
+    for (restored, served) in [("one", "one"), ("two/node", "two")] {
+        machine.run(&format!("snapshot restore backup.snapshot --data {restored}"), 0);
+        let errors = machine.run(&format!("serve --listen 127.0.0.1:0 --data {served}"), 1);
+        assert!(errors.contains(&format!("{served}/node/data")), "{errors}");
+    }
+    fs::rename(machine.path("data/node/data"), machine.path("aside")).unwrap();
+    machine.run("snapshot restore backup.snapshot --data data/node/data", 0);
+    let server = machine.serve("--listen 127.0.0.1:0");
+    server.await_events(expected);
+    server.stop();
+}
+
+#[test]
 fn an_interrupted_first_start_and_replay_resume_without_duplicates() {
     let machine = Machine::new();
     scenario("a", 100, 20, 2).write(&machine.path("ward.pcap")).unwrap();

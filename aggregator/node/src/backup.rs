@@ -285,8 +285,9 @@ fn restore_archive(backup: &ArchiveBackup, index: u64, store: &Path) -> io::Resu
     File::open(store)?.sync_all()
 }
 
-/// The backup that was laid on a volume, and the id of the cluster that is to begin with it.
-fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
+/// The restored backup that waits in a data directory, and the ID of the cluster that it will bootstrap.
+#[doc(hidden)]
+pub fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
     let entries = match fs::read_dir(data) {
         Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(None),
         entries => entries?,

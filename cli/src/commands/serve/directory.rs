@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use rustix::fs::Mode;
 use serde::Serialize;
+use wardmesh_aggregator::backup;
 
 use crate::commands::certs;
 
@@ -45,6 +46,16 @@ impl Directory {
         let lock = lock(&root, LOCK_TIMEOUT)?;
         let lock = lock
             .with_context(|| format!("{} is in use by another 'wardmesh serve'", root.display()))?;
+        for folder in [root.clone(), root.join("node")] {
+            if let Some((file, _)) = backup::restored(&folder)? {
+                anyhow::bail!(
+                    "{} is a restored backup that 'wardmesh serve' would ignore; delete it and \
+                     restore with --data {} (see docs/operations.md#restore)",
+                    file.display(),
+                    root.join(NODE_DATA).display()
+                );
+            }
+        }
         let is_occupied = ["node", SENSOR, "raft"].iter().any(|name| root.join(name).exists());
         anyhow::ensure!(
             !is_occupied || root.join(SETTINGS).exists(),
