@@ -16,6 +16,7 @@ use prometheus_client::registry::Registry;
 use wardmesh_common::space::Room;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::message::{Outcome, Reason};
+use wardmesh_domain::state::command::newest_version;
 
 mod history;
 
@@ -105,6 +106,7 @@ pub struct Metrics {
     found: Mutex<BTreeMap<FindingLabels, u64>>,
     requests: Family<AnswerLabels, Histogram, fn() -> Histogram>,
     trust_loopback: Gauge<u64, AtomicU64>,
+    apply_version: Gauge<u64, AtomicU64>,
     digest_peers: Gauge<u64, AtomicU64>,
     digest_mismatches: Gauge<u64, AtomicU64>,
     #[doc(hidden)]
@@ -243,6 +245,7 @@ impl Metrics {
             found: Mutex::default(),
             requests: Family::new_with_constructor(|| Histogram::new(DURATIONS)),
             trust_loopback: Gauge::default(),
+            apply_version: Gauge::default(),
             digest_peers: Gauge::default(),
             digest_mismatches: Gauge::default(),
             history: history::HistoryMetrics::default(),
@@ -281,6 +284,12 @@ impl Metrics {
         registry.register("findings_unacknowledged", help, this.findings.clone());
         // A rise from none is seen by alerts; and what has no values is not told.
         this.findings(&BTreeMap::from([(("campaign", "critical"), 0)]));
+        let help = "The cluster's apply version; 0 before it is initialised";
+        registry.register("apply_version", help, this.apply_version.clone());
+        let supported = Gauge::<u64, AtomicU64>::default();
+        supported.set(newest_version().into());
+        let help = "The newest apply version that this build supports";
+        registry.register("apply_version_supported", help, supported);
         let help = "Members whose state digest has been compared with this node's";
         registry.register("state_digest_peers", help, this.digest_peers.clone());
         let help = "Members whose state digest differed from this node's when last compared";
@@ -295,6 +304,12 @@ impl Metrics {
     pub fn compared_digests(&self, peers: usize, mismatches: usize) {
         self.digest_peers.set(peers as u64);
         self.digest_mismatches.set(mismatches as u64);
+    }
+
+    /// Records the cluster's apply version.
+    #[doc(hidden)]
+    pub fn set_apply_version(&self, version: u16) {
+        self.apply_version.set(version.into());
     }
 
     /// Records that `http.trust_loopback` is on.

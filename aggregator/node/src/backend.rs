@@ -297,6 +297,7 @@ impl Backend for NodeBackend {
         gauges.udp_errors.set(receive_buffer_errors().unwrap_or_default());
         gauges.store_bytes.set(self.replica.store().archive().bytes());
         let state = self.replica.state();
+        self.metrics.set_apply_version(state.apply_version());
         gauges.devices.set(state.device_count() as u64);
         let (untaken, open) = state.open_findings();
         gauges.findings_open.set(open);

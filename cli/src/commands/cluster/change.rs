@@ -4,8 +4,9 @@ use std::io::{self, IsTerminal, Write};
 
 use clap::Subcommand;
 use serde_json::{Value, json};
+use wardmesh_aggregator::state::command::newest_version;
 
-use crate::access::{Access, confirm};
+use crate::access::{Access, confirm, note};
 use crate::failure::Failure;
 use crate::output;
 
@@ -100,10 +101,24 @@ pub(super) fn run(access: &Access, change: &Change, out: &mut dyn Write) -> Resu
             (client.post("/api/v1/cluster/transfer-leader", &body)?, "")
         }
         Change::Snapshot => (client.post("/api/v1/cluster/snapshot", &json!({}))?, ""),
-        Change::Upgrade => (client.post("/api/v1/cluster/upgrade", &json!({}))?, ""),
+        Change::Upgrade => {
+            let answer = client.post("/api/v1/cluster/upgrade", &json!({}))?;
+            older_node_warning(&answer).iter().for_each(|warning| note(warning));
+            (answer, "")
+        }
     };
     output::thing(&answer, access.output, out)?;
     caught_up(&answer, wanted)
+}
+
+/// A node of an older build reports success once the cluster is at that build's newest version.
+fn older_node_warning(answer: &Value) -> Option<String> {
+    let newest = u64::from(newest_version());
+    let reached = answer["apply_version"].as_u64().filter(|reached| *reached < newest)?;
+    Some(format!(
+        "warning: the cluster is at apply version {reached}, not {newest}, because the node that answered \
+         runs an older build; update and restart every node, then repeat this command"
+    ))
 }
 
 /// Has the id typed again, unless `--yes` was given.
@@ -146,6 +161,14 @@ mod tests {
         let mut out = Vec::new();
         ask.run(&mut out)?;
         Ok(String::from_utf8(out).unwrap())
+    }
+
+    #[test]
+    fn an_upgrade_that_stops_at_an_older_version_warns() {
+        let warning =
+            |version: u16| older_node_warning(&json!({"apply_version": version, "was": 2}));
+        assert!(warning(2).unwrap().contains("at apply version 2, not "));
+        assert_eq!((warning(newest_version()), warning(newest_version() + 1)), (None, None));
     }
 
     #[test]

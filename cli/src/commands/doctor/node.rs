@@ -1,4 +1,4 @@
-//! Checks of one node's metrics: free disk space, certificate expiry, state digests and loopback trust.
+//! Checks of one node's metrics: free disk space, certificate expiry, state digests, the apply version and loopback trust.
 
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
@@ -30,6 +30,14 @@ pub(super) fn judge(name: &str, metrics: &str, say: Say<'_>) {
         && peers > 0.0
     {
         say(digest(peers as u64, mismatches as u64).of(name));
+    }
+    if let (Some(current), Some(supported)) =
+        (one("wardmesh_apply_version"), one("wardmesh_apply_version_supported"))
+        && (1.0..supported).contains(&current)
+    {
+        let says = format!("the cluster is at {current} and this node supports {supported}");
+        let fix = "when all nodes run this build, run 'wardmesh cluster upgrade', which rules out a rollback";
+        say(Finding::doubtful("apply version", says, fix).of(name));
     }
     if one("wardmesh_http_trust_loopback").is_some_and(|value| value > 0.0) {
         let says = "requests from its host, also through a local reverse proxy, are administrators without a token";
@@ -96,6 +104,21 @@ fn certificate(until: i64, now: Timestamp) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_pending_upgrade_is_reported() {
+        for (current, expected) in [(0, 0), (1, 1), (2, 1), (3, 0)] {
+            let metrics =
+                format!("wardmesh_apply_version_supported 3\nwardmesh_apply_version {current}\n");
+            let mut lines = Vec::new();
+            judge("agg-1", &metrics, &mut |finding| lines.push(finding.to_string()));
+            let says = format!(
+                "! apply version agg-1: the cluster is at {current} and this node supports 3"
+            );
+            assert_eq!(lines.len(), expected, "{lines:?}");
+            assert!(lines.iter().all(|line| line.starts_with(&says)), "{lines:?}");
+        }
+    }
 
     #[test]
     fn a_nodes_own_figures_are_read_and_judged() {
