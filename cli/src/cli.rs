@@ -155,7 +155,7 @@ pub enum Ask {
     Hunts(hunts::Args),
     /// Learn, simulate, approve and export segmentation policies
     Policies(policies::Args),
-    /// Test fingerprint packs and update the IEEE OUI registry
+    /// Test and import fingerprint packs, and update the IEEE OUI registry
     Pack(packs::Args),
     /// Summarise network flows by device, peer and service
     Flows(flows::Args),
