@@ -1,6 +1,6 @@
 //! Backups: a snapshot that was carried away is read, checked, and made the beginning of a new cluster.
 //!
-//! Only a node knows its id and its addresses. So [`restore`] merely lays the file on the volume, and the
+//! Only a node knows its id and its addresses. So [`restore()`] merely lays the file on the volume, and the
 //! node's next start takes it up; until then nothing has changed, and a try that is cut short is begun anew.
 
 use std::fs::{self, File, OpenOptions};
@@ -199,7 +199,7 @@ pub fn restore(file: &Path, data: &Path) -> io::Result<(Contents, ClusterId)> {
     restore_with_archive(file, data, None)
 }
 
-/// Like [`restore`], with the events from a folder of archive backups. Blocking.
+/// Like [`restore()`], with the events from a folder of archive backups. Blocking.
 ///
 /// # Errors
 /// Also those of [`open_archive`], and damage in any file that is needed.

@@ -143,7 +143,7 @@ fn text(value: Option<impl ToString>) -> Text<'static> {
     value.map(|value| value.to_string()).unwrap_or_default().into()
 }
 
-/// Reads the [`CONTENT`] of one row.
+/// Reads the `CONTENT` of one row.
 pub fn decode(input: &mut &[u8]) -> Option<StoredEvent> {
     let row = Content::read(input)?;
     let (mac, ip) = (optional::<MacAddress>, optional::<IpAddr>);
