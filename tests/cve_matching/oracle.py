@@ -4,6 +4,7 @@ import re
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
+import aliases
 import names
 import ranges
 import versions
@@ -13,7 +14,7 @@ from records import Statement, split_of
 Pair = tuple[str, str]  # asset tag and CVE
 
 # Releases that share their updates with one of another name, and a part of that name.
-SAME_WINDOWS = {"windows_server_2003_r2": "2003", "windows_11_22h3": "23h2"}
+SAME_WINDOWS = {"windows_server_2003_r2": "2003"}
 
 
 @dataclass
@@ -44,6 +45,8 @@ def verdicts(item: Installed, statements: list[Statement]) -> set[ranges.Verdict
 
 def may_be(item: Installed, other: Statement, *, free_text: bool) -> bool:
     """Whether a statement under another name may be about the installed product."""
+    if aliases.related(names.identity(item.vendor, item.product), other.identity):
+        return True
     ours, theirs = names.product_words(item.vendor, item.product), names.product_words(other.vendor, other.product)
     if names.is_windows(item.vendor, item.product):
         family = other.product in ("windows", "windows_10", "windows_11", "windows_nt", "windows_server")
@@ -80,7 +83,8 @@ class Oracle:
     def about(self, item: Installed) -> list[Statement]:
         if item.kind == "package":
             return self.named[item.vendor, item.product]
-        return self.identical[names.identity(item.vendor, item.product)]
+        known_as = aliases.all_names(names.identity(item.vendor, item.product))
+        return [s for name in known_as for s in self.identical.get(name, [])]
 
     def upstream_cves(self, item: Installed) -> set[str]:
         """CVEs of a package in any release, and those of its upstream project that may cover its version."""

@@ -1,0 +1,200 @@
+"""Model-labelled relations between the records' names, written as `names.identity` gives them.
+
+Only the oracle uses them, so they do not change the fleet. Sibling models, long-diverged forks, and a product
+and a library inside it count as different products.
+"""
+
+import re
+from functools import cache
+
+# One product with one version numbering: the name that stands for it, and its other names.
+SAME = {
+    "adobe:acrobatreaderdc": "adobe:acrobatreader",
+    "apache:log4j": "apache:log4j2",
+    "apple:macos": "apple:macosx",
+    "avaya:auracommunicationmanager": "avaya:communicationmanager",
+    "avaya:aurasipenablementservices": "avaya:convergedcommunicationsserver",
+    "bd:alaris8015pcu": "bd:alarispointofcareunitpcumodel8015",
+    "bd:guardrailscqireporter": "bd:cqireporter",
+    "blackberry:qnxneutrinortos": "blackberry:qnxneutrinorealtimeoperatingsystem qnx:qnx qnx:rtos",
+    "broadcom:fabricoperatingsystem": "broadcom:brocadefabricoperatingsystem netapp:brocadefabricoperatingsystem",
+    "broadcom:sannav": "netapp:brocadesannavigator",
+    "canonical:ubuntulinux": "ubuntu:linux",
+    "cisco:contactcentermanagementportal": "cisco:unifiedcontactcentermanagementportal",
+    "cisco:css11000contentservicesswitch": "cisco:contentservicesswitch11000",
+    "cisco:cxcloudagent": "cisco:customerexperiencecloudagent",
+    "cisco:datacenternetworkmanager": "cisco:networkdashboardfabriccontroller",
+    "cisco:firewallservicesmodule": "cisco:fwsm",
+    "cisco:iosxe": "cisco:iosxesoftware cisco:iosxe32ja cisco:iosxe33sg cisco:iosxe33xo cisco:iosxe34sg",
+    "cisco:iosxesdwan": "cisco:iosxecatalystsdwan",
+    "cisco:nexusinsights": "cisco:networkinsightsfordatacenter",
+    "cisco:pixfirewall": "cisco:pixfirewallsoftware",
+    "cisco:ucscentral": "cisco:ucscentralsoftware",
+    "cisco:unifiedcommunicationsmanager": "cisco:callmanager",
+    "cisco:unifiedcommunicationsmanagerimandpresenceservice": "cisco:unifiedcommunicationsmanagerimpresenceservice",
+    "cursor:cursor": "getcursor:cursor",
+    "donationblockforpaypal:donationblockforpaypal": ":donationblockforpaypal",
+    "elvaco:cme3100": "elvaco:mbusmeteringgatewaycme3100",
+    "f5:bigipdomainnamesystem": "f5:bigipglobaltrafficmanager",
+    "fedoraproject:fedora": "fedora:core fedoraproject:fedoracore redhat:fedora redhat:fedoracore",
+    "forcepoint:stonegate": "stonesoft:stonegate",
+    "gitea:gitea": "gitea:opensourcegitserver",
+    "hillrom:connexhealthportal": "baxter:connexhealthportal",
+    "hillrom:connexspotmonitor": "baxter:welchallynconnexspotmonitor",
+    "hospira:lifecarepcainfusionsystem": "hospira:lifecarepcainfusion",
+    "hp:virtualcustomeraccesssystem": "hp:remotedeviceaccessvirtualcustomeraccesssystem",
+    "linuxfoundation:yocto": "yoctoproject:yocto",
+    "litespeedtech:litespeedwebserver": "lite:speedtechnologieslitespeedwebserver",
+    "markoni:dfmtransmitter": "markoni:dcompactfmtransmitters",
+    "markoni:dhfmtransmitter": "markoni:dhexciter+amplifiersfmtransmitters",
+    "microsoft:excelviewer": "microsoft:officeexcelviewer",
+    "microsoft:internetexplorer": "microsoft:ie",
+    "microsoft:powerpointviewer": "microsoft:officepowerpointviewer",
+    "microsoft:sharepointserver": "microsoft:sharepointenterpriseserver",
+    "microsoft:skypeforbusiness": "microsoft:lync",
+    "microsoft:visualstudio": "microsoft:visualstudionet",
+    "microsoft:visualstudio2019": "microsoft:visualstudio2017",
+    "microsoft:windows1123h2": "microsoft:windows1122h3",
+    "microsoft:word": "microsoft:officeword",
+    "microsoft:wordviewer": "microsoft:officewordviewer",
+    "mozilla:nss": "mozilla:networksecurityservices",
+    "ncsa:httpd": "illinois:ncsahttpd",
+    "netapp:activeiqunifiedmanager": (
+        "netapp:oncommandunifiedmanager netapp:oncommandunifiedmanagerforclustereddataontap"
+    ),
+    "netapp:affa250": "netapp:a250",
+    "netapp:affa400": "netapp:a400 netapp:fasa400 netapp:fabricattachedstoragea400",
+    "netapp:affa700s": "netapp:a700s",
+    "netapp:fas500f": "netapp:500f netapp:aff500f",
+    "netapp:fas8300": "netapp:8300 netapp:aff8300",
+    "netapp:fas8700": "netapp:8700 netapp:aff8700",
+    "netapp:hcistoragenode": "netapp:hcistoragenodes",
+    "netapp:ontap": "netapp:ontap9",
+    "netapp:ontapantivirusconnector": "netapp:clustereddataontapantivirusconnector",
+    "netapp:ontapselectdeploy": "netapp:ontapselectdeployadministrationutility",
+    "netapp:steelstore": "netapp:steelstorecloudintegratedstorage",
+    "netapp:storagegrid": "netapp:storagegridwebscale",
+    "netapp:storagereplicationadapter": "netapp:storagereplicationadapterforclustereddataontap",
+    "netapp:vasaprovider": "netapp:vasaproviderforclustereddataontap",
+    "netscaler:console": "netsclaer:netscalerconsole",
+    "openbsd:openssh": ":openssh",
+    "opentext:imanager": "microfocus:imanager novell:imanager",
+    "oracle:database": "oracle:databaseserver oracle:oracle8i oracle:oracle9i",
+    "oracle:jdedwardsenterpriseonetools": "jdedwards:enterpriseone",
+    "oracle:mysql": "oracle:mysqlserver",
+    "oracle:solaris": "sun:solaris",
+    "oracle:zfsstorageappliancekit": "oracle:sunzfsstorageappliancekit",
+    "perl:cpanminus": "appcpanminus:appcpanminus",
+    "philips:intellispacepacs": "philips:isitepacs",
+    "philips:vuepacs": "philips:clinicalcollaborationplatform",
+    "quinn:quinn": "quinnrs:quinn",
+    "redhat:enterprisemrg": "redhat:messagingrealtimegrid",
+    "redhat:jbosswebserver": "redhat:jbossenterprisewebserver",
+    "redhat:softwarecollections": "redhat:softwarecollection",
+    "samba:samba": ":samba",
+    "santesoft:dicomviewerpro": "santesoft:santedicomviewerpro",
+    "santesoft:fftimaging": "santesoft:santefftimaging",
+    "siemens:scalancex204rnaeec": "siemens:scalancex204rnaecc",
+    "siemens:simaticnetcp15431": "siemens:cp15431",
+    "siemens:simatics71500": "siemens:s71500",
+    "skysea:clientview": "sky:skyseaclientview",
+    "ssh:tectiaconnectsecure": "ssh:tectiaconnector",
+    "vmware:ariaoperations": "vmware:cloudfoundationoperations vmware:vcfoperations",
+    "vmware:enhancedauthenticationplugin": "vmware:enhancedauthenticationplugineap",
+    "vmware:vcenterserver": "vmware:virtualcenter",
+}
+STANDS_FOR = {other: name for name, others in SAME.items() for other in others.split()}
+
+# A statement about a name on one side may apply to a name on the other: an edition, a family, a repackaging or
+# another numbering. Each side is a pattern for the names that `product` returns.
+RELATED = (
+    ("adobe:acrobat.*", "adobe:acrobat.*"),
+    ("apache:httpserver", r"apache:httpserver20a\d|hp:apachebasedwebserver|hp:securewebserverfortru64"),
+    (r"apache:httpserver20a\d", r"apache:httpserver20a\d"),
+    ("apple:(iosandipados|ipados|iphoneos)", "apple:(iosandipados|ipados|iphoneos)"),
+    ("apple:(macos|macosxserver|osxserver)", "apple:(macos|macosxserver|osxserver)"),
+    ("avaya:auracommunicationmanager", "avaya:s8[1357]00"),
+    ("avaya:modularmessagingmessagestorageserver", "avaya:s3400"),
+    ("avaya:s8100", "avaya:(definityonemediaserver|ip600mediaservers)"),
+    ("avbdiscsoft:daemontoolslite", "discsoft:daemontools"),
+    ("bbraun:spacecom2?", "bbraun:(spacecom2?|spacestation.*|station)"),
+    ("blackberry:qnx(neutrinortos|softwaredev.*)", "blackberry:qnx(osfor.*|softwaredev.*|momentics.*)|qnx:rtp"),
+    ("blackberry:qnxmomentics", "blackberry:qnxmomenticstoolsuite"),
+    ("checkpoint:firewall1", "checkpoint:(vpn1|quantumsecuritygateway)"),
+    ("checkpoint:quantumsecuritymanagement", "checkpoint:(multidomainmanagement|provider1)"),
+    ("cisco:asr1000", r"cisco:asr10(0[1-9]|13).*"),
+    ("cisco:asr1002", "cisco:asr1002fixedrouter"),
+    ("cisco:crossworknetworkautomation", "cisco:crosswork.*"),
+    ("cisco:csssecurecontentaccelerator", "cisco:securecontentaccelerator"),
+    ("cisco:iosxe", "cisco:iosxesdwan"),
+    ("cisco:videosurveillancemanager", "cisco:videosurveillanceoperationsmanager"),
+    ("cisco:(webns|css11000contentservicesswitch)", "cisco:(webns|contentservicesswitch11500)"),
+    ("draeger:xdock", r"draeger:xdock\d+"),
+    ("f5:bigip.*", "f5:bigip.*"),
+    ("f5:bigiq.*", "f5:bigiq.*"),
+    ("f5:nginx", "f5:nginxplus"),
+    ("gehealthcare:apexprotelemetryserver", "gehealthcare:carescapetelemetryservermp100r"),
+    ("gehealthcare:discoveryxr656", "gehealthcare:discoveryxr656g2"),
+    ("hashicorp:vault", "hashicorp:vaultenterprise"),
+    ("hospira:lifecarepcainfusionsystem", "hospira:(lifecarepca[35]|communicationengine)"),
+    ("hp:icewallsso", "hp:icewallssoagentoption"),
+    ("ibm:aix", "ibm:vios"),
+    ("mcafee:webgateway", "mcafee:webgatewaycloudservice"),
+    ("microsoft:office", "microsoft:word"),
+    ("microsoft:servermessageblock", "microsoft:windowssmb"),
+    ("microsoft:siteserver", "microsoft:siteservercommerce"),
+    ("microsoft:skypeforbusiness", "microsoft:lyncbasic"),
+    ("microsoft:visualstudio", "microsoft:visualstudio2019"),
+    ("microsoft:windows2000", "microsoft:windows2000terminalservices"),
+    ("microsoft:windowsserver2003", "microsoft:windowsserver2003r2"),
+    ("mozilla:firefox", "mozilla:firefoxesr"),
+    ("netapp:(aff|fas|fasaff)baseboardmanagementcontroller", r"netapp:(affa|fas|a|c)\d+[fs]?"),
+    ("netapp:activeiqunifiedmanager", "netapp:(activeiqunifiedmanagerfor.*|oncommandunifiedmanagercorepackage)"),
+    ("netapp:(ontap|clustereddataontap)", "netapp:(ontap|dataontap|dataontapedge)"),
+    ("netapp:hcibaseboardmanagementcontroller", r"netapp:h\d+[ces]"),
+    ("netapp:hcicomputenode", r"netapp:h\d+[ce]"),
+    ("netapp:.*hcistoragenode", r"netapp:(h\d+s|.*hcistoragenode)"),
+    ("netapp:ontaptools", "netapp:virtualstorageconsole"),
+    ("openssl:openssl", "ssleay:ssleay"),
+    ("oracle:applicationserver", "oracle:httpserver"),
+    ("oracle:(jdk|jre|openjdk|javasejdkandjre)", "oracle:(jdk|jre|openjdk|jrockit)"),
+    ("oracle:mysql", "mariadb:mariadb"),
+    ("oracle:opus10gethernetswitchfamily", r"oracle:ethernetswitches2\d+"),
+    ("oracle:solaris", "sun:sunos"),
+    ("philips:intellispacecardiovascular", "philips:xcelera"),
+    ("philips:intellivuemp2mp90", r"philips:intellivue[mn]p\d+"),
+    ("philips:smartcontrol", "philips:smartcontrolpremium"),
+    ("redhat:openshiftcontainerplatform", "redhat:openshiftcontainerplatform.+"),
+    ("redhat:openstack", "redhat:openstackforibmpower"),
+    ("redhat:virtualization", "redhat:virtualizationhost"),
+    ("roche:coaguchek", "roche:coaguchek.+"),
+    ("samba:samba", "hp:cifs9000server|sambatng:sambatng"),
+    ("siemens:scalancex204rna", "siemens:scalancex204rnaeec"),
+    ("siemens:simatics71500", "siemens:(simatic|siplus)s71500(t|cpu.*)"),
+    ("siemens:simatics71500cpu15184pndpmfp", "siemens:sipluss71500cpu15184pndpmfp"),
+    ("sophos:unifiedthreatmanagement", "sophos:unifiedthreatmanagementsoftware"),
+    ("ssh:ssh2", "ssh:tectia(client|server)"),
+    ("vmware:esx", "vmware:esxi"),
+    ("vmware:gsxserver", "vmware:server"),
+    ("vmware:identitymanager", "vmware:oneaccess"),
+    ("vmware:openvmtools", "vmware:tools"),
+)
+
+
+def product(identity: str) -> str:
+    return STANDS_FOR.get(identity, identity)
+
+
+def all_names(identity: str) -> list[str]:
+    name = product(identity)
+    return [name, *SAME.get(name, "").split()]
+
+
+@cache
+def relatives(name: str) -> re.Pattern[str]:
+    sides = [theirs for pair in RELATED for ours, theirs in (pair, pair[::-1]) if re.fullmatch(ours, name)]
+    return re.compile("|".join(sides))
+
+
+def related(one: str, other: str) -> bool:
+    return relatives(product(one)).fullmatch(product(other)) is not None
