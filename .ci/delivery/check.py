@@ -40,8 +40,8 @@ def all_sinks(hooks: Hooks, real: Receivers) -> Sinks:
         "tls": (f"syslog --url tls://127.0.0.1:{real.tls}", lambda: real.syslog("tls")),
         "tcp": (f"syslog --url tcp://127.0.0.1:{real.tcp} --format json", lambda: real.syslog("tcp")),
         "udp": (f"syslog --url udp://127.0.0.1:{real.udp} --format ecs {EVERYTHING}", lambda: real.syslog("udp")),
-        "mail": (f"email --url smtp://127.0.0.1:{real.smtp} {mail}", real.mails),
-        "alerts": (f"alertmanager --url http://127.0.0.1:{real.alertmanager}", real.alerts),
+        "mail": (f"email --url {real.mailpit.url} {mail}", real.mailpit.mails),
+        "alerts": (f"alertmanager --url {real.alertmanager.url}", real.alertmanager.alerts),
     }
 
 
@@ -116,7 +116,7 @@ def formats(server: Server, hooks: Hooks, real: Receivers) -> None:
     name = r"bed|4\ src=1.2.3.4"
     server(f"devices label {finding['devices'][0]} --name '{name}'")
     server(f"findings set {finding['id']} --status resolved")
-    until("the alert to resolve", lambda: finding["id"] not in str(real.alerts()))
+    until("the alert to resolve", lambda: finding["id"] not in str(real.alertmanager.alerts()))
     check_cef(until("CEF", lambda: [line for line in real.syslog("tls") if "act=resolved" in line])[0], name)
     check_stix(server(f"findings export {finding['id']}"), {"incident", "infrastructure", "ipv4-addr", "mac-addr"})
 
