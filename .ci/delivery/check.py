@@ -14,12 +14,12 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from product import CLEANUP, LEAK_ADDRESS, WARDMESH, Server, json_lines, leaks, run, spawn, until
+from product import ADVISORY, CLEANUP, LEAK_ADDRESS, RULE, WARDMESH, Server, json_lines, leaks, run, spawn, until
 from receivers import Hooks, Receivers, create_certificates
+from refusals import refusals
+from stalls import stalls
 
-ADVISORY = Path(__file__).resolve().parents[2] / "cli/demo/advisory.json"
 SECRET = "whsec_" + base64.b64encode(os.urandom(32)).decode()
-RULE = "clinical-data-in-clear"
 EVERYTHING = "--topic findings,exposures,audit"
 FINDINGS = 1_000
 OUTAGE_SECONDS = 60
@@ -195,8 +195,8 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
         assert ("north" in str(bundle)) != bool(flag)
 
 
-def main() -> None:
-    scenario = {"formats": formats, "outage": outage}[sys.argv[1]]
+def check(scenario: Callable[[Server, Hooks, Receivers], None]) -> None:
+    """Run a scenario with a new node and new receivers."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, contextlib.chdir(folder), CLEANUP:
         create_certificates()
         server, hooks, real = Server("north"), Hooks(), Receivers(SECRET)
@@ -210,7 +210,12 @@ def main() -> None:
             for log in Path().glob("*.log"):
                 print(f"--- {log}\n{log.read_text()[-1_000:]}")
             raise
-    print("passed")
+    print(f"{scenario.__name__}: passed", flush=True)
+
+
+def main() -> None:
+    for scenario in {"formats": (formats, refusals), "outage": (outage, stalls)}[sys.argv[1]]:
+        check(scenario)
 
 
 if __name__ == "__main__":

@@ -14,11 +14,14 @@ from pathlib import Path
 from typing import Any
 
 WARDMESH = Path(os.environ["WARDMESH_BIN"]).resolve() / "wardmesh"
+ADVISORY = Path(__file__).resolve().parents[2] / "cli/demo/advisory.json"
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("WARDMESH_")}
 TIMEOUT = 240
 CLEANUP = ExitStack()
 # Appears only inside captures.
 LEAK_ADDRESS = "93.184.216.34"
+# The rule of the findings that `leaks` raises.
+RULE = "clinical-data-in-clear"
 
 
 def free_ports() -> Iterator[int]:
