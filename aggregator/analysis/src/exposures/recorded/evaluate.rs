@@ -14,7 +14,6 @@ use crate::exposures::reach::Service;
 use crate::exposures::software::windows::{self, Listed};
 use crate::exposures::software::{Kind, Software, known};
 use crate::exposures::{Advised, Standing};
-use crate::feeds::freshness::year_of;
 
 /// CPE targets that are a platform of the product, and do not make it a plug-in for another one.
 const PLATFORMS: &str = ".net android java linux macos node.js php python ruby unix windows";
@@ -223,12 +222,11 @@ impl<'a> Evaluator<'a> {
                 });
                 let service = known::of_key(&product.key)
                     .and_then(|known| Service::named(known.service.as_ref()?));
-                let year = record.published.map(year_of);
                 let is_newer = self
                     .software
                     .windows
-                    .zip(year)
-                    .is_some_and(|(own, year)| own.is_newer_than(year));
+                    .zip(record.published)
+                    .is_some_and(|(own, published)| own.is_newer_than(published));
                 let found = match configuration.platforms.is_empty() && !is_newer {
                     true => self.finding(
                         record,
@@ -296,11 +294,10 @@ impl<'a> Evaluator<'a> {
         product: &'a Product,
         named: impl Iterator<Item = (u64, &'a Product)>,
     ) -> Finding<'a> {
-        let year = || record.published.map(year_of);
         let listed = named
             .filter_map(|(releases, one)| {
                 let own = self.software.windows.filter(|own| own.may_be(releases))?;
-                Some(own.is_listed(releases, one, year()))
+                Some(own.is_listed(releases, one, record.published))
             })
             .min();
         let (standing, why) = match listed {

@@ -2,10 +2,19 @@
 
 use std::sync::LazyLock;
 
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::records::{Form, Product, Span};
 
 use crate::advisories::scheme::is_unbounded;
 use crate::advisories::words::is_among;
+use crate::feeds::freshness::{iso_date, year_of};
+
+/// A year and a month.
+type Month = (u16, u8);
+
+fn month_of(time: Timestamp) -> Month {
+    (year_of(time), iso_date(time).get(5..7).and_then(|month| month.parse().ok()).unwrap_or(12))
+}
 
 struct Release {
     line: &'static str,
@@ -13,7 +22,7 @@ struct Release {
     /// The NT version.
     nt: &'static str,
     builds: (u32, u32),
-    year: u16,
+    appeared: Month,
 }
 
 const fn release(
@@ -21,65 +30,65 @@ const fn release(
     version: &'static str,
     nt: &'static str,
     builds: (u32, u32),
-    year: u16,
+    appeared: Month,
 ) -> Release {
-    Release { line, version, nt, builds, year }
+    Release { line, version, nt, builds, appeared }
 }
 
 /// The releases of Windows Server between those that are named after a year.
 const CHANNEL: &str = "Server Core";
 
-/// Builds and years as endoflife.date lists them; those before Windows XP are model-labelled.
+/// Builds and years as endoflife.date lists them; the months, and the releases before Windows XP, are model-labelled.
 const RELEASES: [Release; 49] = [
-    release("95", "", "", (0, 0), 1995),
-    release("98", "", "", (0, 0), 1998),
-    release("Me", "", "", (0, 0), 2000),
-    release("CE", "", "", (0, 0), 1996),
-    release("NT", "", "4.0", (1381, 1381), 1993),
-    release("2000", "", "5.0", (2195, 2195), 1999),
-    release("XP", "", "5.1", (2600, 2600), 2001),
-    release("Vista", "", "6.0", (6000, 6003), 2006),
-    release("7", "", "6.1", (7600, 7601), 2009),
-    release("8", "", "6.2", (9200, 9200), 2012),
-    release("8.1", "", "6.3", (9600, 9600), 2013),
-    release("10", "1507", "10.0", (10240, 10240), 2015),
-    release("10", "1511", "10.0", (10586, 10586), 2015),
-    release("10", "1607", "10.0", (14393, 14393), 2016),
-    release("10", "1703", "10.0", (15063, 15063), 2017),
-    release("10", "1709", "10.0", (16299, 16299), 2017),
-    release("10", "1803", "10.0", (17134, 17134), 2018),
-    release("10", "1809", "10.0", (17763, 17763), 2018),
-    release("10", "1903", "10.0", (18362, 18362), 2019),
-    release("10", "1909", "10.0", (18362, 18363), 2019),
-    release("10", "2004", "10.0", (19041, 19041), 2020),
-    release("10", "20h2", "10.0", (19041, 19042), 2020),
-    release("10", "21h1", "10.0", (19041, 19043), 2021),
-    release("10", "21h2", "10.0", (19041, 19044), 2021),
-    release("10", "22h2", "10.0", (19041, 19045), 2022),
-    release("11", "21h2", "10.0", (22000, 22000), 2021),
-    release("11", "22h2", "10.0", (22621, 22621), 2022),
-    release("11", "23h2", "10.0", (22621, 22631), 2023),
-    release("11", "24h2", "10.0", (26100, 26100), 2024),
-    release("11", "25h2", "10.0", (26100, 26200), 2025),
-    release("11", "26h1", "10.0", (28000, 28000), 2026),
-    release("Server 2003", "", "5.2", (3790, 3790), 2003),
-    release("Server 2008", "", "6.0", (6001, 6003), 2008),
-    release("Server 2008 R2", "", "6.1", (7600, 7601), 2009),
-    release("Server 2012", "", "6.2", (9200, 9200), 2012),
-    release("Server 2012 R2", "", "6.3", (9600, 9600), 2013),
-    release("Server 2016", "", "10.0", (14393, 14393), 2016),
-    release("Server 2019", "", "10.0", (17763, 17763), 2018),
-    release("Server 2022", "", "10.0", (20348, 20348), 2021),
-    release("Server 2025", "", "10.0", (26100, 26100), 2024),
-    release(CHANNEL, "1709", "", (16299, 16299), 2017),
-    release(CHANNEL, "1803", "", (17134, 17134), 2018),
-    release(CHANNEL, "1903", "", (18362, 18362), 2019),
-    release(CHANNEL, "1909", "", (18362, 18363), 2019),
-    release(CHANNEL, "2004", "", (19041, 19041), 2020),
-    release(CHANNEL, "20h2", "", (19041, 19042), 2020),
-    release(CHANNEL, "23h2", "", (25398, 25398), 2023),
-    release("RT", "", "", (0, 0), 2012),
-    release("RT 8.1", "", "", (0, 0), 2013),
+    release("95", "", "", (0, 0), (1995, 8)),
+    release("98", "", "", (0, 0), (1998, 6)),
+    release("Me", "", "", (0, 0), (2000, 9)),
+    release("CE", "", "", (0, 0), (1996, 11)),
+    release("NT", "", "4.0", (1381, 1381), (1993, 7)),
+    release("2000", "", "5.0", (2195, 2195), (1999, 12)),
+    release("XP", "", "5.1", (2600, 2600), (2001, 8)),
+    release("Vista", "", "6.0", (6000, 6003), (2006, 11)),
+    release("7", "", "6.1", (7600, 7601), (2009, 7)),
+    release("8", "", "6.2", (9200, 9200), (2012, 8)),
+    release("8.1", "", "6.3", (9600, 9600), (2013, 8)),
+    release("10", "1507", "10.0", (10240, 10240), (2015, 7)),
+    release("10", "1511", "10.0", (10586, 10586), (2015, 11)),
+    release("10", "1607", "10.0", (14393, 14393), (2016, 7)),
+    release("10", "1703", "10.0", (15063, 15063), (2017, 3)),
+    release("10", "1709", "10.0", (16299, 16299), (2017, 9)),
+    release("10", "1803", "10.0", (17134, 17134), (2018, 3)),
+    release("10", "1809", "10.0", (17763, 17763), (2018, 9)),
+    release("10", "1903", "10.0", (18362, 18362), (2019, 3)),
+    release("10", "1909", "10.0", (18362, 18363), (2019, 9)),
+    release("10", "2004", "10.0", (19041, 19041), (2020, 4)),
+    release("10", "20h2", "10.0", (19041, 19042), (2020, 9)),
+    release("10", "21h1", "10.0", (19041, 19043), (2021, 3)),
+    release("10", "21h2", "10.0", (19041, 19044), (2021, 9)),
+    release("10", "22h2", "10.0", (19041, 19045), (2022, 9)),
+    release("11", "21h2", "10.0", (22000, 22000), (2021, 6)),
+    release("11", "22h2", "10.0", (22621, 22621), (2022, 9)),
+    release("11", "23h2", "10.0", (22621, 22631), (2023, 9)),
+    release("11", "24h2", "10.0", (26100, 26100), (2024, 6)),
+    release("11", "25h2", "10.0", (26100, 26200), (2025, 9)),
+    release("11", "26h1", "10.0", (28000, 28000), (2026, 1)),
+    release("Server 2003", "", "5.2", (3790, 3790), (2003, 3)),
+    release("Server 2008", "", "6.0", (6001, 6003), (2008, 2)),
+    release("Server 2008 R2", "", "6.1", (7600, 7601), (2009, 7)),
+    release("Server 2012", "", "6.2", (9200, 9200), (2012, 8)),
+    release("Server 2012 R2", "", "6.3", (9600, 9600), (2013, 8)),
+    release("Server 2016", "", "10.0", (14393, 14393), (2016, 9)),
+    release("Server 2019", "", "10.0", (17763, 17763), (2018, 10)),
+    release("Server 2022", "", "10.0", (20348, 20348), (2021, 8)),
+    release("Server 2025", "", "10.0", (26100, 26100), (2024, 11)),
+    release(CHANNEL, "1709", "", (16299, 16299), (2017, 9)),
+    release(CHANNEL, "1803", "", (17134, 17134), (2018, 3)),
+    release(CHANNEL, "1903", "", (18362, 18362), (2019, 3)),
+    release(CHANNEL, "1909", "", (18362, 18363), (2019, 9)),
+    release(CHANNEL, "2004", "", (19041, 19041), (2020, 4)),
+    release(CHANNEL, "20h2", "", (19041, 19042), (2020, 9)),
+    release(CHANNEL, "23h2", "", (25398, 25398), (2023, 9)),
+    release("RT", "", "", (0, 0), (2012, 8)),
+    release("RT 8.1", "", "", (0, 0), (2013, 8)),
 ];
 
 const ALL: u64 = (1 << RELEASES.len()) - 1;
@@ -228,9 +237,9 @@ impl Windows {
         }
         let mut releases = 0;
         for alternative in words.split(|word| word == "or") {
-            let since = members(releases).map(|one| one.year).min();
+            let since = members(releases).map(|one| one.appeared.0).min();
             releases |= match alternative {
-                [word] if word == "later" => select(|one| Some(one.year) >= since),
+                [word] if word == "later" => select(|one| Some(one.appeared.0) >= since),
                 // In `Windows NT 6.1`, the number decides.
                 _ => match alternative
                     .iter()
@@ -301,13 +310,14 @@ impl Windows {
 
     /// Whether the release is so open that nearly every record might apply.
     pub(crate) fn is_vague(self) -> bool {
-        let years = members(self.releases).map(|one| one.year);
+        let years = members(self.releases).map(|one| one.appeared.0);
         years.clone().min().zip(years.max()).is_some_and(|(first, last)| last - first > 12)
     }
 
-    /// Whether each release that it may be appeared after a year.
-    pub(crate) fn is_newer_than(self, year: u16) -> bool {
-        members(self.releases).all(|one| one.year > year)
+    /// Whether each release that it may be appeared after the month of `time`.
+    pub(crate) fn is_newer_than(self, time: Timestamp) -> bool {
+        let month = month_of(time);
+        members(self.releases).all(|one| one.appeared > month)
     }
 
     /// Whether a product with the `named` releases can be about this system. Its versions may name another server.
@@ -319,8 +329,13 @@ impl Windows {
         self.releases & (named | if named & *SERVERS == 0 { 0 } else { *VARIANTS }) != 0
     }
 
-    /// Compares with a product that [`releases_named`] gave `named`. `year` is that of the record's publication.
-    pub(crate) fn is_listed(self, named: u64, product: &Product, year: Option<u16>) -> Listed {
+    /// Compares with a product that [`releases_named`] gave `named`.
+    pub(crate) fn is_listed(
+        self,
+        named: u64,
+        product: &Product,
+        published: Option<Timestamp>,
+    ) -> Listed {
         let applies = |span: &&Span| {
             let packs = [&span.from, &span.to].map(|text| service_pack(text));
             let is_later = packs.iter().flatten().any(|listed| self.service_pack > Some(*listed));
@@ -337,14 +352,12 @@ impl Windows {
         };
         let spans = product.spans.iter().filter(applies);
         // A name without a release does not cover releases that appeared after the fix. A later edit may name them.
-        let earlier = select(|one| year.is_none_or(|year| one.year <= year));
+        let month = published.map(month_of);
+        let earlier = select(|one| month.is_none_or(|month| one.appeared <= month));
+        let covered = if named.is_power_of_two() { earlier | named } else { earlier };
         let listed = spans.fold(0, |bits, span| {
             let own = releases_of(named, span, product);
-            bits | if own.is_power_of_two() || named.is_power_of_two() {
-                own
-            } else {
-                own & earlier
-            }
+            bits | if own.is_power_of_two() { own } else { own & covered }
         });
         // Clients and servers of one build share their code.
         let shared = members(listed & self.releases).fold(listed, |bits, one| {
@@ -446,6 +459,35 @@ mod tests {
             let read = Windows::read(text)
                 .map(|one| format!("{} {}", one.name(), one.version().unwrap_or_default()));
             assert_eq!(read.unwrap_or_default().trim_end(), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_name_without_versions_covers_the_second_release_only_once_that_exists() {
+        let product = Product {
+            key: "cpe:microsoft:windows_server_2008".into(),
+            kind: wardmesh_domain::state::records::ProductKind::OperatingSystem,
+            scope: "".into(),
+            spans: [Span {
+                form: Form::FromBefore,
+                from: "".into(),
+                to: "".into(),
+                is_unaffected: false,
+            }]
+            .into(),
+        };
+        let named = releases_named("microsoft", "windows_server_2008").unwrap();
+        for (system, published, expected) in [
+            ("Windows Server 2008", "2009-01-14", Listed::Yes),
+            ("Windows Server 2008 R2", "2009-01-14", Listed::No),
+            ("Windows Server 2008 R2", "2009-11-11", Listed::Yes),
+        ] {
+            let published = format!("{published}T00:00:00Z").parse().ok();
+            assert_eq!(
+                Windows::read(system).unwrap().is_listed(named, &product, published),
+                expected,
+                "{system}"
+            );
         }
     }
 
