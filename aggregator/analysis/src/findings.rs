@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::{CAMPAIGN, INCIDENT, INDICATOR_SEEN};
 use wardmesh_domain::state::State;
@@ -138,15 +138,11 @@ fn timeline(state: &State, incident: &Finding) -> Vec<Step> {
 }
 
 impl FindingFacts {
-    /// The facts of a finding, or of a site's part of one. Devices appear as the finding's own sites saw them.
-    pub fn of(state: &State, finding: &Finding) -> Self {
+    /// The facts of a finding, or of a site's part of one, for a reader of all `sites` or of some.
+    pub fn of(state: &State, finding: &Finding, sites: Option<&[SiteId]>) -> Self {
         Self::seen_through(state, finding, |id| {
             let device = state.shown(state.device(&finding.cause.tenant, state.whole_of(id))?)?;
-            if finding.sites.is_empty() {
-                Some(device)
-            } else {
-                Device::within(device, &finding.sites)
-            }
+            sites.into_iter().try_fold(device, Device::within)
         })
     }
 

@@ -180,16 +180,16 @@ impl Message {
         }
         match (state.finding(&change.tenant, then.id), &reader.filter.sites) {
             (None, _) => message.facts["evicted"] = true.into(),
-            (Some(finding), None) => message.describe(state, finding),
+            (Some(finding), None) => message.describe(state, finding, None),
             (Some(finding), Some(sites)) => {
-                message.describe(state, &*state.finding_within(finding, sites)?)
+                message.describe(state, &*state.finding_within(finding, sites)?, Some(sites))
             }
         }
         Some(message)
     }
 
-    fn describe(&mut self, state: &State, finding: &Finding) {
-        let facts = FindingFacts::of(state, finding);
+    fn describe(&mut self, state: &State, finding: &Finding, sites: Option<&[SiteId]>) {
+        let facts = FindingFacts::of(state, finding, sites);
         self.facts = json!(facts);
         self.title.clone_from(&facts.title);
         let is_source =
