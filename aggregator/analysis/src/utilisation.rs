@@ -209,6 +209,8 @@ impl Load {
 }
 
 /// The first hours of the quietest windows that do not overlap, each with its worst load. An unknown device counts as in use.
+///
+/// A window is left out if most observed devices are in use and no hour is much busier.
 pub fn quietest(
     loads: &[Load; WEEK_HOURS],
     devices: u32,
@@ -223,6 +225,9 @@ pub fn quietest(
         })
         .filter(|(_, load)| load.unknown < devices)
         .collect();
+    let share = |load: &Load| load.in_use / f64::from(devices - load.unknown);
+    let peak = all.iter().map(|(_, load)| share(load)).fold(0.0, f64::max);
+    all.retain(|(_, load)| share(load) < 0.5 || share(load) < 0.9 * peak);
     all.sort_by(|one, other| weight(&one.1).total_cmp(&weight(&other.1)));
     let mut chosen: Vec<(usize, Load)> = Vec::new();
     for (start, load) in all {

@@ -166,14 +166,20 @@ fn a_week_of_pump_reports_gives_the_true_minutes() {
         "{impact}"
     );
     assert_eq!(impact["quietest"][0]["usually_in_use"], 0.0);
+    assert_eq!(cluster.get("impact?of=SN1")["medical_devices"], 0, "no other pump depends on it");
+    assert_eq!(events["quietest"], json!([]), "it was observed only while it infused");
     cluster.upload(
         "networks/ports/import",
         "sw-icu#show mac address-table\n 101 001b.2100.0009 DYNAMIC Gi1/0/7",
     );
     assert_eq!(cluster.get("impact?of=SW-ICU")["life_support"], 4);
-    for (query, status) in
-        [("of=sw-other", 404), ("of=sw-icu&tz=Mars", 400), ("of=sw-icu&days=0", 400)]
-    {
+    for (query, status) in [
+        ("of=sw-other", 404),
+        ("of=10.0.0.10&site=b", 404),
+        ("of=sw-icu&tz=Mars", 400),
+        ("of=sw-icu&days=0", 400),
+        ("of=sw-icu&until=2030-01-01", 400),
+    ] {
         assert_eq!(
             cluster.request_as(None, &format!("GET impact?{query}"), &Value::Null).0,
             status,

@@ -8,9 +8,10 @@ use wardmesh_analysis::summary::display_name;
 use wardmesh_analysis::utilisation::{Calendar, DAYS, Load, WEEK_HOURS, quietest};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_store::rollups::USAGE_AGE_MAX;
+use wardmesh_store::rollups::{HOUR, USAGE_AGE_MAX};
 
 use crate::Api;
+use crate::http::format::time;
 use crate::http::parameters::Parameters;
 use crate::http::problem::Problem;
 
@@ -45,8 +46,14 @@ fn calendar(parameters: &Parameters<'_>, now: Timestamp) -> Result<Calendar, Pro
     if !(1..=most).contains(&days) {
         return Err(Problem::parameter("days", format!("must be from 1 to {most}")));
     }
-    let until = parameters.time("until", now)?.unwrap_or(now).min(now);
-    Calendar::new(until, days, parameters.one("tz")?.unwrap_or("UTC"))
+    let until = parameters.time("until", now)?.unwrap_or(now);
+    if until > now.plus(HOUR) {
+        return Err(Problem::parameter(
+            "until",
+            format!("must not be after the cluster's time, {}", time(now)),
+        ));
+    }
+    Calendar::new(until.min(now), days, parameters.one("tz")?.unwrap_or("UTC"))
         .map_err(|cause| Problem::parameter("tz", cause))
 }
 

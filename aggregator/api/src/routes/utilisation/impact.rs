@@ -8,7 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use wardmesh_analysis::flows::dependents::Dependents;
 use wardmesh_analysis::summary::display_name;
-use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, WEEK_HOURS};
+use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, WEEK_HOURS};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::classify::{Category, Knowledge};
 use wardmesh_domain::profiling::explain;
@@ -87,10 +87,17 @@ struct Subject {
     /// In lower case.
     aliases: BTreeSet<String>,
     site: Option<SiteId>,
+    /// It is used on patients, so the hosts that it reports to do not depend on it.
+    is_equipment: bool,
 }
 
 impl Subject {
-    fn new(name: &str, device: Option<&Device>, site: Option<SiteId>) -> Self {
+    fn new(
+        name: &str,
+        device: Option<&Device>,
+        site: Option<SiteId>,
+        knowledge: &Knowledge,
+    ) -> Self {
         let own = device.into_iter().flat_map(|device| {
             let names = [display_name(device)]
                 .into_iter()
@@ -104,6 +111,7 @@ impl Subject {
             name: device.map_or_else(|| name.to_owned(), display_name),
             aliases: own.chain([name.to_owned()]).map(|name| name.to_lowercase()).collect(),
             site,
+            is_equipment: device.is_some_and(|device| Signal::of(device, knowledge).is_some()),
         }
     }
 
@@ -135,7 +143,8 @@ fn reach(
 ) -> Result<Reach, Problem> {
     let (mut reach, mut peers, mut senders) = (Reach::default(), BTreeSet::new(), BTreeSet::new());
     if let Some(server) = subject.device {
-        let mut all = Dependents { server, with_contacted: true, found: BTreeMap::new() };
+        let mut all =
+            Dependents { server, with_contacted: !subject.is_equipment, found: BTreeMap::new() };
         let query = Query {
             devices: Some(vec![server]),
             since: Some(calendar.start(0)),
@@ -169,7 +178,7 @@ fn reach(
             "reported"
         };
         let reporters = view.reporters_of(&device);
-        if is_peer && class == "device-gateway" {
+        if is_peer && class == "device-gateway" && !subject.is_equipment {
             senders.insert(device.id);
         } else if !is_attached && !is_peer && reporters.is_empty() {
             continue;
@@ -229,7 +238,7 @@ impl Reach {
 #[utoipa::path(get, path = "/impact", tag = "devices",
     operation_id = "get_impact",
     params(("of" = String, Query, description = "A device's ID, name or address, or a switch or access point as attachments name it."),
-        ("site" = Option<String>, Query, description = "Site of the switch or access point, if several have its name."),
+        ("site" = Option<String>, Query, description = "Site of the device, switch or access point, if several have its name."),
         ("at" = Option<String>, Query, description = "Time of the outage. Defaults to now."),
         ("hours" = Option<u32>, Query, description = "Length of the quiet windows, from 1 to 24. Defaults to 2."),
         CalendarParameters, ReadParameters),
@@ -247,21 +256,34 @@ pub(super) async fn impact(State(api): State<Api>, asked: Asked) -> Result<Respo
         return Err(Problem::parameter("hours", "must be from 1 to 24"));
     }
     let fresh = api.freshen(&parameters, Consistency::Leader).await?;
-    let (resolved, packs) = (api.resolve_device(&asked, name).await, api.packs(&asked).await?);
+    let site: Option<SiteId> = parameters.read("site")?;
+    let preferred = Vec::from_iter(site.as_ref().map(SiteId::as_str));
+    let (resolved, packs) =
+        (api.resolve_device_at(&asked, name, &preferred).await, api.packs(&asked).await?);
     let (now, applied, subject) = {
         let view = api.view(&asked);
+        if let Some(site) =
+            site.as_ref().filter(|site| view.sites().all(|known| known.id != **site))
+        {
+            return Err(Problem::no_such("site", site));
+        }
         let device = resolved.as_ref().ok().and_then(|id| view.device(*id));
-        (view.at(), view.applied(), Subject::new(name, device.as_deref(), parameters.read("site")?))
+        let device = device.filter(|device| site.as_ref().is_none_or(|site| device.is_at(site)));
+        (view.at(), view.applied(), Subject::new(name, device.as_deref(), site, &packs.knowledge))
     };
     let (at, calendar) = (parameters.time("at", now)?.unwrap_or(now), calendar(&parameters, now)?);
     let principal = asked.principal.clone();
     let answer = aside(move || {
         let mut reach = reach(&api, &principal, &packs.knowledge, &subject, &calendar)?;
         if subject.device.is_none() && !reach.is_attachment {
+            let place = subject.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
             let missing = || {
                 Problem::new(
                     &kinds::NOT_FOUND,
-                    format!("No device, switch or access point is named '{:.80}'.", subject.name),
+                    format!(
+                        "No device, switch or access point{place} is named '{:.80}'.",
+                        subject.name
+                    ),
                 )
             };
             return Err(resolved
