@@ -80,6 +80,28 @@ fn a_failed_or_partial_list_removes_nothing() {
 }
 
 #[test]
+fn a_lost_column_fails_the_sync_and_a_repeated_serial_number_is_named() {
+    let (url, server) = serve(vec![
+        ok("Asset Tag,Room\nT1,ICU\nT2,ICU\n"),
+        ok("Asset Tag,Serial Number,Room\nT1,SN501,ICU\nT2,SN501,ICU\n"),
+    ]);
+    let cluster = cluster();
+    cluster.upload(
+        "devices/import?list=connector-source",
+        "Asset Tag,Serial Number,Room\nT1,SN501,ICU\nT2,SN502,ICU\n",
+    );
+    cluster.post("connectors", &json!({"name": "source", "type": "list", "url": url}));
+    let (status, problem) = preview(&cluster);
+    assert!(
+        status == 502 && problem["detail"].as_str().unwrap().contains("a value for serial"),
+        "{problem}"
+    );
+    let (_, result) = preview(&cluster);
+    assert!(result["remarks"].to_string().contains("line 2"), "{result}");
+    server.join().unwrap();
+}
+
+#[test]
 fn netbox_is_read_page_by_page_and_a_persons_values_stay() {
     let page = |results: Value, next: Option<&str>| {
         ok(&json!({"results": results, "next": next}).to_string())

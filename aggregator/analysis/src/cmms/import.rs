@@ -1,6 +1,6 @@
 //! Compares matched rows with the stored list, and turns the difference into commands.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::annotations::{LISTED_PER_COMMAND_MAX, Values, listed_key};
@@ -126,6 +126,35 @@ impl Plan {
             .map(|assets| Intent::List(Listing { list, assets }))
             .collect()
     }
+}
+
+/// The fields that several stored entries have and no accepted row has, which suggests a lost column.
+pub fn emptied_fields(
+    lists: &Lists,
+    tenant: &TenantId,
+    list: &str,
+    lines: &[Line],
+) -> Vec<&'static str> {
+    fn fields(listed: &Listed) -> impl Iterator<Item = &'static str> {
+        let identifiers = [
+            ("asset_tag", !listed.asset_tag.is_empty()),
+            ("serial", !listed.serial.is_empty()),
+            ("mac", listed.mac.is_some()),
+        ];
+        let identifiers =
+            identifiers.into_iter().filter_map(|(name, is_set)| is_set.then_some(name));
+        identifiers.chain(listed.said.iter().map(|(field, _)| field.as_str()))
+    }
+    let mut counts = BTreeMap::<_, usize>::new();
+    for field in lists.entries(tenant, list).flat_map(|entry| fields(&entry.asset.listed)) {
+        *counts.entry(field).or_default() += 1;
+    }
+    for field in
+        lines.iter().filter(|line| line.is_accepted()).flat_map(|line| fields(&line.listed))
+    {
+        counts.remove(field);
+    }
+    counts.into_iter().filter_map(|(field, count)| (count > 1).then_some(field)).collect()
 }
 
 /// Earlier releases stored values in the order of the file's columns.

@@ -26,7 +26,7 @@ use crate::http::format::time;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::query::exposures::{aside, visible_devices};
-use crate::routes::devices::import::{self, ImportView};
+use crate::routes::devices::import::{self, ImportView, Removals};
 use crate::routes::networks::change;
 
 /// The examples of each kind in a result.
@@ -52,6 +52,8 @@ pub(super) struct SyncResult {
     matched: usize,
     /// Rows that could not be imported.
     refused: usize,
+    /// Rows with an ignored cell or a doubt, such as a repeated serial number.
+    remarked: usize,
     /// New networks.
     networks_added: usize,
     /// Networks with changed values.
@@ -80,6 +82,7 @@ impl SyncResult {
             (self.removed, "entries removed"),
             (self.kept, "missing entries kept"),
             (self.refused, "rows refused"),
+            (self.remarked, "rows with remarks"),
             (self.networks_added, "networks added"),
             (self.networks_updated, "networks updated"),
             (self.written_back, "devices written back"),
@@ -194,25 +197,27 @@ impl Sync {
         .chain(settings.sheet.clone().map(|sheet| ("sheet", sheet)));
         let query =
             url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        let (asked, allows) =
-            (Asked::with_query(&self.principal, &query).map_err(cause)?, *allows_removals);
-        // A half-written export, or a token that lost a permission, looks like many deletions.
-        let may_remove = move |missing: usize, stored: usize| {
-            allows || is_framed && missing <= (stored / 10).max(1)
+        let asked = Asked::with_query(&self.principal, &query).map_err(cause)?;
+        let removals = match (allows_removals, is_framed) {
+            (true, _) => Removals::All,
+            (false, true) => Removals::Few,
+            (false, false) => Removals::None,
         };
         let (_, list) =
-            import::run(&self.api, &asked, bytes.into(), may_remove).await.map_err(cause)?;
+            import::run(&self.api, &asked, bytes.into(), removals).await.map_err(cause)?;
         let result = &mut self.result;
         (result.added, result.updated, result.unchanged, result.removed) =
             (list.added, list.updated, list.unchanged, list.removed);
         (result.kept, result.matched, result.refused) = (list.kept, list.matched, list.refused);
         result.name("remove entry", list.removed_entries.iter());
-        let refused = list.rows.iter().filter(|row| !row.errors.is_empty());
-        result.remarks.extend(
-            refused
-                .map(|row| format!("{}: {}", row_name(row.line), row.errors.join("; ")))
-                .take(NAMED_MAX),
-        );
+        result.remarked = list.remarked;
+        let errors = list.rows.iter().map(|row| (row.line, &row.errors));
+        let doubts = list.rows.iter().map(|row| (row.line, &row.remarks));
+        let named = |(line, texts): (u64, &Vec<String>)| {
+            (!texts.is_empty()).then(|| format!("{}: {}", row_name(line), texts.join("; ")))
+        };
+        result.remarks.extend(errors.filter_map(named).take(NAMED_MAX));
+        result.remarks.extend(doubts.filter_map(named).take(NAMED_MAX));
         result.remarks.extend(list.layout.remarks.iter().take(NAMED_MAX).cloned());
         Ok(list)
     }

@@ -5,8 +5,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use utoipa::ToSchema;
-use wardmesh_analysis::cmms::import::changed_values;
-use wardmesh_analysis::cmms::import::{Plan, list_name};
+use wardmesh_analysis::cmms::import::{Plan, changed_values, emptied_fields, list_name};
 use wardmesh_analysis::cmms::list::{Line, Reader};
 use wardmesh_analysis::cmms::matching::Known;
 use wardmesh_analysis::files::Choices;
@@ -41,7 +40,7 @@ pub(in crate::routes) struct ImportView {
     /// Number of rejected rows.
     pub(in crate::routes) refused: usize,
     /// Number of rows with remarks.
-    remarked: usize,
+    pub(in crate::routes) remarked: usize,
     /// Number of new entries.
     pub(in crate::routes) added: usize,
     /// Number of entries with changed values.
@@ -80,7 +79,7 @@ pub(in crate::routes) struct RowView {
     pub(in crate::routes) errors: Vec<String>,
     /// Ignored cells and doubts, if there are any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    remarks: Vec<String>,
+    pub(in crate::routes) remarks: Vec<String>,
 }
 
 /// Import a CMMS inventory
@@ -108,16 +107,25 @@ pub(super) async fn import(
     asked: Asked,
     Table(bytes): Table,
 ) -> Result<Response, Problem> {
-    let (index, view) = run(&api, &asked, bytes, |_, _| true).await?;
+    let (index, view) = run(&api, &asked, bytes, Removals::All).await?;
     aside(move || applied_at(index, Json(view).into_response())).await
 }
 
-/// Imports with the parameters of `asked`. `may_remove` gets the numbers of missing and of stored entries.
+/// How much of the stored list an import may remove.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::routes) enum Removals {
+    All,
+    /// A tenth of the entries, and no whole field. A half-written export or a lost permission looks like more.
+    Few,
+    None,
+}
+
+/// Imports with the parameters of `asked`.
 pub(in crate::routes) async fn run(
     api: &Api,
     asked: &Asked,
     bytes: axum::body::Bytes,
-    may_remove: impl FnOnce(usize, usize) -> bool + Send + 'static,
+    removals: Removals,
 ) -> Result<(u64, ImportView), Problem> {
     let request = Request::read(asked)?;
     // This node may not have the latest list yet, or the latest devices.
@@ -129,7 +137,7 @@ pub(in crate::routes) async fn run(
     let (packs, reader, principal) =
         (api.packs(asked).await?, api.clone(), asked.principal.clone());
     let (view, intents) =
-        aside(move || request.prepare(&reader, &principal, &packs.knowledge, &bytes, may_remove))
+        aside(move || request.prepare(&reader, &principal, &packs.knowledge, &bytes, removals))
             .await??;
     Ok((commit(api, asked, intents).await?, view))
 }
@@ -168,7 +176,7 @@ impl Request {
         principal: &Principal,
         knowledge: &Knowledge,
         bytes: &[u8],
-        may_remove: impl FnOnce(usize, usize) -> bool,
+        removals: Removals,
     ) -> Result<(ImportView, Vec<Intent>), Problem> {
         let (state, tenant) = (|| api.view_of(principal), &principal.tenant);
         let sites: Vec<_> =
@@ -195,6 +203,15 @@ impl Request {
             .assign(&self.list, &mut lines);
         if !lines.iter().any(Line::is_accepted) {
             layout.remarks.push("no row can be imported, so the list is unchanged".to_owned());
+        } else if let fields @ [_, ..] = &emptied_fields(&lists, tenant, &self.list, &lines)[..] {
+            let lost = format!("no row has a value for {} any more", fields.join(", "));
+            if removals != Removals::All {
+                let detail = format!(
+                    "{lost}, so nothing was changed; if that is intended, sync with --allow-removals"
+                );
+                return Err(Problem::new(&kinds::REFUSED, detail));
+            }
+            layout.remarks.push(format!("{lost}: the import removes the stored values"));
         }
         if is_v1 && lines.iter().any(|line| line.shares_name) {
             layout.remarks.push(
@@ -213,7 +230,12 @@ impl Request {
             Plan::new(&lists, tenant, &self.list, lines)
         };
         let missing = plan.removed.len();
-        if !may_remove(missing, missing + plan.updated + plan.unchanged) {
+        let may_remove = match removals {
+            Removals::All => true,
+            Removals::Few => missing <= ((missing + plan.updated + plan.unchanged) / 10).max(1),
+            Removals::None => false,
+        };
+        if !may_remove {
             plan.removed.clear();
         }
         let room = state().room_in_lists();
