@@ -64,3 +64,5 @@ pub mod text;
 pub mod time;
 pub mod tls;
 pub mod wire;
+#[doc(hidden)]
+pub mod wording;

@@ -17,6 +17,7 @@ const COMMON: Layers = &[
     ("map", &[]),
     ("text", &[]),
     ("switch_ports", &[]),
+    ("wording", &[]),
     ("shutdown", &[]),
     ("supervisor", &["offload"]),
     ("golden", &[]),

@@ -10,6 +10,8 @@ use wardmesh_analysis::findings::{FindingFacts, Host};
 use wardmesh_analysis::guides;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_common::wording::campaign_title;
+use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::announced::{NewExposure, Unit};
 use wardmesh_domain::state::audit::Deed;
@@ -67,6 +69,9 @@ pub struct Message {
     #[serde(serialize_with = "status")]
     pub(crate) status: Option<Status>,
     pub(crate) title: String,
+    /// The title for mail and chat, if it differs.
+    #[serde(skip)]
+    pub(crate) heading: Option<String>,
     pub(crate) sites: Vec<String>,
     /// The severity and sites of the finding's previous message, if they differ.
     #[serde(skip)]
@@ -114,6 +119,7 @@ impl Message {
             severity: Severity::Informational,
             status: None,
             title: String::new(),
+            heading: None,
             sites: Vec::new(),
             former: None,
             devices: Vec::new(),
@@ -192,6 +198,9 @@ impl Message {
         let facts = FindingFacts::of(state, finding, sites);
         self.facts = json!(facts);
         self.title.clone_from(&facts.title);
+        let site_count = Some(finding.sites.len()).filter(|count| sites.is_none() || *count > 1);
+        self.heading =
+            (finding.rule == CAMPAIGN).then(|| campaign_title(&finding.cause.subject, site_count));
         let is_source =
             |host: &Host| facts.source.as_ref().is_some_and(|source| source.device == host.device);
         let others = facts.named_devices.iter().filter(|host| !is_source(host));

@@ -2,6 +2,8 @@
 
 mod timeline;
 
+use wardmesh_common::wording::{campaign_title, is_rule};
+
 use super::findings::{self, finding};
 use super::parts;
 use crate::prelude::*;
@@ -15,19 +17,14 @@ pub(super) fn routes() -> Router {
         .route("/console/campaigns/{id}", get(finding::show))
 }
 
-/// A campaign follows either a detection rule or an indicator. Rule names have only letters and hyphens.
+/// A campaign follows either a detection rule or an indicator.
 fn rule(campaign: &Value) -> Option<&str> {
-    let subject = campaign["subject"].text();
-    subject.chars().all(|c| c.is_ascii_lowercase() || c == '-').then_some(subject)
+    Some(campaign["subject"].text()).filter(|subject| is_rule(subject))
 }
 
 pub(super) fn title(campaign: &Value) -> String {
-    let what = rule(campaign)
-        .map_or_else(|| format!("Contact with {}", campaign["subject"].text()), ui::label);
-    if campaign["read_only"].flag() {
-        return format!("{what}: your part of a campaign");
-    }
-    format!("{what} across {}", ui::plural(campaign["sites"].items().len() as u64, "site"))
+    let sites = (!campaign["read_only"].flag()).then(|| campaign["sites"].items().len());
+    campaign_title(campaign["subject"].text(), sites)
 }
 
 async fn list(page: Page) -> Reply {

@@ -2,32 +2,9 @@
 
 use maud::Render;
 use wardmesh_common::time::Timestamp;
+pub(crate) use wardmesh_common::wording::{label, sentence};
 
 use crate::prelude::*;
-
-const ACRONYMS: &[&str] = &[
-    "ae", "api", "arp", "cdp", "cef", "cmms", "ct", "cve", "dhcp", "dicom", "dns", "ecg", "ecs",
-    "eeg", "ehr", "epss", "fhir", "hl7", "http", "https", "hvac", "id", "ip", "it", "json", "kev",
-    "lis", "lldp", "mac", "mr", "mri", "mud", "ntp", "ocsf", "oidc", "ok", "os", "ot", "oui",
-    "pacs", "pet", "poct1a", "rdp", "sbom", "smb", "snmp", "ssdp", "ssh", "syn", "tcp", "tls",
-    "udi", "udp", "ups", "url", "vlan", "vnc", "vpn",
-];
-
-/// An API keyword as a label: `ct-scanner` becomes `CT scanner`.
-pub(crate) fn label(keyword: &str) -> String {
-    let words = keyword.split(['-', '_']).map(|word| match word {
-        "iot" => "IoT".to_owned(),
-        word if ACRONYMS.contains(&word) => word.to_uppercase(),
-        word => word.to_owned(),
-    });
-    sentence(&words.collect::<Vec<_>>().join(" ").replace("x ray", "X-ray"))
-}
-
-/// The text with a capital first letter.
-pub(crate) fn sentence(text: &str) -> String {
-    let mut letters = text.chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
-}
 
 /// A number with thousands separators.
 pub(crate) fn number(value: u64) -> String {

@@ -76,7 +76,8 @@ pub(super) fn headline(message: &Message) -> String {
         Kind::Finding(Transition::Escalated) => "Escalated: ",
         _ => "",
     };
-    format!("[{}] {prefix}{}", message.severity.as_str().to_uppercase(), line(&message.title, 300))
+    let title = message.heading.as_ref().unwrap_or(&message.title);
+    format!("[{}] {prefix}{}", message.severity.as_str().to_uppercase(), line(title, 300))
 }
 
 /// The labelled lines below a headline, without the link.
