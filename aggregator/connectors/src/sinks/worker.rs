@@ -44,6 +44,9 @@ const NOTICE: Duration = Duration::from_mins(10);
 /// Starts the cause of a sink that delivers, but not everything.
 pub const PARTIAL: &str = "not everything is delivered: ";
 
+const SET_ASIDE: &str = "was set aside, because";
+const AND: &str = "; also, ";
+
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
@@ -56,8 +59,10 @@ pub struct Worker {
     suspects: usize,
     /// `None` until sending has failed.
     backoff: Option<Duration>,
-    /// A partial failure, and its end. That of a refused recipient ends with the next complete delivery.
-    notice: Option<(String, Option<Timestamp>)>,
+    /// A refused recipient, until the next complete delivery.
+    refusal: Option<String>,
+    /// A message that was set aside, and the end of that report.
+    set_aside: Option<(String, Timestamp)>,
     refreshed_at: Timestamp,
     /// The pending findings that Alertmanager is yet to be reminded of.
     reminders: Vec<wardmesh_common::id::FindingId>,
@@ -72,7 +77,15 @@ pub struct Worker {
 impl Worker {
     pub fn new(sink: &Sink, link_url: String) -> Self {
         let Sink { tenant, settings, progress, .. } = sink.clone();
-        let notice = progress.failure.as_ref().filter(|(_, cause)| cause.starts_with(PARTIAL));
+        let (since, cause) = progress.failure.clone().unwrap_or_default();
+        let reports = || {
+            cause
+                .strip_prefix(PARTIAL)
+                .into_iter()
+                .flat_map(|all| all.split(AND))
+                .map(str::to_owned)
+        };
+        let until = progress.delivered_at.unwrap_or(since).max(since).plus(NOTICE);
         Self {
             reader: Reader {
                 tenant,
@@ -87,7 +100,8 @@ impl Worker {
             next: 0,
             suspects: 0,
             backoff: None,
-            notice: notice.map(|(_, cause)| (cause.clone(), None)),
+            refusal: reports().find(|one| !one.contains(SET_ASIDE)),
+            set_aside: reports().find(|one| one.contains(SET_ASIDE)).map(|one| (one, until)),
             refreshed_at: Timestamp::EPOCH,
             reminders: Vec::new(),
             repeats: Vec::new(),
@@ -129,11 +143,11 @@ impl Worker {
         }
         match send(&self.batches[self.next]) {
             Ok(()) => {
-                self.notice.take_if(|(_, until)| until.is_none());
+                self.refusal = None;
                 self.accepted(now)
             }
             Err(Failure { kind: Fault::Partial, cause, .. }) => {
-                self.notice = Some((format!("{PARTIAL}{cause}"), None));
+                self.refusal = Some(cause);
                 self.accepted(now)
             }
             Err(failure) if failure.kind == Fault::Rejected => self.rejected(failure, now),
@@ -203,9 +217,12 @@ impl Worker {
 
     /// Nothing waits to be sent.
     fn settle(&mut self, now: Timestamp) {
-        self.notice.take_if(|(_, until)| until.is_some_and(|until| until <= now));
+        self.set_aside.take_if(|(_, until)| *until <= now);
         let since = self.progress.failure.as_ref().map_or(now, |(since, _)| *since);
-        self.progress.failure = self.notice.as_ref().map(|(cause, _)| (since, cause.clone()));
+        let reports: Vec<_> =
+            self.set_aside.iter().map(|(cause, _)| cause).chain(&self.refusal).cloned().collect();
+        self.progress.failure =
+            (!reports.is_empty()).then(|| (since, format!("{PARTIAL}{}", reports.join(AND))));
         self.progress.cursor = self.reader.cursor;
     }
 
@@ -217,6 +234,10 @@ impl Worker {
     }
 
     fn accepted(&mut self, now: Timestamp) -> Duration {
+        if self.next == 0 && self.is_digest {
+            // The receiver now takes what it rejected, so the other suspects go in one digest too.
+            self.suspects = 0;
+        }
         for message in self.take_batch().into_iter().filter(|_| !self.is_reminding) {
             self.progress.delivered += 1;
             self.progress.delivered_at = Some(now);
@@ -226,6 +247,10 @@ impl Worker {
         }
         if !self.batches.is_empty() {
             // The rest is sent as it is, without later messages.
+            if self.is_digest && self.batches.len() > self.suspects {
+                let rest = self.batches.split_off(self.suspects);
+                self.batches.push_back(rest.into_iter().flatten().collect());
+            }
             self.backoff = Some(Duration::ZERO);
             return Duration::ZERO;
         }
@@ -237,27 +262,28 @@ impl Worker {
         if self.is_reminding {
             // It is due again in a minute, and must not hold up news.
             self.take_batch();
-            self.notice = Some((
-                format!("{PARTIAL}{} to a repeated alert or heartbeat", failure.cause),
-                None,
-            ));
+            let cause = format!("a repeated alert or heartbeat {SET_ASIDE} {}", failure.cause);
+            let (_, until) = self.set_aside.get_or_insert((cause, now));
+            *until = now.plus(2 * REFRESH).max(*until);
         } else if self.suspects > 0 {
             let batch = self.take_batch();
             let (count, key) = (batch.len(), batch.first().map_or("", |first| &first.key));
             self.progress.missed += count as u64;
-            self.notice = Some((
-                format!("{PARTIAL}message {key} was set aside, because {}", failure.cause),
-                Some(now.plus(NOTICE)),
-            ));
+            self.set_aside =
+                Some((format!("message {key} {SET_ASIDE} {}", failure.cause), now.plus(NOTICE)));
             self.backoff = (!self.batches.is_empty()).then_some(Duration::ZERO);
-        } else if !self.is_digest && self.batches[self.next].len() > 1 {
+        } else if self.is_digest && self.batches[self.next].len() > 1 {
+            let half = self.batches[self.next].len() / 2;
+            let second = self.batches[self.next].split_off(half);
+            self.batches.insert(self.next + 1, second);
+        } else if self.batches[self.next].len() > 1 {
             self.batches = std::mem::take(&mut self.batches)
                 .into_iter()
                 .flatten()
                 .map(|message| vec![message])
                 .collect();
         } else {
-            self.next += 1;
+            self.next = if self.is_digest && self.next >= PROBES_MAX { 0 } else { self.next + 1 };
             return self.failed(failure, now).min(BACKOFF_MAX / 2);
         }
         if self.batches.is_empty() {

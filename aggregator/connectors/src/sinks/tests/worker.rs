@@ -178,9 +178,13 @@ fn offer(worker: &mut Worker, fleet: &Fleet, rejects: impl Fn(&str) -> bool) -> 
 
 #[test]
 fn a_rejected_message_is_set_aside_only_if_a_later_one_is_accepted() {
-    for kind in [SinkType::Webhook, SinkType::Splunk] {
+    for (kind, format) in [
+        (SinkType::Webhook, Format::Json),
+        (SinkType::Splunk, Format::Json),
+        (SinkType::Email, Format::Text),
+    ] {
         let mut fleet = Fleet::at(&["north"]);
-        let mut worker = start(&mut fleet, sink(kind, Format::Json, Topic::Findings));
+        let mut worker = start(&mut fleet, sink(kind, format, Topic::Findings));
         ["a", "bad", "bad too", "d", "e"]
             .iter()
             .for_each(|title| raise(&mut fleet, title, Severity::High));
@@ -200,6 +204,17 @@ fn a_rejected_message_is_set_aside_only_if_a_later_one_is_accepted() {
             worker.progress.failure.as_ref().unwrap().1.contains("set aside")
                 && is_pending(&mut fleet, "sink-failing")
         );
+        let mut successor = Worker::new(stored(&fleet), String::new());
+        for (seconds, is_reported) in [(0, true), (600, false)] {
+            wait(&mut fleet, seconds);
+            raise(&mut fleet, &format!("after {seconds} s"), Severity::High);
+            assert!(!offer(&mut successor, &fleet, |_| false).is_empty());
+            assert_eq!(
+                successor.progress.failure.is_some(),
+                is_reported,
+                "a new leader reports it for as long"
+            );
+        }
     }
 }
 
