@@ -199,7 +199,8 @@ def check_own_certificates(ward: Ward) -> None:
         "openssl x509 -req -in request.pem -CA ca.pem -CAkey ca.key -out cert.pem",
     ]
     mail = f"email --url {real.mailpit.url} --to soc@example.org {LOGIN}"
-    for commands, sinks in ((self_signed, [mail]), (nameless, [])):
+    other_name = [self_signed[0].replace("IP:127.0.0.1", "DNS:mail.internal")]
+    for commands, sinks in ((self_signed, [mail]), (other_name, [mail]), (nameless, [])):
         real.stop()
         Path("cert.pem").rename("other.pem")
         for command in commands:

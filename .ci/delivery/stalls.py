@@ -83,7 +83,7 @@ def hanging_receivers(ward: Ward) -> Case:
     busy.start()
     set_chaos(busy, {"Recipient": 451})
     mail = "--to soc@example.org --topic findings"
-    errors = {"deferred": "soc@example.org (code 451", "alerts": "time", "mail": ""}
+    errors = {"deferred": "soc@example.org (code 451", "alerts": "time", "mail": "time"}
     with frozen(real):
         ward.add("mail", f"email --url {real.mailpit.url} {mail} {LOGIN} --receiver-ca ca.pem")
         ward.add("alerts", f"alertmanager --url {real.alertmanager.url} --topic findings")

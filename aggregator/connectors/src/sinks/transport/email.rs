@@ -4,8 +4,7 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
-use lettre::message::{Attachment, MultiPart};
-use lettre::message::{Mailbox, SinglePart};
+use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{Certificate, SmtpConnection, TlsParameters};
@@ -101,6 +100,7 @@ impl Email {
     fn connect_pinned(&self) -> Option<SmtpConnection> {
         let any = TlsParameters::builder(self.server.0.clone())
             .dangerous_accept_invalid_certs(true)
+            .dangerous_accept_invalid_hostnames(true)
             .build()
             .ok()?;
         let connection = self.connect_with(&any).ok()?;
@@ -216,20 +216,26 @@ impl Transport for Email {
             .raw_header(automatic)
             // Mail readers would decode an encoded word (RFC 2047) in a device's name.
             .subject(text::subject(batch).replace("=?", "= ?"));
-        let text = SinglePart::builder().header(ContentType::TEXT_PLAIN).body(text::digest(batch));
-        let files: Vec<_> =
-            batch.iter().filter_map(|message| message.file.clone()).map(attachment).collect();
-        let mail = match files.is_empty() {
-            true => mail.singlepart(text),
-            false => mail.multipart(
-                files.into_iter().fold(MultiPart::mixed().singlepart(text), MultiPart::singlepart),
-            ),
-        };
-        let mail = mail.map_err(|cause| cause.to_string())?;
+        let mail = with_content(mail, batch).map_err(|cause| cause.to_string())?;
         let mut connection = self.connect()?;
         let delivered = self.deliver(&mut connection, &mail);
         connection.abort();
         delivered
+    }
+}
+
+fn with_content(
+    mail: MessageBuilder,
+    batch: &[Message],
+) -> Result<lettre::Message, lettre::error::Error> {
+    let text = SinglePart::builder().header(ContentType::TEXT_PLAIN).body(text::digest(batch));
+    let files: Vec<_> =
+        batch.iter().filter_map(|message| message.file.clone()).map(attachment).collect();
+    match files.is_empty() {
+        true => mail.singlepart(text),
+        false => mail.multipart(
+            files.into_iter().fold(MultiPart::mixed().singlepart(text), MultiPart::singlepart),
+        ),
     }
 }
 
@@ -273,10 +279,49 @@ fn status(cause: &Error) -> String {
         + meaning
 }
 
+/// A read that exceeds a socket's timeout fails with `WouldBlock`.
+fn is_timeout(cause: &Error) -> bool {
+    let io =
+        std::error::Error::source(cause).and_then(|source| source.downcast_ref::<std::io::Error>());
+    cause.is_timeout() || io.is_some_and(|io| io.kind() == std::io::ErrorKind::WouldBlock)
+}
+
 fn describe(cause: Error) -> String {
     match cause.status() {
         Some(_) => format!("the mail server answered with {}", status(&cause)),
         None if cause.is_response() => "the receiver's response is not valid SMTP".to_owned(),
+        None if is_timeout(&cause) => "the mail server timed out".to_owned(),
         None => with_advice(&cause),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wardmesh_common::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn files_are_attachments_and_the_body_stays_plain_text() {
+        let batch =
+            [("devices.csv", "Device\n<b>"), ("posture.html", "<p>")].map(|(name, content)| {
+                Message {
+                    file: Some((name.to_owned(), content.to_owned())),
+                    ..Message::test(&"default".parse().unwrap(), "board", "", Timestamp::EPOCH)
+                }
+            });
+        let address = mailbox("board@example.org").unwrap();
+        let mail =
+            with_content(lettre::Message::builder().from(address.clone()).to(address), &batch);
+        let text = String::from_utf8(mail.unwrap().formatted()).unwrap();
+        let kinds =
+            text.lines().filter_map(|line| line.strip_prefix("Content-Type: ")?.split(';').next());
+        assert_eq!(
+            Vec::from_iter(kinds),
+            ["multipart/mixed", "text/plain", "text/csv", "text/html"]
+        );
+        for name in ["devices.csv", "posture.html"] {
+            assert!(text.contains(&format!("attachment; filename=\"{name}\"")), "{text}");
+        }
     }
 }
