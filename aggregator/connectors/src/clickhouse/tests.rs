@@ -162,6 +162,45 @@ fn an_https_url_for_a_plain_port_is_explained() {
 }
 
 #[test]
+fn a_newer_setting_goes_only_to_a_server_that_has_it() {
+    use std::io::{BufRead, BufReader, Read, Write};
+
+    for known in ["", "deduplicate_insert\n", "deduplicate_insert\nmax_partition_size_to_drop\n"] {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let config =
+            toml::from_str(&format!("url = 'http://{}'", listener.local_addr().unwrap())).unwrap();
+        let answer = move |body: &str| {
+            let mut stream = BufReader::new(listener.accept().unwrap().0);
+            let mut line = String::new();
+            stream.read_line(&mut line).unwrap();
+            write!(
+                stream.get_mut(),
+                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            )
+            .unwrap();
+            let _ = stream.read_to_end(&mut Vec::new());
+            line
+        };
+        let server = std::thread::spawn(move || [known, ""].map(answer));
+        super::client::Client::new(&config)
+            .unwrap()
+            .execute("ALTER TABLE events DROP PARTITION 1")
+            .unwrap();
+        let [_, request] = server.join().unwrap();
+        for (name, value) in
+            [("deduplicate_insert", "disable"), ("max_partition_size_to_drop", "0")]
+        {
+            assert_eq!(
+                request.contains(&format!("{name}={value}")),
+                known.contains(name),
+                "{request}"
+            );
+        }
+    }
+}
+
+#[test]
 fn spans_count_once_join_within_an_hour_and_expire() {
     let mut fleet = Fleet::at(&["a"]);
     for span in [
