@@ -14,11 +14,13 @@ use wardmesh_domain::state::credentials::Role;
 use wardmesh_domain::state::testkit::at;
 
 use super::fake::{Answer, Client, Fake, fake};
-use super::sessions::{advance, cookie_of, get};
+use super::sessions::{advance, cookie_of, csrf, get, post};
 use crate::access::SignInSettings;
 use crate::access::oidc::testing::Issuer;
 use crate::access::oidc::{self, Oidc, OidcConfig, OidcOptions};
 use crate::http::session::hash;
+
+const SECOND_ISSUER: &str = "http://adfs.example/adfs/services/trust";
 
 struct Provider {
     url: String,
@@ -27,6 +29,7 @@ struct Provider {
     key_fetches: usize,
     /// ID tokens by PKCE challenge.
     granted: HashMap<String, String>,
+    access_token: String,
 }
 
 type Shared = Arc<Mutex<Provider>>;
@@ -47,6 +50,7 @@ async fn answer(
         "/.well-known/openid-configuration" => json!({
             "issuer": url, "jwks_uri": format!("{url}/keys"), "authorization_endpoint": format!("{url}/auth"),
             "token_endpoint": format!("{url}/token"), "userinfo_endpoint": format!("{url}/me"),
+            "access_token_issuer": SECOND_ISSUER,
         }),
         "/keys" => {
             provider.key_fetches += 1;
@@ -55,7 +59,7 @@ async fn answer(
         "/token" => {
             let challenge = BASE64URL_NOPAD.encode(&hash(&fields(&body)["code_verifier"]));
             let token = provider.granted.remove(&challenge).ok_or(StatusCode::BAD_REQUEST)?;
-            json!({"id_token": token, "access_token": "opaque"})
+            json!({"id_token": token, "access_token": provider.access_token})
         }
         "/me" => json!({"sub": "u1", "email": "jo@example.org"}),
         _ => return Err(StatusCode::NOT_FOUND),
@@ -71,6 +75,7 @@ async fn provider() -> Shared {
         is_down: false,
         key_fetches: 0,
         granted: HashMap::new(),
+        access_token: "opaque".to_owned(),
     }));
     let router = Router::new().fallback(answer).with_state(Arc::clone(&provider));
     tokio::spawn(crate::http::serve(listener, None, router, std::future::pending()));
@@ -105,6 +110,7 @@ fn token(provider: &Shared, changes: &[Value]) -> String {
         .as_object_mut()
         .unwrap()
         .extend(changes.iter().flat_map(|one| one.as_object().unwrap().clone()));
+    claims.as_object_mut().unwrap().retain(|_, value| !value.is_null());
     provider.key.sign(&claims)
 }
 
@@ -208,6 +214,9 @@ async fn a_callback_that_does_not_match_starts_no_session() {
         (json!({"aud": "api"}), "audience"),
         (json!({"azp": "other"}), "another client"),
         (json!({"groups": ["admin"]}), "no Wardmesh role"),
+        (json!({"groups": null}), "is absent from the tokens"),
+        (json!({"groups": null, "_claim_names": {"groups": "src1"}}), "overage claim"),
+        (json!({"iss": SECOND_ISSUER}), "issuer"),
     ] {
         let (callback, cookie) = authorise(&client, &provider, change).await;
         assert!(get(&client, &callback, &cookie).await.text.contains(cause), "{cause}");
@@ -221,4 +230,50 @@ async fn a_callback_that_does_not_match_starts_no_session() {
         assert!(get(&client, &path, cookie).await.text.contains(cause), "{path}");
     }
     assert_eq!(fake.state.lock().sessions().count(), 0);
+}
+
+#[tokio::test]
+async fn an_access_token_may_have_a_second_issuer_and_supply_the_roles_of_its_own_user() {
+    let provider = provider().await;
+    let (client, _) = node(&provider);
+    assert_eq!(
+        whoami(&client, &token(&provider, &[json!({"iss": SECOND_ISSUER})])).await.status,
+        200
+    );
+    for (user, status) in [("u1", 303), ("u2", 403)] {
+        let access_token = token(&provider, &[json!({"aud": "account", "sub": user})]);
+        provider.lock().access_token = access_token;
+        let (callback, cookie) = authorise(&client, &provider, json!({"groups": null})).await;
+        assert_eq!(get(&client, &callback, &cookie).await.status, status, "{user}");
+    }
+}
+
+#[tokio::test]
+async fn after_a_sign_out_the_provider_must_ask_for_credentials() {
+    let provider = provider().await;
+    let (client, _) = node(&provider);
+    let (callback, cookie) = authorise(&client, &provider, json!({})).await;
+    let session = cookie_of(&get(&client, &callback, &cookie).await);
+    let out = post(
+        &client,
+        "/console/sign-out",
+        &[("cookie", &session)],
+        &format!("csrf={}", csrf(&session)),
+    )
+    .await;
+    let kept = out
+        .headers
+        .get_all("set-cookie")
+        .iter()
+        .next_back()
+        .unwrap()
+        .to_str()
+        .unwrap()
+        .split(';')
+        .next()
+        .unwrap();
+    for (cookie, asks) in [("", false), (kept, true)] {
+        let start = get(&client, "/console/sign-in/oidc", cookie).await;
+        assert_eq!(start.header("location").contains("prompt=login"), asks, "{cookie}");
+    }
 }

@@ -18,7 +18,12 @@ use crate::http::session::{csrf_token, hash};
 const SIGN_IN: &str = "/console/sign-in";
 const SITE: &str = r#"{"site":"west","title":"West"}"#;
 
-async fn post(client: &Client, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
+pub(super) async fn post(
+    client: &Client,
+    path: &str,
+    headers: &[(&str, &str)],
+    body: &str,
+) -> Answer {
     let kind = if body.starts_with('{') {
         "application/json"
     } else {
@@ -53,7 +58,7 @@ async fn delete(client: &Client, path: &str) -> u16 {
     client.send(Request::delete(path).body(Body::empty()).unwrap()).await.status
 }
 
-fn csrf(cookie: &str) -> String {
+pub(super) fn csrf(cookie: &str) -> String {
     csrf_token(cookie.split_once('=').unwrap().1)
 }
 
@@ -248,4 +253,50 @@ async fn sign_in_explains_that_the_cluster_needs_an_upgrade() {
     assert_eq!(post(&client, SIGN_IN, &[], &format!("token={TOKEN}")).await.status, 409);
     client.away(TOKEN).post("/api/v1/cluster/upgrade", "{}").await;
     assert_eq!(status(&client, &sign_in(&client, TOKEN).await).await, 200);
+}
+
+/// A form whose body never arrives.
+fn unfinished(path: &str) -> Request<Body> {
+    let body = Body::from_stream(futures::stream::pending::<Result<Vec<u8>, std::io::Error>>());
+    let request = Request::post(path).header("host", "localhost");
+    request.header("content-type", "multipart/form-data; boundary=x").body(body).unwrap()
+}
+
+#[tokio::test]
+async fn a_viewers_upload_is_refused_before_its_body_is_read() {
+    let client = client();
+    let (cookie, _) = north_viewer(&client).await;
+    for path in [
+        "/console/devices/import",
+        "/console/admin/feeds/advisories",
+        "/console/admin/feeds/sboms",
+        "/console/hunts",
+        "/console/segmentation/import",
+        "/api/v1/devices/import",
+    ] {
+        let mut request = unfinished(path);
+        request.headers_mut().insert("cookie", cookie.parse().unwrap());
+        assert_eq!(client.send(request).await.status, 403, "{path}");
+    }
+    let fields = format!("csrf={}{}", csrf(&cookie), "&a=".repeat(5_000));
+    assert_eq!(
+        post(&client, "/console/devices/labels", &[("cookie", &cookie)], &fields).await.status,
+        413
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn unfinished_forms_of_one_host_leave_room_for_another() {
+    let client = client();
+    let stranger = client.away("");
+    let held = futures::future::join_all((0..128).map(|_| stranger.send(unfinished(SIGN_IN))));
+    let (held, cookie) = tokio::join!(held, async {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        sign_in(&client, TOKEN).await
+    });
+    assert_eq!(status(&client, &cookie).await, 200);
+    assert!(
+        held.iter().all(|answer| matches!(answer.status, 400 | 503))
+            && held.iter().any(|answer| answer.status == 503)
+    );
 }
