@@ -30,7 +30,8 @@ impl State {
         let mut part = Finding {
             id: whole.id,
             status: whole.status,
-            revision: whole.revision,
+            // The whole finding's revision would count the changes at other sites.
+            revision: 0,
             sites,
             last_seen: whole.last_seen,
             ..Finding::blank(
