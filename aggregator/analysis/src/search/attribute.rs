@@ -12,7 +12,6 @@ use wardmesh_domain::state::surroundings::Surroundings;
 
 use wardmesh_common::net::Transport;
 
-use crate::exposures::{Checked, Rated, Standing};
 use crate::risk::{Risk, level};
 use crate::summary::{display_name, primary_ip, respelt_vendor};
 
@@ -143,21 +142,7 @@ impl Attribute {
                 );
             }
             Self::Exposed => {
-                let is_open =
-                    |one: &Rated<'_>| matches!(one.standing, Standing::Affected | Standing::Likely);
-                match risk.assessed.exposures().any(|one| is_open(&one)) {
-                    true => cell.push_str("yes"),
-                    false
-                        if risk.checked == Checked::Fully
-                            && !risk
-                                .assessed
-                                .exposures()
-                                .any(|one| one.standing == Standing::Unknown) =>
-                    {
-                        cell.push_str("no")
-                    }
-                    false => {}
-                }
+                cell.push_str(risk.is_exposed().map_or("", |is| if is { "yes" } else { "no" }))
             }
             Self::Assessment => cell.push_str(risk.checked.as_str()),
         }

@@ -66,10 +66,26 @@ impl<'a> Selection<'a> {
     }
 
     fn values(&self, attribute: Attribute, by_cell: &[Tally]) -> Vec<(&'a str, Tally)> {
-        let mut values = BTreeMap::<&str, Tally>::new();
-        for (cell, tally) in (0..).zip(by_cell).filter(|(_, tally)| tally.count > 0) {
-            for value in attribute.shown(self.index.columns[attribute as usize].get(cell)) {
-                values.entry(value).or_default().include(tally.count, tally.max_score);
+        let used = (0..).zip(by_cell).filter(|(_, tally)| tally.count > 0);
+        let cells =
+            used.map(|(cell, tally)| (self.index.columns[attribute as usize].get(cell), tally));
+        let shown = cells.clone().flat_map(|(cell, _)| attribute.shown(cell));
+        let mut values: BTreeMap<_, _> = shown.map(|value| (value, Tally::default())).collect();
+        for (cell, tally) in cells {
+            let mut own: Vec<_> = attribute.shown(cell).collect();
+            // These filters match first words, so `Windows` also selects Windows 7.
+            if matches!(attribute, Attribute::Os | Attribute::Software) {
+                own.extend(attribute.shown(cell).flat_map(|value| {
+                    let ends = value
+                        .match_indices(|c: char| !c.is_alphanumeric())
+                        .filter(|(end, _)| *end > 0);
+                    ends.map(|(end, _)| &value[..end])
+                }));
+                own.sort_unstable();
+                own.dedup();
+            }
+            for value in own {
+                values.entry(value).and_modify(|sum| sum.include(tally.count, tally.max_score));
             }
         }
         let mut values: Vec<_> = values.into_iter().collect();
