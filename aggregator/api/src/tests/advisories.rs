@@ -56,3 +56,30 @@ async fn what_cannot_be_held_is_refused_before_it_is_proposed() {
     client.fetch("/api/v1/advisories/none").await.is_problem(404, "not-found");
     client.fetch("/api/v1/guides/none").await.is_problem(404, "not-found");
 }
+
+#[tokio::test]
+async fn an_archive_of_advisories_is_imported_and_its_unreadable_file_is_named() {
+    use std::io::Write;
+    let mut archive = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
+    let broken = json!({"document": {"csaf_version": "2.0"}});
+    for (name, document) in
+        [("a.json", document("A", "<1")), ("b.json", document("B", "<2")), ("broken.json", broken)]
+    {
+        archive.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
+        archive.write_all(document.to_string().as_bytes()).unwrap();
+    }
+    let request = axum::http::Request::post("/api/v1/advisories/import")
+        .header("content-type", "application/json");
+    let client = client();
+    let answer =
+        client.send(request.body(archive.finish().unwrap().into_inner().into()).unwrap()).await;
+    assert!(
+        answer.json()["advisories"] == 2 && answer.text.contains("broken.json was not imported"),
+        "{}",
+        answer.text
+    );
+    assert_eq!(
+        client.fetch("/api/v1/advisories").await.json()["data"].as_array().unwrap().len(),
+        2
+    );
+}

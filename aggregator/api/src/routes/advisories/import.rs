@@ -30,7 +30,7 @@ use crate::routes::feeds;
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(super) struct Imported {
     /// Document type: `advisory` (CSAF), `known_exploited` (KEV), `epss`, or `records` (NVD, CVE
-    /// JSON 5 or OSV).
+    /// JSON 5 or OSV, and any archive).
     pub(super) kind: &'static str,
     /// Advisory ID, catalogue version, or the ID of the first stored record.
     pub(super) id: String,
@@ -46,6 +46,9 @@ pub(super) struct Imported {
     /// Present if the document was stored in part, or under another ID.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) remarks: Vec<String>,
+    /// Number of CSAF advisories that an archive held and that are now stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) advisories: Option<usize>,
     /// Number of records that were left out because they name no watched product.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) filtered: Option<u64>,
@@ -66,8 +69,8 @@ impl Imported {
 
 /// Import a CSAF advisory, CVE records, the KEV catalogue or EPSS scores
 ///
-/// Accepts CSAF 2.0 and 2.1, NVD 2.0 feeds and API pages, CVE JSON 5 and OSV records alone, in an
-/// array or in an archive, CISA's Known Exploited Vulnerabilities catalogue, or FIRST's EPSS scores.
+/// Accepts CSAF 2.0 and 2.1, NVD 2.0 feeds and API pages, CVE JSON 5 and OSV records, each alone
+/// or in an archive, CISA's Known Exploited Vulnerabilities catalogue, or FIRST's EPSS scores.
 /// Replaces the publisher's document with the same ID, unless that is newer.
 #[utoipa::path(post, path = "/advisories/import", tag = "advisories",
     operation_id = "import_advisories",
@@ -98,7 +101,10 @@ pub(super) async fn import(
     }
     let (is_upgraded, document) = (api.view(&asked).apply_version() > 1, bytes.clone());
     let (notice, cause) = match aside(move || advisories::read_described(&document)).await? {
-        Ok(described) if is_upgraded => return publish(&api, &asked, described).await,
+        Ok(described) if is_upgraded => {
+            let (index, imported) = publish(&api, &asked, described).await?;
+            return Ok(applied_at(index, Json(imported).into_response()));
+        }
         Ok((publication, _)) => (
             publication.into_version_1(),
             "run 'wardmesh cluster upgrade' and import it again".to_owned(),
@@ -124,11 +130,11 @@ pub(super) async fn import(
     Ok(applied_at(index, Json(imported).into_response()))
 }
 
-async fn publish(
+pub(super) async fn publish(
     api: &Api,
     asked: &Asked,
     (publication, descriptions): (Publication, Descriptions),
-) -> Result<Response, Problem> {
+) -> Result<(u64, Imported), Problem> {
     let (mut imported, details) = (Imported::of(&publication.notice), publication.details.clone());
     let fits =
         size_of_record(&publication) + size_of_record(&descriptions) <= PUBLICATION_BYTES_MAX;
@@ -155,5 +161,5 @@ async fn publish(
         (id != imported.id)
             .then(|| format!("another publisher uses the ID {}: stored as {id}", imported.id)),
     );
-    Ok(applied_at(index, Json(Imported { id, ..imported }).into_response()))
+    Ok((index, Imported { id, ..imported }))
 }

@@ -4,15 +4,19 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
+use wardmesh_analysis::advisories::read_described;
 use wardmesh_analysis::advisories::records::CveRecord;
 use wardmesh_analysis::advisories::records::archive::{Item, WalkError, Walker, spool_in_memory};
 use wardmesh_analysis::advisories::records::sweep::Sweep;
 use wardmesh_analysis::exposures::{Filter, WatchList};
 use wardmesh_analysis::feeds::is_unrelated;
+use wardmesh_domain::state::descriptions::Descriptions;
 use wardmesh_domain::state::imports::{KEY_BYTES_MAX, Part, PartImport};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::publications::Publication;
+use wardmesh_domain::state::size_of_record;
 
-use super::import::Imported;
+use super::import::{Imported, publish};
 use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
@@ -27,6 +31,9 @@ const UNPACKED_BYTES_MAX: u64 = 512 << 20;
 /// The encoded records of one upload, and of one command.
 const KEPT_BYTES_MAX: usize = 64 << 20;
 const COMMAND_BYTES: usize = 1 << 20;
+
+/// The files of an archive that may be unreadable. Each is named.
+const FAULTS_MAX: usize = 100;
 
 /// Keys in one command: 4 MiB at their greatest length.
 const KEYS_PER_COMMAND: usize = 512;
@@ -66,12 +73,42 @@ async fn stored(api: &Api, asked: &Asked) -> Result<WatchList, Problem> {
     aside(move || WatchList::of(&published, &tenant)).await
 }
 
-/// The wanted records of a file, in groups that fit one command.
+/// The CSAF advisories of an archive.
+#[derive(Default)]
+struct Advisories {
+    read: Vec<(Publication, Descriptions)>,
+    bytes: usize,
+    faults: Vec<String>,
+}
+
+impl Advisories {
+    fn add(&mut self, name: &str, document: &[u8]) -> Result<(), Problem> {
+        match read_described(document) {
+            Ok(described) => {
+                self.bytes += size_of_record(&described.0) + size_of_record(&described.1);
+                self.read.push(described);
+            }
+            Err(cause) => self
+                .faults
+                .push(format!("{name:.200} was not imported: {:.300}", cause.to_string())),
+        }
+        if self.bytes > KEPT_BYTES_MAX || self.faults.len() > FAULTS_MAX {
+            let cause = format!(
+                "The archive has over {} MiB of advisories, or over {FAULTS_MAX} other files: use 'wardmesh advisories import'.",
+                KEPT_BYTES_MAX >> 20
+            );
+            return Err(Problem::new(&kinds::BODY_TOO_LARGE, cause));
+        }
+        Ok(())
+    }
+}
+
+/// The wanted records of a file, in groups that fit one command, and its advisories.
 fn sweep(
     bytes: &[u8],
     list: WatchList,
     keeps_all: bool,
-) -> Result<(Vec<Vec<CveRecord>>, Sweep), Problem> {
+) -> Result<(Vec<Vec<CveRecord>>, Sweep, Advisories), Problem> {
     let (mut filter, mut sweep) = (Filter::new(list), Sweep::default());
     let (mut groups, mut total) = (Vec::<Vec<CveRecord>>::new(), 0);
     let mut keep = |record: CveRecord, sweep: &mut Sweep| {
@@ -98,10 +135,12 @@ fn sweep(
             Ok(())
         }
     };
+    let mut advisories = Advisories::default();
     let mut visit = |item: Item<'_>| {
-        if matches!(&item, Item::Document { bytes, .. } if !is_unrelated(bytes)) {
-            let cause = "The archive holds other documents than CVE records: use 'wardmesh advisories import'.";
-            return Err(Problem::new(&kinds::INVALID_BODY, cause));
+        if let Item::Document { name, bytes } = &item
+            && !is_unrelated(bytes)
+        {
+            return advisories.add(name, bytes);
         }
         let is_wanted = |record: &CveRecord| keeps_all || filter.keeps(record);
         let Some(mut record) = sweep.take(&item, is_wanted) else { return Ok(()) };
@@ -119,7 +158,7 @@ fn sweep(
         }
         WalkError::Stopped(problem) => problem,
     })?;
-    Ok((groups, sweep))
+    Ok((groups, sweep, advisories))
 }
 
 /// `filter` is a word of `RecordFilters`.
@@ -134,19 +173,26 @@ pub(super) async fn import(
     }
     let (list, keeps_all) = (stored(api, asked).await?, filter == "none");
     let generation = list.latest();
-    let (groups, sweep) = aside(move || sweep(&bytes, list, keeps_all)).await??;
+    let (groups, sweep, advisories) = aside(move || sweep(&bytes, list, keeps_all)).await??;
     let part = sweep.part("").filter(|_| filter == "current");
-    if sweep.kept + sweep.filtered == 0 && (part.is_none() || sweep.invalid > 0) {
-        let cause = sweep.reasons.first().map_or("the file holds no CVE record", String::as_str);
+    if sweep.kept + sweep.filtered == 0
+        && advisories.read.is_empty()
+        && (part.is_none() || sweep.invalid > 0)
+    {
+        let cause = sweep
+            .reasons
+            .first()
+            .or(advisories.faults.first())
+            .map_or("the file holds no CVE record", String::as_str);
         return Err(Problem::new(&kinds::INVALID_BODY, format!("{cause}.")));
     }
     let records = || groups.iter().flatten();
-    let imported = Imported {
+    let mut imported = Imported {
         kind: "records",
         id: records().next().map(|one| one.id.clone()).unwrap_or_default(),
         cves: records().count(),
         products: records().flat_map(CveRecord::products).count(),
-        remarks: sweep.remarks(),
+        remarks: [sweep.remarks(), advisories.faults].concat(),
         filtered: Some(sweep.filtered),
         ..Imported::default()
     };
@@ -156,6 +202,15 @@ pub(super) async fn import(
     };
     for group in groups {
         index = commit(api, asked, Intent::StoreRecords(group)).await?;
+    }
+    for described in advisories.read {
+        let (at, one) = publish(api, asked, described).await?;
+        *imported.advisories.get_or_insert(0) += usize::from(one.skipped.is_none());
+        imported.not_understood += one.not_understood;
+        imported.remarks.extend(
+            one.remarks.iter().map(|remark| format!("{}: {remark}", one.id)).chain(one.skipped),
+        );
+        index = at;
     }
     if let Some((feed, name)) = part {
         let part = Part { feed, name, generation, as_of: sweep.as_of.unwrap_or(now) };

@@ -53,7 +53,7 @@ pub(super) async fn show(page: Page) -> Reply {
             p { small { (NVD_NOTICE) } }
             div.grid {
                 div.stack {
-                    (import("advisories", "Import an advisory or a feed", "CSAF advisory, NVD, CVE or OSV records, KEV catalogue or EPSS scores", html! {}))
+                    (import("advisories", "Import an advisory or a feed", "CSAF, NVD, CVE or OSV files or their archive, KEV catalogue or EPSS scores", html! {}))
                     (import("recalls", "Import recalls", "openFDA device recall or enforcement JSON", html! {}))
                 }
                 (import("sboms", "Attach an SBOM to a model", "CycloneDX, SPDX or VEX document", html! {
@@ -94,6 +94,11 @@ pub(super) async fn import_advisory(page: Page, upload: Upload) -> Reply {
     };
     let (id, count) = (answer["id"].text(), answer["cves"].number());
     let summary = match answer["kind"].text() {
+        "records" if answer["advisories"].is_number() => format!(
+            "Imported {} and {}.",
+            ui::plural(answer["advisories"].number(), "advisory"),
+            ui::plural(count, "CVE record")
+        ),
         "records" => format!("Imported {}.", ui::plural(count, "CVE record")),
         _ => format!("Imported {kind} {id} with {}.", ui::plural(count, "CVE")),
     };
