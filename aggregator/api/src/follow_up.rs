@@ -4,12 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::notices::{Notice, Occasion};
 use wardmesh_domain::state::sinks::{Sink, Topic};
 use wardmesh_domain::state::views::SavedView;
@@ -20,8 +18,7 @@ use crate::access::principal::Principal;
 use crate::backend::Backend;
 use crate::http::format::time;
 use crate::http::problem::Problem;
-
-mod views;
+use crate::routes::views::delivery::deliver;
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -69,21 +66,14 @@ impl FollowUp {
             }
         };
         for (tenant, number) in items {
-            log("work item", self.track(&system(tenant), number).await);
+            log("work item", self.track(&Principal::system(tenant), number).await);
         }
         for tenant in tenants {
-            log("reminders", self.remind(&system(tenant)).await);
+            log("reminders", self.remind(&Principal::system(tenant)).await);
         }
         for (tenant, name) in views {
-            log("saved view", views::deliver(self, tenant, &name).await);
+            log("saved view", deliver(api, tenant, &name).await);
         }
-    }
-
-    async fn commit(&self, tenant: &TenantId, intent: Intent) -> Result<(), Problem> {
-        let decision =
-            Decision { tenant: tenant.clone(), by: String::new(), reason: String::new(), intent };
-        let (_, index) = self.0.record(Action::Decide(decision)).await?;
-        self.0.applied_here(index, crate::http::consistency::WAIT_DEFAULT).await
     }
 
     async fn track(&self, principal: &Principal, number: u64) -> Result<(), Problem> {
@@ -93,7 +83,9 @@ impl FollowUp {
             return Ok(());
         };
         match self.0.track(principal, item).await? {
-            Some(tracked) => self.commit(&principal.tenant, Intent::TrackWork(tracked)).await,
+            Some(tracked) => {
+                self.0.record_decision(&principal.tenant, Intent::TrackWork(tracked)).await
+            }
             None => Ok(()),
         }
     }
@@ -105,13 +97,9 @@ impl FollowUp {
         if due.is_empty() {
             Ok(())
         } else {
-            self.commit(&principal.tenant, Intent::Remind(due)).await
+            self.0.record_decision(&principal.tenant, Intent::Remind(due)).await
         }
     }
-}
-
-fn system(tenant: TenantId) -> Principal {
-    Principal { tenant, ..Principal::admin("wardmesh") }
 }
 
 /// Overdue work every week, and each acceptance before and at its expiry.

@@ -38,6 +38,11 @@ impl Principal {
         Self { roles: vec![Role::Admin], name: name.to_owned(), ..Self::anyone() }
     }
 
+    /// The cluster itself, acting within a tenant.
+    pub(crate) fn system(tenant: TenantId) -> Self {
+        Self { tenant, ..Self::admin("wardmesh") }
+    }
+
     /// Who has a token.
     pub(crate) fn of(credential: &Credential) -> Self {
         let Credential { tenant, grant, .. } = credential;

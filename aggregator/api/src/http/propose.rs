@@ -5,6 +5,7 @@ use std::fmt::Display;
 use super::consistency::{WAIT_DEFAULT, applied_at};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::command::{Action, Signed};
 use wardmesh_domain::state::intents::{Decision, Intent, Note, REASON_LENGTH_MAX};
 use wardmesh_domain::state::receipt::Receipt;
@@ -44,6 +45,18 @@ impl Api {
     /// Commits an action that the cluster takes itself. It has no author, so no scope applies.
     pub(crate) async fn record(&self, action: Action) -> Result<(Receipt, u64), Problem> {
         self.backend.propose(action).await.map_err(|error| self.failed(&error))
+    }
+
+    /// Commits a decision of the cluster itself, and waits until this node has applied it.
+    pub(crate) async fn record_decision(
+        &self,
+        tenant: &TenantId,
+        intent: Intent,
+    ) -> Result<(), Problem> {
+        let decision =
+            Decision { tenant: tenant.clone(), by: String::new(), reason: String::new(), intent };
+        let (_, index) = self.record(Action::Decide(decision)).await?;
+        self.applied_here(index, WAIT_DEFAULT).await
     }
 
     /// Has it remembered what somebody is about to do that is not agreed on in the state; without that it is not done.

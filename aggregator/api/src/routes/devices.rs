@@ -33,7 +33,7 @@ pub(super) mod import;
 mod label_rules;
 mod list;
 mod lists;
-mod lookup;
+pub(super) mod lookup;
 mod reconciliation;
 mod row;
 mod view;

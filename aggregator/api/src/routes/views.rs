@@ -25,6 +25,8 @@ use crate::http::problem::{Problem, ProblemBody, kinds};
 use crate::http::propose::{commit, decided};
 use crate::query::view::View;
 
+pub(crate) mod delivery;
+
 const QUERY_BYTES_MAX: usize = 4_096;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -124,7 +126,7 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<ViewView, Problem> {
 }
 
 /// A view's query without the parameters that only shape its table.
-pub(crate) fn filters(query: &str) -> String {
+fn filters(query: &str) -> String {
     let pairs = url::form_urlencoded::parse(query.as_bytes())
         .filter(|(name, value)| !matches!(&**name, "columns" | "sort") && !value.is_empty());
     url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
@@ -148,6 +150,30 @@ fn check_query(api: &Api, asked: &Asked, listing: Listing, query: &str) -> Resul
         Listing::Report => drop(parameters.one("site")?),
     }
     parameters.all("site").try_for_each(|site| api.site_named(asked, site).map(drop))
+}
+
+/// Fails for an unknown class, column or order, which would give an empty or broken list later.
+async fn check_device_table(api: &Api, asked: &Asked, query: &str) -> Result<(), Problem> {
+    let pairs: Vec<_> = url::form_urlencoded::parse(query.as_bytes()).into_owned().collect();
+    let classes = match pairs.iter().any(|(name, _)| name == "class") {
+        true => super::devices::lookup::known_classes(api, asked).await?,
+        false => std::collections::BTreeSet::new(),
+    };
+    for (name, value) in &pairs {
+        let is_known = match name.as_str() {
+            "class" => classes.contains(&value.to_lowercase()),
+            "columns" => value.split(',').all(wardmesh_console::has_device_column),
+            "sort" => value.parse::<wardmesh_analysis::search::Order>().is_ok(),
+            _ => true,
+        };
+        if !is_known {
+            return Err(Problem::field(
+                "/query",
+                format!("'{value:.80}' is not valid for {name} in a view"),
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings, Problem> {
@@ -317,9 +343,15 @@ async fn save(
 ) -> Result<Response, Problem> {
     api.freshen(&asked.write()?, Consistency::Leader).await?;
     let settings = Box::new(read(&api, &asked, name.clone(), new)?);
+    if settings.listing == Listing::Devices {
+        check_device_table(&api, &asked, &settings.query).await?;
+    }
     let (receipt, index) = api.decide(&asked, String::new(), Intent::SaveView(settings)).await?;
     decided(receipt, "view", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
+    if api.view(&asked).lacks_baseline(&name) {
+        delivery::deliver(&api, asked.principal.tenant.clone(), &name).await?;
+    }
     Ok(applied_at(index, Json(find(&api, &asked, &name)?).into_response()))
 }
 

@@ -9,8 +9,8 @@ use super::LeaderTask;
 const INTERVAL: Duration = Duration::from_secs(3);
 
 /// The task pauses this many times as long as it worked.
-const PAUSE: u32 = 30;
-const PAUSE_MAX: Duration = Duration::from_mins(5);
+const PAUSE: u32 = 10;
+const PAUSE_MAX: Duration = Duration::from_mins(2);
 
 impl LeaderTask for FollowUp {
     async fn step(&mut self) -> Duration {

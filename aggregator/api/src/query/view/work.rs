@@ -11,7 +11,7 @@ use wardmesh_domain::state::device_dispositions::{Remedy, Treatment};
 use wardmesh_domain::state::dispositions::{Disposition, Target};
 use wardmesh_domain::state::sinks::Sink;
 use wardmesh_domain::state::undo::Undoable;
-use wardmesh_domain::state::views::SavedView;
+use wardmesh_domain::state::views::{SavedView, Settings};
 use wardmesh_domain::state::work::{Origin, Unit, WorkItem};
 
 use super::View;
@@ -27,6 +27,12 @@ pub(crate) struct Acceptance<'a> {
     pub(crate) name: String,
     /// Empty for all.
     pub(crate) sites: Vec<SiteId>,
+}
+
+/// The sites that a saved view's query filters by.
+pub(crate) fn named_sites(settings: &Settings) -> impl Iterator<Item = SiteId> {
+    let pairs = url::form_urlencoded::parse(settings.query.as_bytes());
+    pairs.filter(|(name, _)| name == "site").filter_map(|(_, site)| site.parse().ok())
 }
 
 impl View<'_> {
@@ -70,15 +76,18 @@ impl View<'_> {
     pub(crate) fn saved_views(&self) -> impl Iterator<Item = &SavedView> {
         SavedView::all(&self.state).filter(|view| {
             let (sites, principal) = (&view.settings.sites, self.principal);
-            let named = url::form_urlencoded::parse(view.settings.query.as_bytes())
-                .filter(|(name, _)| name == "site");
-            let is_for_others =
-                named.filter_map(|(_, site)| site.parse().ok()).any(|site| !principal.sees(&site));
+            let is_for_others = named_sites(&view.settings).any(|site| !principal.sees(&site));
             let is_shared = view.settings.is_shared
                 && (sites.is_empty() || sites.iter().any(|site| principal.sees(site)))
                 && !is_for_others;
             view.tenant == *self.tenant() && (is_shared || self.manages(view))
         })
+    }
+
+    /// Whether a view notifies and does not know its present devices yet.
+    pub(crate) fn lacks_baseline(&self, name: &str) -> bool {
+        let saved = self.state.saved_view(self.tenant(), name);
+        saved.is_some_and(|saved| saved.settings.notifies && saved.runs.members.is_none())
     }
 
     pub(crate) fn manages(&self, view: &SavedView) -> bool {

@@ -51,13 +51,20 @@ struct DeviceClasses {
         (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
 pub(super) async fn classes(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
     let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
-    let packs = api.packs(&asked).await?;
+    let classes = DeviceClasses { classes: known_classes(&api, &asked).await? };
+    Ok(fresh.one(api.view(&asked).applied(), classes))
+}
+
+pub(in crate::routes) async fn known_classes(
+    api: &Api,
+    asked: &Asked,
+) -> Result<BTreeSet<String>, Problem> {
+    let packs = api.packs(asked).await?;
     let classes = api.search(&asked.principal, Query::default(), move |_, inventory, all| {
         let counts = inventory.index.select(&all.filter).counts(&[Attribute::Class]);
         let used =
             counts.into_iter().flat_map(|(class, _)| class).filter(|class| !class.is_empty());
         packs.knowledge.class_names().chain(used).chain([UNKNOWN]).map(str::to_owned).collect()
     });
-    let classes = DeviceClasses { classes: classes.await? };
-    Ok(fresh.one(api.view(&asked).applied(), classes))
+    classes.await
 }

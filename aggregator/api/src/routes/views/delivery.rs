@@ -11,24 +11,23 @@ use wardmesh_domain::state::notices::{Notice, Occasion};
 use wardmesh_domain::state::sinks::Topic;
 use wardmesh_domain::state::views::{Delivery, Listing, SavedView};
 
-use super::{FollowUp, system};
+use super::filters;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::query::segmentation::refusal;
+use crate::query::view::work::named_sites;
 use crate::routes::devices::filter::select;
-use crate::routes::views::filters;
 
 /// The devices of a view that notifies.
 const MEMBERS_MAX: usize = 10_000;
 const FILE_BYTES_MAX: usize = 700 << 10;
 const NAMES_MAX: usize = 12;
 
-pub(super) async fn deliver(task: &FollowUp, tenant: TenantId, name: &str) -> Result<(), Problem> {
-    let Some(view) = task
-        .0
+pub(crate) async fn deliver(api: &Api, tenant: TenantId, name: &str) -> Result<(), Problem> {
+    let Some(view) = api
         .backend
         .state()
         .saved_view(&tenant, name)
@@ -44,17 +43,17 @@ pub(super) async fn deliver(task: &FollowUp, tenant: TenantId, name: &str) -> Re
         file: None,
     };
     delivery.runs.failure =
-        prepare(&task.0, &view, &mut delivery).await.err().map(|problem| problem.message());
+        prepare(api, &view, &mut delivery).await.err().map(|problem| problem.message());
     if delivery.runs == view.runs {
         Ok(())
     } else {
-        task.commit(&tenant, Intent::DeliverView(Box::new(delivery))).await
+        api.record_decision(&tenant, Intent::DeliverView(Box::new(delivery))).await
     }
 }
 
 /// A viewer of the sites that both the owner and the sink have.
 fn reader(api: &Api, saved: &SavedView) -> Result<Principal, Problem> {
-    let (admin, settings) = (system(saved.tenant.clone()), &saved.settings);
+    let (admin, settings) = (Principal::system(saved.tenant.clone()), &saved.settings);
     let view = api.view_of(&admin);
     let sink = view.usable_sinks().map(|sink| &sink.settings).find(|sink| {
         Some(&sink.name) == settings.sink.as_ref() && sink.filter.topics.contains(&Topic::Views)
@@ -84,12 +83,11 @@ fn reader(api: &Api, saved: &SavedView) -> Result<Principal, Problem> {
         }
         (own, other) => own.or(other.as_ref()).cloned(),
     };
-    let named =
-        url::form_urlencoded::parse(settings.query.as_bytes()).filter(|(name, _)| name == "site");
+
     let reader =
         Principal { roles: vec![Role::Viewer], sites, name: saved.owner.clone(), ..admin.clone() };
     let is_outside = reader.sites.as_ref().is_some_and(Vec::is_empty)
-        || named.filter_map(|(_, site)| site.parse().ok()).any(|site| !reader.sees(&site));
+        || named_sites(settings).any(|site| !reader.sees(&site));
     if is_outside {
         Err(refusal("Its sink may not receive data of its sites."))
     } else {
