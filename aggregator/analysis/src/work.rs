@@ -69,6 +69,21 @@ fn version(device: &Device, field: Field) -> Option<Evidence> {
     own.or_else(|| (field == Field::Software).then(|| version(device, Field::Platform))?)
 }
 
+const UNMATCHED: &str =
+    "It no longer matches, but no fixed version was seen. Check it, and mark it done";
+
+/// A device's firmware, and also the reported one if a label or list differs from it. Both are assessed.
+pub fn assessed_firmware(device: &Device) -> String {
+    let shown = device.firmware().unwrap_or_default();
+    match device
+        .answer(Field::Software)
+        .filter(|one| !one.source.is_given() && *one.value != *shown)
+    {
+        Some(reported) => format!("{shown} (reports {})", reported.value),
+        None => shown.to_owned(),
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Need {
     /// Its version is one that the work replaces.
@@ -183,15 +198,9 @@ pub fn review(
         {
             (Progress::Fixed, format!("It reports {version}"))
         }
-        Need::Unmatched => (
-            Progress::Open,
-            "It no longer matches, but no fixed version was seen. Check it, and mark it done"
-                .to_owned(),
-        ),
+        Need::Unmatched => (Progress::Open, UNMATCHED.to_owned()),
         Need::Outdated | Need::Needed
-            if unit.progress == Progress::Open
-                && !unit.reason.starts_with("It no longer")
-                && !is_new =>
+            if unit.progress == Progress::Open && unit.reason != UNMATCHED && !is_new =>
         {
             return None;
         }

@@ -316,9 +316,25 @@ fn a_view_is_delivered_within_its_owners_sites() {
             .0,
         200
     );
+    for query in ["colour=red", "class=infusion-pumps", "columns=name,colour", "sort=colour"] {
+        assert_eq!(
+            group.ask(Some(&token), "PUT views/x", json!({"list": "devices", "query": query})).0,
+            400,
+            "{query}"
+        );
+    }
+    let saved = group
+        .cluster
+        .offline
+        .state()
+        .saved_view(&"default".parse().unwrap(), "pumps")
+        .unwrap()
+        .runs
+        .clone();
     assert_eq!(
-        group.ask(Some(&token), "PUT views/x", json!({"list": "devices", "query": "colour=red"})).0,
-        400
+        saved.members.map(|members| members.len()),
+        Some(3),
+        "the devices at the time of saving"
     );
     group.report(0, "2.4.1");
     assert_eq!(group.notices(), []);
@@ -485,5 +501,35 @@ fn a_verdict_lasts_while_its_finding_is_resolved() {
     assert_eq!(
         ["status", "assignee", "verdict"].map(|member| &now[member]),
         [&json!("open"), &Value::Null, &Value::Null]
+    );
+}
+
+#[test]
+fn a_model_names_the_reported_firmware_beside_a_label_and_a_site_counts_its_own_units() {
+    let group = Group::new();
+    group
+        .cluster
+        .post("devices/labels", &json!({"ids": [group.id(1)], "labels": {"firmware": "2.5.0"}}));
+    let versions =
+        group.cluster.get("models/review?model=FluxPump+4")["advisories"][0]["versions"].take();
+    assert!(
+        versions["2.5.0"].is_null() && versions["2.5.0 (reports 2.4.1)"].is_string(),
+        "{versions}"
+    );
+    group.cluster.post("work-items", &json!({"advisory": ADVISORY}));
+    assert_eq!(
+        ["", "?site=south"]
+            .map(|query| group.cluster.list(&format!("work-items{query}"))[0]["total"].clone()),
+        [6, 3]
+    );
+    assert_eq!(
+        group
+            .ask(
+                None,
+                "PATCH work-items/1",
+                json!({"done": [group.id(2)], "reopen": [group.id(2)]})
+            )
+            .0,
+        400
     );
 }

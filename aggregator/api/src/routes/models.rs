@@ -205,7 +205,11 @@ async fn review(State(api): State<Api>, asked: Asked) -> Result<Response, Proble
             selection.samples(&[Attribute::Vendor, Attribute::Firmware, Attribute::Software], 1);
         let (current, mut vendors) = (inventory.assessor.current, BTreeSet::new());
         inventory.show(api, &samples, |_, device, risk| {
-            review.add(&mut advisories, device.firmware().unwrap_or_default(), risk.assessed);
+            review.add(
+                &mut advisories,
+                &wardmesh_analysis::work::assessed_firmware(device),
+                risk.assessed,
+            );
             review.limits.extend(risk.assessed.limits(current));
             review.end_of_support.extend(
                 device

@@ -172,7 +172,7 @@ fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem> {
 #[utoipa::path(get, path = "/work-items", tag = "work", operation_id = "list_work",
     params(("status" = inline(Option<Vec<WorkStatuses>>), Query, description = "Filter by status."),
         ("owner" = Option<Vec<String>>, Query, description = "Filter by owner, or `none`."),
-        ("site" = Option<Vec<String>>, Query, description = "Only items with units at this site. `status` then judges those units."),
+        ("site" = Option<Vec<String>>, Query, description = "Only items with units at this site. The counts and `status` then cover those units."),
         ("subject" = Option<Vec<String>>, Query, description = "Filter by advisory, recall, finding or remedy."),
         ("device" = Option<Vec<String>>, Query, description = "Filter by the device ID of a unit."),
         ("q" = Option<String>, Query, description = "Search the title, subject and ticket."),
@@ -232,7 +232,16 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
     let taken = paging.take(
         wanted.into_iter(),
         |item| key(item),
-        |item| WorkView::of(item.clone(), view.at()),
+        |item| {
+            let mut here = WorkItem::clone(item);
+            here.units.retain(|unit| {
+                sites.is_empty() || unit.site.as_ref().is_some_and(|site| sites.contains(site))
+            });
+            WorkView {
+                read_only: matches!(item, Cow::Owned(_)),
+                ..WorkView::of(Cow::Borrowed(&here), view.at())
+            }
+        },
     )?;
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
 }

@@ -135,7 +135,7 @@ fn connections(page: &Page, traffic: &Value, are_new: bool) -> Markup {
     let table = match are_new {
         true if compared < 2 => table.empty(
             "Nothing to compare",
-            "Traffic was seen of fewer than two known firmware versions.",
+            "Traffic was seen of fewer than two known firmware versions. A unit counts only with its traffic since its update.",
         ),
         true => table.columns(&["Effect of the policies"]).empty(
             "No new connection was seen",

@@ -138,6 +138,12 @@ impl WorkUpdate {
             Some(word @ ("closed" | "open")) => Some(word == "closed"),
             Some(_) => return Err(Problem::field("/status", "must be closed or open")),
         };
+        if let Some(id) = self.done.iter().find(|id| self.reopen.contains(id)) {
+            return Err(Problem::field(
+                "/reopen",
+                format!("'{id:.80}' cannot be marked done and reopened at once"),
+            ));
+        }
         let units =
             self.done.iter().map(|id| (id, true)).chain(self.reopen.iter().map(|id| (id, false)));
         Ok(Edit {
@@ -268,7 +274,7 @@ pub(super) async fn create(
     {
         return Err(Problem::field(
             "/fixed_version",
-            "takes a version such as 2.5.0, and only for a recall",
+            "a fixed version is a number such as 2.5.0, and only a recall takes one",
         ));
     }
     let (mut task, now) = (
