@@ -206,6 +206,10 @@ impl Reach {
     fn gaps(&self, subject: &Subject) -> Vec<String> {
         let gaps = [
             (
+                subject.is_equipment,
+                "its own use: it is medical equipment, and may be treating a patient".to_owned(),
+            ),
+            (
                 subject.device.is_some(),
                 "traffic that no sensor saw, or that is older than the history".to_owned(),
             ),
