@@ -1,8 +1,14 @@
-//! Sums up risk scores for the trend.
+//! Sums up risk scores and rates for their trends.
 
+use wardmesh_domain::classify::Category;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::risk_history::RiskTally;
+use wardmesh_domain::state::site_rates::SiteCounts;
+use wardmesh_domain::state::source::Source;
 
-use super::LEVELS;
+use super::{LEVELS, Risk};
+use crate::exposures::{Checked, Standing};
 
 pub fn add(tally: &mut RiskTally, score: u8) {
     tally.levels.resize(LEVELS.len(), 0);
@@ -27,4 +33,32 @@ pub fn devices(tally: &RiskTally) -> u64 {
 /// The mean score, to one decimal place.
 pub fn mean(tally: &RiskTally) -> f64 {
     (tally.score_sum as f64 * 10.0 / devices(tally).max(1) as f64).round() / 10.0
+}
+
+impl Risk<'_> {
+    /// Whether it has an open exposure; `None` if that cannot be ruled out.
+    pub(crate) fn is_exposed(&self) -> Option<bool> {
+        let has = |standings: &[Standing]| {
+            self.assessed.exposures().any(|one| standings.contains(&one.standing))
+        };
+        match has(&[Standing::Affected, Standing::Likely]) {
+            true => Some(true),
+            false => {
+                (self.checked == Checked::Fully && !has(&[Standing::Unknown])).then_some(false)
+            }
+        }
+    }
+}
+
+pub fn add_to_site(counts: &mut SiteCounts, device: &Device, risk: &Risk<'_>) {
+    counts.devices += 1;
+    if device.category() == Some(Category::Medical) {
+        let is_exposed = risk.is_exposed();
+        counts.medical += 1;
+        counts.without_model += u64::from(device.value(Field::Model).is_none());
+        counts.unlisted +=
+            u64::from(device.evidence.iter().all(|one| one.source != Source::INVENTORY));
+        counts.exposed += u64::from(is_exposed == Some(true));
+        counts.unchecked += u64::from(is_exposed.is_none());
+    }
 }

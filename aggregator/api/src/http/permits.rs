@@ -160,6 +160,7 @@ const ROUTES: &[(&str, &str, Need, Reach)] = &[
     ("GET", "/api/v1/risks", SEE, Sites),
     ("GET", "/api/v1/risks/actions", SEE, Sites),
     ("GET", "/api/v1/risks/trend", SEE, Sites),
+    ("GET", "/api/v1/risks/site-changes", SEE, Sites),
     ("GET", "/api/v1/risks/weights", SEE, Sites),
     ("PATCH", "/api/v1/risks/weights", LABEL, Tenant),
     ("POST", "/api/v1/registry/import", RUN, Tenant),

@@ -1,4 +1,4 @@
-//! Measures the points of the risk trend.
+//! Measures the points of the risk trend, and the counts behind the sites' rates.
 //!
 //! A site is scored as a caller limited to that site would see it, so its history tells nothing of other sites.
 //! The pass builds no search index and scores outside the state's lock.
@@ -13,10 +13,13 @@ use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::risk_history::{Measurement, RiskTally};
+use wardmesh_domain::state::site_rates::SiteCounts;
 use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::work::{Progress, Unit};
 use wardmesh_domain::state::{State, Stored};
 
 use super::exposures::{aside, device_within, visible_devices};
+use super::view::View;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Backend;
@@ -38,13 +41,15 @@ fn due(state: &State) -> BTreeSet<TenantId> {
         .filter(|site| site.devices > 0)
         .map(|site| site.tenant.clone())
         .filter(|tenant| state.risk_recorded_at(tenant).map(hour) != Some(hour(state.at())))
-        .filter(|tenant| state.needs_upgrade(&action(tenant.clone(), Vec::new())).is_none())
+        .filter(|tenant| {
+            state.needs_upgrade(&action(tenant.clone(), Intent::RecordRisk(Vec::new()))).is_none()
+        })
         .collect()
 }
 
-fn action(tenant: TenantId, measurement: Measurement) -> Action {
+fn action(tenant: TenantId, intent: Intent) -> Action {
     let (by, reason) = Default::default();
-    Action::Decide(Decision { tenant, by, reason, intent: Intent::RecordRisk(measurement) })
+    Action::Decide(Decision { tenant, by, reason, intent })
 }
 
 async fn record(api: Api, tenant: TenantId) -> Result<(), Problem> {
@@ -58,23 +63,57 @@ async fn record(api: Api, tenant: TenantId) -> Result<(), Problem> {
         tokio::task::yield_now().await;
     }
     let reader = api.clone();
-    let measurement = aside(move || measure(&reader, &everywhere, &assessors)).await?;
-    let committed = api.backend.propose(action(tenant, measurement)).await;
-    committed.map(drop).map_err(|cause| api.failed(&cause))
+    let (measurement, rates) = aside(move || measure(&reader, &everywhere, &assessors)).await?;
+    for intent in [Intent::RecordRates(rates), Intent::RecordRisk(measurement)] {
+        let action = action(tenant.clone(), intent);
+        if api.backend.state().needs_upgrade(&action).is_none() {
+            api.backend.propose(action).await.map_err(|cause| api.failed(&cause))?;
+        }
+    }
+    Ok(())
+}
+
+/// Adds a site's deployed policies and overdue work.
+fn add_protection(view: &View<'_>, site: &SiteId, counts: &mut SiteCounts) {
+    for policy in view.latest_policies().iter().filter(|one| one.content.target.kind() == "policy")
+    {
+        let rollouts = view.rollouts(&policy.name);
+        let deployed = rollouts
+            .iter()
+            .filter(|one| one.site == *site)
+            .filter_map(|one| one.deployment.as_ref());
+        counts.segmented += deployed
+            .filter(|one| !one.drifted && one.revision == policy.number)
+            .map(|one| one.protected.len() as u64)
+            .sum::<u64>();
+    }
+    let is_open_here =
+        |unit: &Unit| unit.progress == Progress::Open && unit.site.as_ref() == Some(site);
+    counts.overdue_work = view
+        .work_items()
+        .filter(|item| item.is_overdue(view.at()) && item.units.iter().any(is_open_here))
+        .count() as u64;
 }
 
 fn measure(
     api: &Api,
     everywhere: &Principal,
     assessors: &BTreeMap<Option<SiteId>, Assessor>,
-) -> Measurement {
+) -> (Measurement, Vec<(SiteId, SiteCounts)>) {
     let mut scopes: BTreeMap<_, _> = assessors
         .iter()
-        .map(|(site, one)| (site.clone(), (one.scorer(), RiskTally::default())))
+        .map(|(site, one)| {
+            (site.clone(), (one.scorer(), RiskTally::default(), SiteCounts::default()))
+        })
         .collect();
     let mut count = |site: Option<SiteId>, device: &Device| {
-        if let Some((scorer, tally)) = scopes.get_mut(&site) {
-            scorer.assess(device, None, |risk| tally::add(tally, risk.score()));
+        if let Some((scorer, tally, counts)) = scopes.get_mut(&site) {
+            scorer.assess(device, None, |risk| {
+                tally::add(tally, risk.score());
+                if site.is_some() {
+                    tally::add_to_site(counts, device, risk);
+                }
+            });
         }
     };
     for device in visible_devices(api, everywhere) {
@@ -86,5 +125,11 @@ fn measure(
             }
         }
     }
-    scopes.into_iter().map(|(site, (_, tally))| (site, tally)).collect()
+    let rates = scopes.iter().filter_map(|(site, (.., counts))| {
+        let (site, mut counts) = (site.clone().filter(|_| counts.devices > 0)?, counts.clone());
+        add_protection(&api.view_of(everywhere), &site, &mut counts);
+        Some((site, counts))
+    });
+    let rates = rates.collect();
+    (scopes.into_iter().map(|(site, (_, tally, _))| (site, tally)).collect(), rates)
 }

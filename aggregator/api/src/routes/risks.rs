@@ -16,6 +16,7 @@ use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
 use crate::query::search::Query;
 
+mod rates;
 mod trend;
 mod view;
 mod weights;
@@ -28,6 +29,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(devices))
         .routes(routes!(actions))
         .routes(routes!(trend::list))
+        .routes(routes!(rates::list))
         .routes(routes!(weights::get, weights::change))
 }
 

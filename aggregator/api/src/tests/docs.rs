@@ -107,6 +107,7 @@ const ROUTES: &[&str] = &[
     "get /api/v1/remote-access/vendors",
     "get /api/v1/risks",
     "get /api/v1/risks/actions",
+    "get /api/v1/risks/site-changes",
     "get /api/v1/risks/trend",
     "get /api/v1/risks/weights",
     "get /api/v1/sboms",

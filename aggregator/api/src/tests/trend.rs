@@ -45,11 +45,11 @@ async fn history_is_measured_hourly_and_keeps_one_point_a_day_for_400_days() {
     let backend: Arc<dyn Backend> = Arc::clone(&node) as _;
     let now = node.state.lock().at().as_millis() / 1_000;
     for (seconds, entries, days) in [
-        (DAY - now % DAY, 1, 1),
+        (DAY - now % DAY, 2, 1),
         (60, 0, 1),
-        (3_600, 1, 1),
-        ((DAYS_MAX - 1) * DAY, 1, 2),
-        (DAY, 1, 2),
+        (3_600, 2, 1),
+        ((DAYS_MAX - 1) * DAY, 2, 2),
+        (DAY, 2, 2),
     ] {
         node.advance(seconds);
         let before = node.state.lock().applied();
@@ -58,4 +58,31 @@ async fn history_is_measured_hourly_and_keeps_one_point_a_day_for_400_days() {
         assert_eq!(state.applied() - before, entries, "after {seconds} s");
         assert_eq!(RiskHistory::all(&state).next().unwrap().days.len(), days, "after {seconds} s");
     }
+}
+
+#[tokio::test]
+async fn a_sites_change_compares_two_recorded_days_within_the_callers_sites() {
+    let (admin, node) = Client::of(fake());
+    let backend: Arc<dyn Backend> = Arc::clone(&node) as _;
+    let device = list(&admin, "devices?site=south").await.remove(0)["id"].take();
+    let label = async |labels: serde_json::Value| {
+        let answer = admin
+            .post("/api/v1/devices/labels", &json!({"ids": [device], "labels": labels}).to_string())
+            .await;
+        assert_eq!(answer.status, 200, "{}", answer.text);
+    };
+    label(json!({"class": "infusion-pump"})).await;
+    record_due(&backend).await;
+    assert!(list(&admin, "risks/site-changes").await.is_empty());
+    let medical = list(&admin, "devices?site=south&category=medical").await.len() as f64;
+    label(json!({"model": "Example 4"})).await;
+    node.advance(DAY);
+    record_due(&backend).await;
+    let south = admin.granted("viewer", &json!({"sites": ["south"]})).await;
+    let [change] = &list(&south, "risks/site-changes").await[..] else { panic!() };
+    assert_eq!(
+        [&change["without_model"], &change["unlisted"]],
+        [(-100.0 / medical).round() as i64, 0],
+        "{change}"
+    );
 }

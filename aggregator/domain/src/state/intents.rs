@@ -243,6 +243,8 @@ declare::intents! {
         169 => LabelMany((Vec<DeviceId>, Vec<(super::evidence::Field, String)>)), since 3, super::undo::LABEL_MANY;
         /// Restores the values that a change replaced.
         172 => Undo((u64, Vec<wardmesh_common::id::SiteId>)), since 3, super::undo::UNDO;
+        /// Records the counts behind the sites' rates.
+        173 => RecordRates(Vec<(wardmesh_common::id::SiteId, super::site_rates::SiteCounts)>), since 3, super::site_rates::RECORD;
         /// A note that needs apply version 3.
         #[cfg(test)]
         255 => TestNote(Note), since 3, NOTE;

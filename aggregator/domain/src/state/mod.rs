@@ -55,7 +55,7 @@ pub use inventory::{
 pub use pipeline::flows;
 pub use resources::{
     contacts, credentials, drills, packs, remote_access, risk_history, segmentation, sessions,
-    shipped, weights,
+    shipped, site_rates, weights,
 };
 pub use storage::digest;
 pub use storage::record::size_of_record;

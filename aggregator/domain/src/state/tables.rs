@@ -244,4 +244,5 @@ tables! {
     work_items: super::work::WorkItem, "work items", since 3;
     saved_views: super::views::SavedView, "saved views", since 3;
     undoables: super::undo::Undoable, "changes that can be undone", since 3;
+    site_rates: super::site_rates::SiteRates, "site rates", since 3;
 }

@@ -2,12 +2,12 @@
 
 use crate::prelude::*;
 
-/// Each rate's heading, and the filter that selects its share of the medical devices.
-const RATES: [(&str, &str, &str); 4] = [
-    ("Model unknown", "model", "unknown"),
-    ("Not in the CMMS", "listed", "false"),
-    ("Vulnerable", "exposed", "yes"),
-    ("Not fully checked", "exposed", "unknown"),
+/// Each rate's heading, the filter that selects its share of the medical devices, and the member with its change.
+const RATES: [(&str, &str, &str, &str); 4] = [
+    ("Model unknown", "model", "unknown", "without_model"),
+    ("Not in the CMMS", "listed", "false", "unlisted"),
+    ("Vulnerable", "exposed", "yes", "exposed"),
+    ("Not fully checked", "exposed", "unknown", "unchecked"),
 ];
 
 /// The answers behind the table.
@@ -15,6 +15,7 @@ const RATES: [(&str, &str, &str); 4] = [
 pub(crate) struct Rates {
     medical: Value,
     shares: [Value; RATES.len()],
+    changes: Value,
     pub(crate) overdue: Value,
     pub(crate) policies: Value,
 }
@@ -29,11 +30,10 @@ impl Rates {
                 .with("site", site),
             Some(usize::MAX),
         );
-        let shares = self
-            .shares
-            .iter_mut()
-            .zip(RATES)
-            .map(|(answer, (_, name, value))| (answer, medical.clone().with(name, value), all));
+        let shares =
+            self.shares.iter_mut().zip(RATES).map(|(answer, (_, name, value, _))| {
+                (answer, medical.clone().with(name, value), all)
+            });
         let mut sources: Vec<_> = shares.collect();
         sources.push((&mut self.medical, medical, all));
         sources.push((
@@ -41,6 +41,7 @@ impl Rates {
             Link::api("/work-items").with("status", "overdue").with("site", site),
             all,
         ));
+        sources.push((&mut self.changes, Link::api("/risks/site-changes"), all));
         sources.push((&mut self.policies, Link::api("/policies"), all));
         sources
     }
@@ -98,7 +99,7 @@ impl Rates {
                 |share| format!("{}%", share.clamp(part.min(1), 100)),
             )
         };
-        let linked = |text: String, to: Link| html! { td.num { @if page.is_some() { a href=(to) { (text) } } @else { (text) } } };
+        let linked = |text: String, to: Link, change: Markup| html! { td.num { @if page.is_some() { a href=(to) { (text) } } @else { (text) } (change) } };
         let table = Table::new("Sites compared").columns(&["Site"]).numbers(&["Medical devices"]);
         let table = RATES.iter().enumerate().fold(table, |table, (at, (label, ..))| match page {
             Some(page) => table.ranking(label, &page.here().with("rates", at), at == order),
@@ -107,15 +108,19 @@ impl Rates {
         table.numbers(&["Segmented", "Overdue work"]).empty("No site is monitored", "").rows(rows, |(site, total, shares, protected, overdue)| {
             let (id, at) = (site["id"].text(), |path| Link::console(path).with("site", site["id"].text()));
             let medical = at("/devices").with("category", "medical");
+            let changes = self.changes.items().iter().find(|row| row["site"] == site["id"]);
+            let change = |member: &str| html! {
+                @if let Some(points) = changes.and_then(|row| row[member].as_i64()) { small { (format!("{points:+}").replace("+0", "±0")) } }
+            };
             html! {
-                td { (site["title"].or(id)) @if page.is_some() && site["health"] != "ok" { small { "Its data is incomplete" } } }
-                (linked(ui::number(total), medical.clone()))
-                @for (part, (_, name, value)) in shares.into_iter().zip(RATES) { (linked(percent(part, total), medical.clone().with(name, value))) }
-                (linked(percent(protected, site["devices"].number()), at("/segmentation")))
-                (linked(ui::number(overdue), at("/work-items/all").with("status", "overdue")))
+                td { (site["title"].or(id)) @if let Some(row) = changes { small { "Change since " (format!("{:.10}", row["since"].text())) } } @if page.is_some() && site["health"] != "ok" { small { "Its data is incomplete" } } }
+                (linked(ui::number(total), medical.clone(), html! {}))
+                @for (part, (_, name, value, member)) in shares.into_iter().zip(RATES) { (linked(percent(part, total), medical.clone().with(name, value), change(member))) }
+                (linked(percent(protected, site["devices"].number()), at("/segmentation"), change("segmented")))
+                (linked(ui::number(overdue), at("/work-items/all").with("status", "overdue"), change("overdue_work")))
             }
         })
     }
 }
 
-pub(crate) const NOTE: &str = "Rates are shares of the medical devices that sensors have seen. Segmented is the share of all devices under a deployed policy.";
+pub(crate) const NOTE: &str = "Rates are shares of the medical devices that sensors have seen. Segmented is the share of all devices under a deployed policy. Changes are in percentage points, measured hourly, over up to 30 days.";

@@ -17,5 +17,7 @@ pub mod risk_history;
 pub mod segmentation;
 pub mod sessions;
 pub mod shipped;
+#[allow(missing_docs)]
+pub mod site_rates;
 pub(super) mod v1;
 pub mod weights;

@@ -1,0 +1,77 @@
+//! `GET /risks/site-changes`: how each site's rates have changed.
+
+use axum::extract::State;
+use axum::response::Response;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_domain::state::site_rates::{SiteCounts, SiteRates};
+
+use crate::Api;
+use crate::backend::Consistency;
+use crate::http::consistency::ReadParameters;
+use crate::http::format::time;
+use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::parameters::Asked;
+use crate::http::problem::{Problem, ProblemBody};
+
+/// The change of one site's rates, in percentage points. A change is null if either day had no such device.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+struct SiteChange {
+    /// Site ID.
+    site: String,
+    /// Time of the earliest measurement of the last 30 days.
+    since: String,
+    /// Time of the latest hourly measurement.
+    until: String,
+    /// Medical devices without a known model.
+    without_model: Option<i64>,
+    /// Medical devices that no equipment list has.
+    unlisted: Option<i64>,
+    /// Medical devices with an open exposure.
+    exposed: Option<i64>,
+    /// Other medical devices that could not be checked fully.
+    unchecked: Option<i64>,
+    /// Devices under a deployed policy.
+    segmented: Option<i64>,
+    /// Change in the number of overdue work items.
+    overdue_work: i64,
+}
+
+impl SiteChange {
+    fn of(row: &SiteRates) -> Option<Self> {
+        let [(since, old), .., (until, new)] = &row.days[..] else { return None };
+        let points = |rate: fn(&SiteCounts) -> (u64, u64)| {
+            let [old, new] = [old, new]
+                .map(rate)
+                .map(|(part, total)| (total > 0).then(|| 100.0 * part as f64 / total as f64));
+            Some((new? - old?).round() as i64)
+        };
+        Some(Self {
+            site: row.site.to_string(),
+            since: time(*since),
+            until: time(*until),
+            without_model: points(|one| (one.without_model, one.medical)),
+            unlisted: points(|one| (one.unlisted, one.medical)),
+            exposed: points(|one| (one.exposed, one.medical)),
+            unchecked: points(|one| (one.unchecked, one.medical)),
+            segmented: points(|one| (one.segmented, one.devices)),
+            overdue_work: new.overdue_work as i64 - old.overdue_work as i64,
+        })
+    }
+}
+
+/// List the change of each site's rates
+///
+/// Omits a site until it was measured on two days.
+#[utoipa::path(get, path = "/risks/site-changes", tag = "risks", operation_id = "list_site_changes",
+    params(FullPageParameters, ReadParameters),
+    responses((status = 200, body = List<SiteChange>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[])?;
+    let paging = Paging::read_full(&asked, &parameters)?;
+    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let view = api.view(&asked);
+    let changes = view.rows::<SiteRates>().filter_map(SiteChange::of);
+    let taken = paging.take(changes, |one| one.site.clone().into_bytes(), |one| one.clone())?;
+    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+}
