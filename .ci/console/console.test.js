@@ -1,11 +1,12 @@
 // Drives the console in Chromium against a three-node demo. The tests run in order and build on each other.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
 
 import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
+import { missingMembers, undefinedMembers } from "./members.js";
 import { Deployment, eventually } from "./servers.js";
 import { weeksWork } from "./work.js";
 import { workbook } from "./workbook.js";
@@ -68,6 +69,8 @@ async function download(name = "Download") {
 const choose = (name, value) => page.getByRole("combobox", { name }).first().selectOption(value);
 
 before(async () => {
+  process.env.WARDMESH_CONSOLE_READS = `${directory}/reads`;
+  writeFileSync(process.env.WARDMESH_CONSOLE_READS, "");
   await demo.start(`${process.env.WARDMESH_BIN ?? "target/debug"}/wardmesh`, directory, ACCOUNTS);
   browser = await launch(demo.url);
   devices = await demo.list("/devices?limit=500");
@@ -279,4 +282,8 @@ scenario("a form needs its CSRF token, and signing out ends the session on every
   await follow(page, "button", "Sign out");
   await shows(page, "You have signed out");
   await eventually(async () => assert.deepEqual(await statuses(), [401, 401]));
+});
+
+test("no page reads a JSON member that does not exist", () => {
+  assert.deepEqual([...undefinedMembers(), ...missingMembers(process.env.WARDMESH_CONSOLE_READS)], []);
 });
