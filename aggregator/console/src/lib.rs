@@ -43,6 +43,8 @@ pub use assets::assets;
 pub use digest::{Digest, digest};
 pub use layout::bare;
 pub use pages::pages;
+#[doc(hidden)]
+pub use pages::{finding_title, has_device_column};
 pub use report::{ReportScope, posture_report};
 
 /// What a page module imports.

@@ -20,7 +20,7 @@ use crate::prelude::*;
 const VIEWS: [(&str, &str, &str); 8] = [
     ("Sites", "/admin", "/sites"),
     ("Sensors", "/admin/sensors", "/sensors"),
-    ("Sinks", "/admin/sinks", "/sinks"),
+    ("Notifications", "/admin/sinks", "/sinks"),
     ("Connectors", "/admin/connectors", "/connectors"),
     ("Feeds", "/admin/feeds", "/feeds"),
     ("Tokens", "/admin/tokens", "/credentials"),

@@ -17,6 +17,7 @@ mod tests;
 pub(super) mod utilisation;
 
 pub(crate) use columns::csv;
+pub use columns::has_column;
 pub(super) use detail::version;
 pub(crate) use facets::total;
 pub(super) use facets::{RISK_LEVELS, facet_entry};

@@ -242,8 +242,33 @@ pub(super) fn rule_name(rule: &str) -> String {
     })
 }
 
-/// The title of a finding in a list.
-pub(crate) fn title(finding: &Value) -> String {
+/// The findings of a list, where a campaign or an incident stands for its parts.
+pub(crate) fn without_parts(list: &Value) -> impl Iterator<Item = &Value> {
+    let wholes = list.items().iter().filter(|one| has_parts(one));
+    let parts: Vec<_> = wholes.flat_map(|one| one["linked"].items()).collect();
+    list.items().iter().filter(move |one| has_parts(one) || !parts.contains(&&one["id"]))
+}
+
+/// A risk's reason or remedy, with its rule and class in words.
+pub(crate) fn in_words(text: &str) -> String {
+    let words: Vec<_> = text.split(' ').collect();
+    let worded = words.iter().enumerate().map(|(at, word)| {
+        let is_keyword = word.chars().all(|c| c.is_ascii_lowercase() || c == '-');
+        match (at.checked_sub(1).map(|before| words[before]), words.get(at + 1).copied()) {
+            (Some("open" | "Investigate"), Some("finding" | "findings")) if is_keyword => {
+                format!("“{}”", rule_name(word))
+            }
+            (Some("class"), _) | (_, Some("device" | "devices")) if is_keyword => {
+                word.replace('-', " ")
+            }
+            _ => (*word).to_owned(),
+        }
+    });
+    ui::sentence(&worded.collect::<Vec<_>>().join(" "))
+}
+
+/// The title of a finding of the API, for people.
+pub fn title(finding: &Value) -> String {
     if finding["rule"] == "campaign" {
         super::campaigns::title(finding)
     } else if let ("identity-concurrent" | "identity-moved", Some(name)) =

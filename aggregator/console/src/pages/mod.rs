@@ -27,8 +27,10 @@ use crate::{export, form, recovery};
 mod devices;
 mod overview;
 
+pub use devices::has_column as has_device_column;
 pub(crate) use devices::{csv as device_csv, total as device_count};
-pub(crate) use findings::title as finding_title;
+pub use findings::title as finding_title;
+pub(crate) use findings::{in_words, without_parts};
 pub(crate) use overview::rates;
 pub(crate) use parts::has_advisories;
 

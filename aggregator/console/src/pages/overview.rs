@@ -42,21 +42,7 @@ async fn overview(page: Page) -> Reply {
     let severe =
         findings::pending(scoped("/findings")).and("severity", "critical").and("severity", "high");
     let mut urgent = page.take(severe.with("sort", "severity"), 4 * TOP).await?;
-    // A campaign or an incident stands for its parts.
-    let wholes: Vec<_> = urgent
-        .items()
-        .iter()
-        .filter(|one| findings::has_parts(one))
-        .flat_map(|one| one["linked"].items())
-        .cloned()
-        .collect();
-    urgent["data"] = urgent
-        .items()
-        .iter()
-        .filter(|one| findings::has_parts(one) || !wholes.contains(&one["id"]))
-        .take(TOP)
-        .cloned()
-        .collect();
+    urgent["data"] = findings::without_parts(&urgent).take(TOP).cloned().collect();
     let vital = page
         .take(
             scoped("/devices").with("vital", true).with("exposed", "yes").with("sort", "risk"),
@@ -97,7 +83,8 @@ async fn overview(page: Page) -> Reply {
                 (checklist.reminder())
             }
         }
-        (ui::card_with("Sites compared", rates::NOTE, rates.table(Some(&page), in_view)))
+        (ui::card("Sites compared", rates.table(Some(&page), in_view)))
+        p { small { (rates::NOTE) } }
     };
     page.render(heading, body)
 }
@@ -163,7 +150,7 @@ fn best_actions(page: &Page, actions: &Value) -> Markup {
                 td {
                     a href=(target) {
                         @if action["kind"] == "investigate" { "Investigate: " (findings::rule_name(action["subject"].text())) " (" (ui::plural(action["devices"].number(), "device")) ")" }
-                        @else { (action["action"].text()) }
+                        @else { (findings::in_words(action["action"].text())) }
                     }
                     small.examples {
                         "Start with "

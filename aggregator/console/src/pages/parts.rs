@@ -100,7 +100,7 @@ pub(super) fn tabs(page: &Page, current: &str, views: &[(&str, &'static str)]) -
 }
 
 pub(super) fn bullets(texts: &Value) -> Markup {
-    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (text.text()) } } } } }
+    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::sentence(text.text())) } } } } }
 }
 
 /// A notice with a list. Nothing for an empty one.

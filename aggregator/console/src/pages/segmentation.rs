@@ -85,7 +85,7 @@ fn progress(page: &Page, policy: &Value) -> Markup {
 
 async fn forms(page: &Page) -> Result<Markup, Failure> {
     let selector = html! {
-        (Field::new("name", "Policy name").hint("Reuse one to revise it.").required().text())
+        (Field::new("name", "Policy name").hint("An existing name revises that policy.").required().text())
         (Field::new("class", "Device class").value(page.query("class")).placeholder("Any class").select(parts::classes(page).await?))
         (Field::new("vendor", "Vendor").placeholder("Any vendor").text())
         (Field::new("model", "Model").placeholder("Any model").text())

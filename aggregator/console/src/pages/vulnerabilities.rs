@@ -162,7 +162,7 @@ async fn remedies(page: Page) -> Reply {
         .paged(&page, &remedies)
         .rows(remedies.items(), |remedy| html! {
             @let examples: BTreeSet<_> = remedy["examples"].items().iter().map(Json::text).collect();
-            td { a href=(parts::remedy_devices(&page, remedy)) { (ui::sentence(remedy["action"].text())) } small { "For example " (Vec::from_iter(examples).join(", ")) } }
+            td { a href=(parts::remedy_devices(&page, remedy)) { (super::in_words(remedy["action"].text())) } small { "For example " (Vec::from_iter(examples).join(", ")) } }
             td { (ui::or_dash(html! { @for id in remedy["advisories"].items() { a.nowrap href=(page.link("/vulnerabilities").join(id.text())) { (id.text()) } " " } })) }
             @for name in ["devices", "max_risk", "reduction"] { td.num { (ui::number(remedy[name].number())) } }
             @if may_assign { td { a.button.small href=(page.link("/work-items/new").with("remedy", remedy["key"].text())) { "Create work" } } }

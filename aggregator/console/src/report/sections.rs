@@ -94,7 +94,7 @@ pub(super) fn risks(evidence: &Evidence) -> Markup {
                     @if row["seen"] == false { " · not seen on the network" }
                 }
             }
-            td { (ui::sentence(row["risk"]["reasons"][0]["detail"].text())) small { (ui::sentence(row["actions"][0].text())) } }
+            td { (crate::pages::in_words(row["risk"]["reasons"][0]["detail"].text())) small { (crate::pages::in_words(row["actions"][0].text())) } }
         }))
         @if open > 0 {
             (ranking("Most urgent advisories", open))

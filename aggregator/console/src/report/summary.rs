@@ -28,7 +28,7 @@ pub(super) fn summary(evidence: &Evidence) -> Markup {
         @if !actions.is_empty() {
             h3 { "Actions that remove the most risk in total" }
             ol.priorities { @for action in actions {
-                li { span { (ui::sentence(action["action"].text())) } small { "Highest score " (action["max_risk"].number()) } }
+                li { span { (crate::pages::in_words(action["action"].text())) } small { "Highest score " (action["max_risk"].number()) } }
             } }
         }
         @if !limits.is_empty() {
@@ -49,10 +49,7 @@ fn vital(evidence: &Evidence, exposed: &str) -> u64 {
 
 /// What comes before routine work, in the overview's order.
 fn first_things(evidence: &Evidence) -> Markup {
-    let severe = evidence
-        .findings
-        .items()
-        .iter()
+    let severe = crate::pages::without_parts(&evidence.findings)
         .filter(|one| matches!(one["severity"].text(), "critical" | "high"));
     // The titles of findings and work may name other sites.
     let is_own = |sites: &Value| evidence.site.is_empty() || sites.items().len() == 1;

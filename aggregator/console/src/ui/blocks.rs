@@ -68,7 +68,7 @@ pub(crate) fn risk(risk: &Value) -> Markup {
     html! {
         @match risk["assessment"].text() {
             "not_checked" if score == 0 => { span.badge.neutral title=(reason) { "Not assessed" } }
-            "not_checked" => { (rated) " " small title=(reason) { "Vulnerabilities not assessed" } }
+            "not_checked" => { (rated) " " small title=(reason) { "Not assessed" } }
             "partly_checked" => { (rated) " " small title=(reason) { "Partly assessed" } }
             _ => (rated),
         }

@@ -48,7 +48,7 @@ pub(super) async fn list(page: Page) -> Reply {
     let kind = KINDS.iter().find(|kind| kind.name == page.query("type")).unwrap_or(&KINDS[0]);
     super::render(
         &page,
-        "Sinks",
+        "Notifications",
         "Send findings, new exposures and audit entries to email, chat or a SIEM.",
         html! {
             (table)

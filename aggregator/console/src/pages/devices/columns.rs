@@ -29,6 +29,11 @@ const ALL: [Column; 28] = [
 const DEFAULT: [&str; 8] =
     ["name", "risk", "class", "model", "firmware", "ip", "sites", "last_seen"];
 
+/// Whether the device list can show a column.
+pub fn has_column(name: &str) -> bool {
+    ALL.iter().any(|one| one.0 == name)
+}
+
 /// The columns of a view. The name always comes first.
 pub(super) fn chosen(page: &Page) -> Result<Vec<Column>, Failure> {
     let here = page.here();
@@ -105,9 +110,21 @@ pub(super) fn cell(page: &Page, column: Column, device: &Value) -> Markup {
             "risk" => td { (ui::risk(&device["risk"])) },
             "model" if !text.is_empty() => td { a href=(crate::pages::models::link(page, device)) { (text) } },
             "ip" | "mac" => td.mono { (ui::or_dash(html! { @for one in device.pointer(column.1).unwrap_or(&Value::Null).items() { div { (one.text()) } } })) },
+            "sites" if device["sites"].items().len() > 1 => td title=(text) { (ui::plural(device["sites"].items().len() as u64, "site")) },
             "first_seen" | "last_seen" => td { (ui::ago(page, &device[column.0])) },
             _ => td { (ui::or_dash(text)) },
         }
+    }
+}
+
+/// Puts an apostrophe before an identifier that a spreadsheet would change by reading it as a number, such as 2.10 or 0042.
+fn as_text(cell: String) -> String {
+    let is_number = cell.starts_with(|c: char| c.is_ascii_digit());
+    match cell.parse::<f64>() {
+        Ok(number) if is_number && (number.to_string() != cell || cell.len() > 11) => {
+            format!("'{cell}")
+        }
+        _ => cell,
     }
 }
 
@@ -141,7 +158,8 @@ pub(crate) async fn csv(
                 None if cursor.is_empty() => return Ok(None),
                 None => visitor.take(source.with("cursor", cursor), BATCH_ROWS).await?,
             };
-            let cells = |device| columns.iter().map(|one| text(*one, device, &sites)).collect();
+            let cells =
+                |device| columns.iter().map(|one| as_text(text(*one, device, &sites))).collect();
             Ok(Some((
                 csv_lines(list.items().iter().map(cells))?,
                 (None, list["page"]["next"].plain()),
@@ -153,4 +171,16 @@ pub(crate) async fn csv(
 
 pub(super) async fn download(page: Page) -> Reply {
     Ok(attachment("devices.csv", "text/csv; charset=utf-8", Body::from_stream(csv(&page).await?)))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn identifiers_that_a_spreadsheet_would_change_stay_text() {
+        let cells = ["2.10", "3.0", "0042", "12E4", "123456789012", "2.1", "2.4.1", "57", "SN01"];
+        assert_eq!(
+            cells.map(|cell| super::as_text(cell.to_owned())),
+            ["'2.10", "'3.0", "'0042", "'12E4", "'123456789012", "2.1", "2.4.1", "57", "SN01"]
+        );
+    }
 }

@@ -153,10 +153,10 @@ fn terms(page: &Page, vendor: &Value, classes: Vec<(String, String)>) -> Markup 
             (parts::reason().placeholder("Service contract").text())
             (Field::new("sources", "Source addresses or prefixes").value(&lines("sources")).required().textarea(2))
             (Field::new("windows", "Maintenance windows").value(&lines("windows")).placeholder("Any time")
-                .hint("One a line: Tue 02:00-04:00 (UTC), or Mon-Fri 22:00-06:00 +01:00.").textarea(2))
-            (Field::new("manufacturers", "Device manufacturers").value(&lines("manufacturers")).placeholder("Any manufacturer").hint("One a line.").textarea(2))
+                .hint("One per line: Tue 02:00-04:00 (UTC), or Mon-Fri 22:00-06:00 +01:00.").textarea(2))
+            (Field::new("manufacturers", "Device manufacturers").value(&lines("manufacturers")).placeholder("Any manufacturer").hint("One per line.").textarea(2))
         }
-        fieldset.choices { legend { "Limit to tools " small { "Tick none for all." } } @for (value, label) in TOOLS { (tick("tools", value, label)) } }
+        fieldset.choices { legend { "Limit to tools " small { "Leave empty for all." } } @for (value, label) in TOOLS { (tick("tools", value, label)) } }
         details open[!vendor["classes"].items().is_empty()] {
             summary { "Limit to device classes" }
             div.fields { @for (value, label) in &classes { (tick("classes", value, label)) } }

@@ -59,7 +59,7 @@ async fn remedies(page: &Page, device: &Value) -> Result<Markup, Failure> {
         _ => tab("peers"),
     };
     let list = html! {
-        @for action in actions { li { a href=(target(action.text())) { (action.text()) } } }
+        @for action in actions { li { a href=(target(action.text())) { (crate::pages::in_words(action.text())) } } }
         @for recall in recalls.items() { li { a href=(page.link("/recalls").join(recall["id"].text())) { "Check it against recall " (recall["id"].text()) } } }
     };
     let assigned = html! { @for item in work.items() { p { "Work " (item["id"].number()) ": " (crate::pages::work::link(page, item)) } } };
@@ -83,7 +83,7 @@ fn risk(risk: &Value) -> Markup {
         .numbers(&["Points"])
         .empty("No known risk factors", "");
     let reasons = reasons.rows(risk["reasons"].items(), |reason| html! {
-        td { (factor(reason["factor"].text())) small { (ui::sentence(reason["detail"].text())) } }
+        td { (factor(reason["factor"].text())) small { (crate::pages::in_words(reason["detail"].text())) } }
         td.num {
             @let points = format!("{:+}", reason["points"].as_i64().unwrap_or_default());
             @if let Some(multiplier) = reason["multiplier"].as_str() { b { "×" (multiplier) } small { (points) } } @else { b { (points) } }
