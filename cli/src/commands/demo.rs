@@ -239,11 +239,16 @@ fn go_live(
         minutes: LIVE_MINUTES,
         ..simulate::Scenario::of_site(site, SEED)
     };
+    // The cloned pump reports at two sites, and would go back and forth between the versions.
+    let clone = scenario.roster().into_iter().find(|one| one.name.contains("clone"));
+    let serial =
+        clone.map(|one| format!("SN{}", one.mac.to_string()[9..].replace(':', "").to_uppercase()));
     let updated = |(at, mut frame): (_, Vec<u8>)| {
         let find =
             |frame: &[u8], text: &[u8]| frame.windows(text.len()).position(|part| part == text);
         if let Some(start) = find(&frame, b"|2.4.1|")
             .filter(|_| name == SITES[1].0 && find(&frame, b"|FluxPump 4|").is_some())
+            && serial.as_ref().is_none_or(|serial| find(&frame, serial.as_bytes()).is_none())
         {
             // The two versions have the same checksum.
             frame[start + 1..start + 6].copy_from_slice(b"2.5.0");

@@ -1,4 +1,4 @@
-//! The weeks before a scenario, for the demo: a sample of all traffic each week, and the pumps' status each hour.
+//! The weeks before a scenario, for the demo: a sample of all traffic each week, the pumps' status each hour, and remote service.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use wardmesh_common::time::Timestamp;
 use super::rng::Rng;
 use super::role::Role;
 use super::wire::Script;
-use super::{Scenario, View, hl7};
+use super::{Scenario, View, administration, hl7};
 
 const HOUR: Duration = Duration::from_hours(1);
 
@@ -26,6 +26,13 @@ impl Scenario {
                     && (number == 0 || (hours / 24 + 3) % 7 < 5);
                 hl7::pump_status(&mut script, &hospital, pump, is_infusing);
                 script.wait(1_000, 2_000);
+            }
+            // Each Tuesday at 02:00 UTC, and once at another time.
+            let desk = hospital.devices.iter().find(|device| device.name == "pc-1");
+            if let Some(desk) =
+                desk.filter(|_| hours % (7 * 24) == 5 * 24 + 2 || self.start.since(at) == HOUR * 50)
+            {
+                administration::rdp(&mut script, (&desk.host, &hospital.server(Role::Ct).host));
             }
             reports.extend(
                 script.frames.into_iter().map(|(at, frame)| (Timestamp::from_nanos(at), frame)),

@@ -92,6 +92,10 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
         }
     }
     client.post_csv(&format!("/api/v1/networks/ports/import?site={site}"), ports)?;
+    client.post(
+        "/api/v1/networks/switches",
+        &json!({"site": site, "name": format!("sw-{prefix}"), "location": "Main building"}),
+    )?;
     client.post_csv(&format!("/api/v1/devices/import?site={site}"), list)?;
     Ok(())
 }
@@ -144,6 +148,8 @@ pub(super) fn enter(client: &Client) -> anyhow::Result<()> {
         };
         (0..50).find_map(retry).map_or_else(|| post("work-items", work.clone()), Ok)?;
     }
+    let vendor = json!({"sources": ["10.20.3.0/28"], "windows": ["Tue 02:00-04:00"], "tools": ["rdp"], "classes": ["ct-scanner"], "reason": "Service contract"});
+    client.put("/api/v1/remote-access/vendors/lumen-service", &vendor)?;
     let view = json!({"list": "devices", "query": "class=infusion-pump&firmware=2.4.1&columns=name,firmware,serial,location,sites", "shared": true});
     client.put("/api/v1/views/Pumps%20to%20update", &view)?;
     Ok(())

@@ -130,8 +130,7 @@ impl Report {
         let grave = |finding: &&Value| GRAVEST.iter().position(|one| finding["severity"] == *one);
         findings.sort_by_key(grave);
         for finding in findings.into_iter().take(ROWS) {
-            let cell = |key: &str| text(&finding[key]);
-            table.row(["severity", "title"].map(cell));
+            table.row([text(&finding["severity"]), wardmesh_console::finding_title(finding)]);
         }
         table
     }
