@@ -140,8 +140,10 @@ impl Fetched {
             let since = self.query.iter().find(|(name, _)| *name == "since");
             let since = self.meta["since"].as_str().or(since.map(|(_, time)| time.as_str()));
             let filters: Vec<_> = filters
-                .map(|(name, value)| {
-                    format!("{} '{value}'", if *name == "q" { "search" } else { name })
+                .map(|(name, value)| match (*name, value.as_str()) {
+                    ("q", _) => format!("search '{value}'"),
+                    (_, "true") => format!("--{}", name.replace('_', "-")),
+                    _ => format!("{name} '{value}'"),
                 })
                 .chain(since.map(|time| format!("the time since {time}")))
                 .collect();

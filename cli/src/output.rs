@@ -10,10 +10,12 @@ use unicode_width::UnicodeWidthStr;
 use wardmesh_common::text::{no_formula, visible, visible_json};
 
 mod fit;
+pub(crate) mod summary;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use fit::{terminal_width, wrapped};
+pub(crate) use summary::changed;
 
 /// The form of the output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -253,7 +255,7 @@ fn records(rows: impl IntoIterator<Item = Vec<String>>, out: &mut dyn Write) -> 
     out.flush()
 }
 
-/// Writes one thing; for people a line for each of its members, lists of objects an item a line.
+/// Writes one object. A table has a line for each member, and for each object in a list.
 ///
 /// # Errors
 /// Where `out` cannot be written.
@@ -264,6 +266,9 @@ pub fn thing(thing: &Value, format: Format, out: &mut dyn Write) -> io::Result<(
                 [members.keys().cloned().collect(), members.values().map(text).collect()],
                 out,
             );
+        }
+        Value::Object(members) if is_for_terminal(format) => {
+            return summary::lines(&summary::members(members), out);
         }
         Value::Object(members) if format == Format::Table => members,
         _ => return json(thing, format, out),

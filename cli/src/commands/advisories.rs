@@ -3,6 +3,7 @@
 mod bulk;
 pub mod files;
 mod saved;
+mod summary;
 #[cfg(test)]
 mod tests;
 mod update;
@@ -132,7 +133,10 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Get { id } => {
             let path = format!("/api/v1/advisories/{}", segment(id));
             let advisory = access.client().get(&path, &[])?;
-            Ok(output::thing(&advisory, access.output, out)?)
+            match output::is_for_terminal(access.output) {
+                true => Ok(summary::print(&advisory, out)?),
+                false => Ok(output::thing(&advisory, access.output, out)?),
+            }
         }
     }
 }

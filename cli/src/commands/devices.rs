@@ -19,6 +19,7 @@ pub(crate) mod filter;
 mod import;
 mod label;
 mod query;
+mod summary;
 
 use label::Label;
 
@@ -256,6 +257,16 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         resolve::device(&client, device).map(|id| format!("/api/v1/devices/{id}{rest}"))
     };
     let show = |device, out| Ok(query::show(device, access.output, is_fhir, out)?);
+    let changed = |device: serde_json::Value, what: &str, out: &mut dyn Write| {
+        match crate::output::is_for_terminal(access.output) {
+            true => Ok(crate::output::wrapped(
+                what,
+                &crate::output::summary::joined(&device, &["/display_name", "/id"], " "),
+                out,
+            )?),
+            false => Ok(query::show(device, access.output, is_fhir, out)?),
+        }
+    };
     match &args.verb {
         Verb::List(list) => list.saved(&client)?.as_ref().unwrap_or(list).run(access, is_fhir, out),
         Verb::Count(count) => count.run(access, out),
@@ -307,11 +318,11 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             for warning in merged["warnings"].as_array().into_iter().flatten() {
                 crate::access::note(&format!("warning: {}", crate::output::at(warning, "")));
             }
-            show(merged, out)
+            changed(merged, "Merged into ", out)
         }
         Verb::Split { device, parts, reason } => {
             let body = json!({"parts": parts, "reason": reason});
-            show(client.post(&path(device, "/split")?, &body)?, out)
+            changed(client.post(&path(device, "/split")?, &body)?, "Split ", out)
         }
         Verb::Import(import) => import.run(access, out),
         Verb::Lists => list::print_all(access, import::LISTS_PATH, import::LISTS, out),

@@ -288,7 +288,10 @@ fn title(finding: &Value) -> String {
         Some("reached") => "Reached, and did not answer: ",
         _ => "",
     };
-    format!("{part}{}", at(finding, "/title"))
+    match output::is_for_terminal(Format::Table) {
+        true => format!("{part}{}", wardmesh_console::finding_title(finding)),
+        false => format!("{part}{}", at(finding, "/title")),
+    }
 }
 
 /// The finding in one sentence, and the guide of its rule.

@@ -154,7 +154,12 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
             let body = json!({"site": terms.key.site, "sources": terms.source, "windows": terms.window,
                 "tools": terms.tool, "classes": terms.class, "manufacturers": terms.manufacturer,
                 "reason": terms.reason});
-            Ok(output::thing(&access.client().put(&terms.key.path(), &body)?, access.output, out)?)
+            Ok(output::changed(
+                &access.client().put(&terms.key.path(), &body)?,
+                "Saved the vendor's terms.",
+                access.output,
+                out,
+            )?)
         }
         Verb::Vendors(VendorVerb::Remove(key)) => {
             access.client().delete(&key.path(), &query([("site", &key.site)]))?;

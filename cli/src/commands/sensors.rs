@@ -126,7 +126,12 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             let known = access.client().get(&format!("/api/v1/sensors/{id}"), &[])?;
             let body = json!({"sensor": id.to_string(), "site": known["site"], "name": name});
             let renamed = access.client().post("/api/v1/sensors", &body)?;
-            Ok(output::thing(&renamed, access.output, out)?)
+            Ok(output::changed(
+                &renamed,
+                &format!("Renamed sensor {id} to {name}."),
+                access.output,
+                out,
+            )?)
         }
         Verb::Quarantine { id } => settle(access, *id, "quarantine", out),
         Verb::Approve { id } => settle(access, *id, "approve", out),
@@ -138,7 +143,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             }
             let path = format!("/api/v1/sensors/{id}/revoke");
             let answer = access.client().post(&path, &json!({}))?;
-            Ok(output::thing(&answer, access.output, out)?)
+            Ok(output::changed(&answer, &format!("Revoked sensor {id}."), access.output, out)?)
         }
     }
 }
@@ -146,7 +151,9 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
 fn settle(access: &Access, id: SensorId, verb: &str, out: &mut dyn Write) -> Result<(), Failure> {
     let (client, path) = (access.client(), format!("/api/v1/sensors/{id}"));
     client.post(&format!("{path}/{verb}"), &json!({}))?;
-    Ok(output::thing(&client.get(&path, &[])?, access.output, out)?)
+    let sensor = client.get(&path, &[])?;
+    let line = format!("Sensor {id} is now {}.", at(&sensor, "/state"));
+    Ok(output::changed(&sensor, &line, access.output, out)?)
 }
 
 fn enrol(
@@ -158,7 +165,7 @@ fn enrol(
     let body = json!({"sensor": id.to_string(), "site": site.as_str(), "name": name});
     let sensor = access.client().post("/api/v1/sensors", &body)?;
     note(&format!("its certificate must name spiffe://<cluster>/tenant/default/sensor/{id}"));
-    Ok(output::thing(&sensor, access.output, out)?)
+    Ok(output::changed(&sensor, &format!("Enrolled sensor {name} as {id}."), access.output, out)?)
 }
 
 /// A UUID of version 4 (RFC 9562 section 5.4).

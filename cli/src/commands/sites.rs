@@ -135,5 +135,10 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             client.post(&format!("/api/v1/sites/{id}/reopen"), &json!({"reason": reason}))?
         }
     };
-    Ok(output::thing(&site, access.output, out)?)
+    let line = match &args.verb {
+        Verb::Retire { .. } => "Retired",
+        Verb::Reopen(_) => "Reopened",
+        _ => "Saved",
+    };
+    Ok(output::changed(&site, &format!("{line} site {}.", at(&site, "/id")), access.output, out)?)
 }

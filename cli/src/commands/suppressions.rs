@@ -113,7 +113,15 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
                 body["device"] = resolve::device(&client, device)?.to_string().into();
             }
             let answer = client.post(&path, &body)?;
-            Ok(output::thing(&answer, access.output, out)?)
+            match scope.preview {
+                true => Ok(output::thing(&answer, access.output, out)?),
+                false => Ok(output::changed(
+                    &answer,
+                    &format!("Added suppression {}.", at(&answer, "/id")),
+                    access.output,
+                    out,
+                )?),
+            }
         }
         Verb::Lift { id, reason } => {
             let path = format!("/api/v1/suppressions/{id}/lift");

@@ -107,7 +107,12 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             client.post(&format!("{TOKENS}/{id}/withdraw"), &json!({}))?;
             let all = client.whole(TOKENS)?.items;
             let token = all.iter().find(|token| token["id"] == *id);
-            Ok(output::thing(token.unwrap_or(&Value::Null), access.output, out)?)
+            Ok(output::changed(
+                token.unwrap_or(&Value::Null),
+                &format!("Revoked token {id}."),
+                access.output,
+                out,
+            )?)
         }
     }
 }

@@ -111,7 +111,7 @@ impl Connection for Dialled {
         Box::pin(async {
             tokio::select! {
                 cause = Connection::closed(&self.connection) => cause,
-                () = unanswered(&self.connection) => "nothing is answered any more".to_owned(),
+                () = unanswered(&self.connection) => "timed out".to_owned(),
             }
         })
     }

@@ -54,7 +54,7 @@ impl Annotate {
                     "note: {name} keeps the tag '{tag}', which a label rule or an equipment list gives it"
                 ));
             }
-            output::thing(&answer, access.output, out)?;
+            output::changed(&answer, &format!("Updated {name}."), access.output, out)?;
         }
         Ok(())
     }

@@ -145,6 +145,9 @@ pub(super) fn show(
     is_fhir: bool,
     out: &mut dyn Write,
 ) -> io::Result<()> {
+    if !is_fhir && output::is_for_terminal(format) {
+        return super::summary::print(&device, out);
+    }
     if format == Format::Table
         && let Some(risk) = device.get_mut("risk").map(Value::take)
     {

@@ -107,7 +107,7 @@ fn versions(members: &[Value]) -> Finding {
 
 fn lag(member: &Value) -> Finding {
     let lag = member["lag"].as_u64().unwrap_or_default();
-    let says = format!("it is heard, {lag} entries behind");
+    let says = format!("reachable, {lag} entries behind");
     let finding = match lag <= LAG_MAX {
         true => Finding::good("member", says),
         false => Finding::doubtful("member", says, "look at its disk and its line; it catches up"),
@@ -166,7 +166,7 @@ mod tests {
         for line in [
             "! quorum: 2 of 3 voters are heard: not one more may fail",
             "! version: they differ: 0.1.0 (agg-1), 0.2.0 (agg-2)",
-            "! member agg-2: it is heard, 5000 entries behind",
+            "! member agg-2: reachable, 5000 entries behind",
             "✗ clock agg-2: it differs by 12000 ms",
             "✗ member agg-3: it is not heard; start it; if its disk is lost: 'wardmesh cluster replace 3",
         ] {

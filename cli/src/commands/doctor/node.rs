@@ -94,9 +94,9 @@ fn certificate(until: i64, now: Timestamp) -> Finding {
     let finding = match days {
         _ if left <= 0 => Finding::bad("certificate", "it has expired", way_out),
         days if days < RENEWED_BEFORE_DAYS => {
-            Finding::doubtful("certificate", format!("it ends in {days} days"), way_out)
+            Finding::doubtful("certificate", format!("expires in {days} days"), way_out)
         }
-        days => Finding::good("certificate", format!("it holds for {days} days")),
+        days => Finding::good("certificate", format!("expires in {days} days")),
     };
     finding.measured("days", days)
 }
@@ -136,7 +136,7 @@ mod tests {
         let expected = [
             "! disk agg-1: 1024 of 102400 MiB are free; free space",
             "! access agg-1: requests from its host",
-            "✓ certificate agg-1 ingest: it holds for 90 days",
+            "✓ certificate agg-1 ingest: expires in 90 days",
             "✗ certificate agg-1 raft: it has expired; renew it",
         ];
         assert_eq!(lines.len(), expected.len(), "{lines:?}");

@@ -76,7 +76,12 @@ pub(super) fn run(args: &Args, access: &Access, out: &mut dyn Write) -> Result<(
         note("warning: the disposition has no effect, because --until is in the past");
     }
     if let [only] = &answers[..] {
-        return Ok(output::thing(only, access.output, out)?);
+        return Ok(output::changed(
+            only,
+            if state.is_some() { "Recorded the disposition." } else { "Removed the disposition." },
+            access.output,
+            out,
+        )?);
     }
     let mut lister = Lister::new(access.output, super::columns(access), out);
     lister.page(answers)?;

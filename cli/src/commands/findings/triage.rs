@@ -126,7 +126,7 @@ pub(super) fn change_one(
     if output::is_for_terminal(access.output) {
         return Ok(output::wrapped(
             &format!("Now {}: ", at(&finding, "/status")),
-            &at(&finding, "/title"),
+            &wardmesh_console::finding_title(&finding),
             out,
         )?);
     }

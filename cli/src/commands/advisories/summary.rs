@@ -1,0 +1,47 @@
+//! `advisories get` on a terminal: the impact, then the flaws, then the remedies.
+
+use std::io::{self, Write};
+
+use serde_json::Value;
+
+use crate::output::at;
+use crate::output::summary::{items, joined, lines};
+
+pub(super) fn print(advisory: &Value, out: &mut dyn Write) -> io::Result<()> {
+    let each = |name: &'static str, member: &str, text: fn(&Value) -> String| {
+        items(&advisory[member]).iter().map(|one| (name, text(one))).collect::<Vec<_>>()
+    };
+    let head = vec![
+        ("Advisory", joined(advisory, &["/id", "/title"], ": ")),
+        ("Withdrawn", if advisory["withdrawn"] == true { "yes" } else { "" }.to_owned()),
+        ("Severity", joined(advisory, &["/severity", "/cvss"], ", CVSS ")),
+        ("Known exploited", at(advisory, "/known_exploited")),
+        (
+            "Summary",
+            if advisory["summary"] == advisory["title"] {
+                String::new()
+            } else {
+                at(advisory, "/summary")
+            },
+        ),
+    ];
+    let all = [
+        head,
+        each("Your devices", "installed", |one| {
+            format!(
+                "{} {}: {}",
+                one["devices"],
+                at(one, "/state"),
+                joined(one, &["/name", "/version"], " ")
+            )
+        }),
+        vec![("Coverage", joined(advisory, &["/coverage/summary", "/coverage/warnings"], "; "))],
+        each("Products", "affected", |one| joined(one, &["/vendor", "/name", "/versions"], " ")),
+        each("Flaws", "vulnerabilities", |one| {
+            joined(one, &["/cve", "/attack_vector", "/description"], ": ")
+        }),
+        each("Remedies", "remediations", |one| joined(one, &["/details", "/url"], " ")),
+        vec![("Source", joined(advisory, &["/publisher", "/url"], ", "))],
+    ];
+    lines(&all.concat(), out)
+}
