@@ -1,5 +1,6 @@
 // The tasks of a working week, performed in the demo.
 import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
 import { readFileSync } from "node:fs";
 
 import { follow } from "./browser.js";
@@ -46,6 +47,23 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     await shows(page, "Gi1/0/");
     await page.goto("/console/work-items/acceptances?within=92d");
     await shows(page, "It is replaced next quarter.");
+  });
+
+  task("a notification counts the same reached devices as the API, also a pump that is at two sites", async () => {
+    const [socket, counts] = [createSocket("udp4"), new Map()];
+    socket.on("message", (bytes) => {
+      const message = JSON.parse(String(bytes).replace(/^[^{]*/, ""));
+      counts.set(message.id, message.facts.medical_reached_count);
+    });
+    await new Promise((resolve) => socket.bind(0, "127.0.0.1", resolve));
+    try {
+      await demo.api("POST", "/sinks", { name: "siem", type: "syslog", format: "json", url: `udp://127.0.0.1:${socket.address().port}`, backfill: true });
+      const scans = await demo.list("/findings?rule=host-scan");
+      assert.equal(scans.length, 3);
+      await eventually(() => assert.deepEqual(scans.map((scan) => counts.get(scan.id)), scans.map((scan) => scan.medical_reached_count)));
+    } finally {
+      socket.close();
+    }
   });
 
   task("a campaign is resolved with a verdict, found again, and restored", async (page) => {
@@ -122,8 +140,6 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
           all.map((link) => [link.href, link.matches(".option") ? link.querySelector("small").textContent : (link.querySelector("strong") ?? link).textContent]));
         for (const [href, text] of links.filter(([href]) => path.startsWith("/devices") === href.includes("category=medical&") || !path)) {
           const count = /^(\d+)( (new )?devices?)?$/.exec(text.trim())?.[1];
-          // These two filters also match by first words, so Windows selects Windows 7 too.
-          if (/[?&](os|software)=/.test(href)) continue;
           if (count === undefined || href.split("category=").length > 2) continue;
           assert.match(await (await page.request.get(href)).text(), new RegExp(`<h2>${count} devices?</h2>`), href);
           checked += 1;
