@@ -151,6 +151,8 @@ fn measure(devices: u64) -> anyhow::Result<Costs> {
             .count() as u64
     };
     let found = count(&offline);
+    // A new leader reads files. Without this, the smaller fleet would be read from memory.
+    offline.flush_rollups()?;
     forget_peak();
     let before = usage()?.resident_bytes;
     let from_cold = seconds(|| (0..STARTS).try_for_each(|_| Ok(offline.check_behaviours()?)))?
