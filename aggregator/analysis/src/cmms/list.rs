@@ -327,6 +327,24 @@ fn assign_keys(lines: &mut [Line]) {
             _ => key_namesakes(lines, group),
         }
     }
+    remark_repeated_serials(lines);
+}
+
+/// Two units of one model with one serial number usually mean a copied cell.
+fn remark_repeated_serials(lines: &mut [Line]) {
+    let (mut firsts, mut repeats) = (HashMap::new(), Vec::new());
+    for (at, Line { line, listed, shares_name, .. }) in
+        lines.iter().enumerate().filter(|(_, line)| line.is_accepted())
+    {
+        let unit = (&listed.serial, listed.value(Field::Vendor), listed.value(Field::Model));
+        let first = *firsts.entry(unit).or_insert(*line);
+        repeats.extend(
+            (first != *line && !listed.serial.is_empty() && !shares_name).then_some((at, first)),
+        );
+    }
+    for (at, first) in repeats {
+        lines[at].remarks.push(format!("its serial number is also on line {first}"));
+    }
 }
 
 fn key_namesakes(lines: &mut [Line], group: &[(String, usize)]) {
