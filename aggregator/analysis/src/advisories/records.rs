@@ -6,6 +6,7 @@
 
 pub mod archive;
 mod cve_list;
+mod list;
 mod nvd;
 pub mod osv;
 pub mod sweep;

@@ -1,15 +1,14 @@
 //! Walks the files of publishers: gzip, zip and tar archives, feeds of any size, and single documents.
 
 use std::cell::Cell;
-use std::fmt;
-use std::io::{self, BufRead, BufReader, Cursor, Read, Seek};
+use std::io::{self, BufReader, Cursor, Read, Seek};
 
 use flate2::bufread::MultiGzDecoder;
-use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 use wardmesh_common::time::Timestamp;
 
-use super::{Layout, time};
+use super::Layout;
+use super::list::{List, TOO_LARGE};
 use crate::files::{FILE_BYTES_MAX, text};
 
 /// Layers of packing. The CVE List has a zip file in a zip file.
@@ -98,14 +97,14 @@ pub fn is_bulk(
 struct Limited<'a, R> {
     inner: R,
     left: &'a Cell<u64>,
-    limit: &'static str,
 }
 
 impl<R: Read> Read for Limited<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.inner.read(buffer)?;
         let left = self.left.get().checked_sub(count as u64);
-        self.left.set(left.ok_or_else(|| io::Error::other(self.limit))?);
+        self.left
+            .set(left.ok_or_else(|| io::Error::other("the unpacked content exceeds the limit"))?);
         Ok(count)
     }
 }
@@ -183,41 +182,29 @@ impl<E> Walker<'_, E> {
     }
 
     fn document(&mut self, from: &mut dyn Read, name: &str) -> Result<(), WalkError<E>> {
-        let limit = "the unpacked content exceeds the limit";
-        let mut from = Limited { inner: from, left: &self.budget, limit };
+        let mut from = Limited { inner: from, left: &self.budget };
         let mut bytes = Vec::new();
         (&mut from).take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
-        let left = Cell::new(FILE_BYTES_MAX as u64);
-        let mut list = List { visit: self.visit, stopped: None, left: &left, records: 0 };
         if bytes.len() > FILE_BYTES_MAX {
-            let limit = "a document or record exceeds the limit of 50 MiB";
-            let stream = Limited { inner: Cursor::new(bytes).chain(from), left: &left, limit };
-            let mut stream = BufReader::with_capacity(1 << 16, stream);
-            if !starts_feed(stream.fill_buf()?) {
-                return Err(WalkError::Invalid(limit.to_owned()));
-            }
-            let mut parser = serde_json::Deserializer::from_reader(stream);
-            let parsed = Feed(&mut list).deserialize(&mut parser).and_then(|()| parser.end());
-            return list.finish(parsed);
+            return match starts_feed(&bytes[..1 << 16]) {
+                true => List::walk(&mut Cursor::new(bytes).chain(from), self.visit),
+                false => Err(WalkError::Invalid(TOO_LARGE.to_owned())),
+            };
         }
-        let Ok(json) = text(&bytes) else { return list.emit(Item::Document { name, bytes }) };
+        let mut emit = |item: Item<'_>| (self.visit)(item).map_err(WalkError::Stopped);
+        let Ok(json) = text(&bytes) else { return emit(Item::Document { name, bytes }) };
         if let layout @ Some(_) = Layout::of(&json) {
-            return list.emit(Item::Record { json: &json, layout, is_alone: name.is_empty() });
+            return emit(Item::Record { json: &json, layout, is_alone: name.is_empty() });
         }
         if let Some(record) = only_record(&json).filter(|_| name.is_empty()) {
-            return list.emit(Item::Record {
-                json: record.get(),
-                layout: Some(Layout::NvdItem),
-                is_alone: true,
-            });
+            let layout = Some(Layout::NvdItem);
+            return emit(Item::Record { json: record.get(), layout, is_alone: true });
         }
-        let mut parser = serde_json::Deserializer::from_str(&json);
-        let parsed = match json.trim_start().as_bytes().first() {
-            Some(b'{') if is_feed(&json) => Feed(&mut list).deserialize(&mut parser),
-            Some(b'[') if is_list(&json) => Records(&mut list, None).deserialize(&mut parser),
-            _ => return list.emit(Item::Document { name, bytes }),
-        };
-        list.finish(parsed.and_then(|()| parser.end()))
+        match json.trim_start().as_bytes().first() {
+            Some(b'{') if is_feed(&json) => List::walk(&mut json.as_bytes(), self.visit),
+            Some(b'[') if is_list(&json) => List::walk(&mut json.as_bytes(), self.visit),
+            _ => emit(Item::Document { name, bytes }),
+        }
     }
 }
 
@@ -256,105 +243,4 @@ fn is_list(json: &str) -> bool {
     first.is_some_and(|first: Result<&RawValue, _>| {
         first.is_ok_and(|one| Layout::of(one.get()).is_some())
     })
-}
-
-struct List<'a, 'v, E> {
-    visit: &'a mut (dyn FnMut(Item<'_>) -> Result<(), E> + 'v),
-    stopped: Option<E>,
-    /// The bytes that the next record may have.
-    left: &'a Cell<u64>,
-    records: u64,
-}
-
-impl<E> List<'_, '_, E> {
-    fn emit(&mut self, item: Item<'_>) -> Result<(), WalkError<E>> {
-        (self.visit)(item).map_err(WalkError::Stopped)
-    }
-
-    fn pass<F: de::Error>(&mut self, item: Item<'_>) -> Result<(), F> {
-        self.left.set(FILE_BYTES_MAX as u64);
-        (self.visit)(item).map_err(|cause| {
-            self.stopped = Some(cause);
-            F::custom("stopped")
-        })
-    }
-
-    fn finish(self, parsed: serde_json::Result<()>) -> Result<(), WalkError<E>> {
-        match (self.stopped, parsed) {
-            (Some(cause), _) => Err(WalkError::Stopped(cause)),
-            (None, Ok(())) => Ok(()),
-            (None, Err(cause)) => Err(WalkError::Unreadable(format!(
-                "invalid JSON after {} records: {:.200}",
-                self.records,
-                cause.to_string()
-            ))),
-        }
-    }
-}
-
-/// An object with a list of records.
-struct Feed<'l, 'a, 'v, E>(&'l mut List<'a, 'v, E>);
-
-impl<'de, E> DeserializeSeed<'de> for Feed<'_, '_, '_, E> {
-    type Value = ();
-
-    fn deserialize<D: de::Deserializer<'de>>(self, parser: D) -> Result<(), D::Error> {
-        parser.deserialize_map(self)
-    }
-}
-
-impl<'de, E> Visitor<'de> for Feed<'_, '_, '_, E> {
-    type Value = ();
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a feed of NVD")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
-        let (mut timestamp, mut total) = (None, None);
-        while let Some(name) = members.next_key::<String>()? {
-            match name.as_str() {
-                "vulnerabilities" => {
-                    members.next_value_seed(Records(self.0, Some(Layout::NvdItem)))?
-                }
-                "cve_items" | "vulns" => members.next_value_seed(Records(self.0, None))?,
-                "timestamp" => timestamp = time(&members.next_value::<String>()?),
-                "totalResults" => total = Some(members.next_value()?),
-                "CVE_data_type" => {
-                    return Err(de::Error::custom(
-                        "NVD's 1.1 feeds are retired: use the 2.0 feeds",
-                    ));
-                }
-                _ => _ = members.next_value::<IgnoredAny>()?,
-            }
-        }
-        self.0.pass(Item::Envelope { timestamp, records: self.0.records, total })
-    }
-}
-
-/// An array of records.
-struct Records<'l, 'a, 'v, E>(&'l mut List<'a, 'v, E>, Option<Layout>);
-
-impl<'de, E> DeserializeSeed<'de> for Records<'_, '_, '_, E> {
-    type Value = ();
-
-    fn deserialize<D: de::Deserializer<'de>>(self, parser: D) -> Result<(), D::Error> {
-        parser.deserialize_seq(self)
-    }
-}
-
-impl<'de, E> Visitor<'de> for Records<'_, '_, '_, E> {
-    type Value = ();
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list of records")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut records: A) -> Result<(), A::Error> {
-        while let Some(record) = records.next_element::<Box<RawValue>>()? {
-            self.0.records += 1;
-            self.0.pass(Item::Record { json: record.get(), layout: self.1, is_alone: false })?;
-        }
-        Ok(())
-    }
 }
