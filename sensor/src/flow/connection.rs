@@ -6,6 +6,7 @@ use super::reassembly::{Chunk, Reassembly, TcpSegment};
 use super::scene::Scene;
 use super::stream::{Reader, Stream};
 use super::tuple::Side;
+use crate::decode::Packet;
 
 /// One direction and when it last carried something.
 #[derive(Default)]
@@ -91,6 +92,33 @@ impl Connection {
             self.open(side, segment);
         }
         self.is_read()
+    }
+
+    /// Passes over a segment without SYN, FIN or RST if it is in order and holds nothing to read.
+    #[inline(always)]
+    pub(super) fn skim(
+        &mut self,
+        side: Side,
+        segment: &TcpSegment<'_>,
+        packet: &Packet<'_>,
+    ) -> bool {
+        match &mut self.state {
+            State::Passed => true,
+            State::Silent { .. } => false,
+            State::Spoken(spoken) => {
+                let Direction { reassembly, stream, at, interface } =
+                    &mut spoken.directions[side as usize];
+                let length = u64::from(segment.wire_length);
+                let is_skipped = segment.payload.len() as u64 == length
+                    && stream.skips(length)
+                    && reassembly.skip(segment.sequence, length);
+                if is_skipped {
+                    stream.skip(length);
+                    (*at, *interface) = (packet.at, packet.interface);
+                }
+                is_skipped
+            }
+        }
     }
 
     pub(crate) fn is_read(&self) -> bool {

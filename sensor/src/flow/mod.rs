@@ -152,6 +152,9 @@ impl FlowTable {
         let (tuple, sender) = FiveTuple::of(packet, ip);
         let slot = self.slot_of(&tuple, sender, ip, sink);
         let Some((tuple, flow)) = self.flows.touch(slot) else { return };
+        if flow.skim((packet, ip, sender), now) {
+            return;
+        }
         let (held, is_new) = (flow.held(), flow.armed == Timestamp::EPOCH);
         let reported = sink.events.len();
         flow.advance(tuple, (packet, ip, sender), now, &self.dissectors, sink);

@@ -115,6 +115,17 @@ impl Reassembly {
         }
     }
 
+    /// Counts bytes as delivered if they are the next ones of an open stream. Returns whether they were.
+    pub(super) fn skip(&mut self, sequence: u32, length: u64) -> bool {
+        let expected = self.initial.map(|initial| initial.wrapping_add(self.delivered as u32));
+        let is_next = expected == Some(sequence) && self.waiting.is_empty() && self.end.is_none();
+        if is_next {
+            self.delivered += length;
+            self.reached = self.reached.max(self.next());
+        }
+        is_next
+    }
+
     /// Follows the sequence numbers of a stream that nobody reads, holding nothing.
     pub(crate) fn follow(&mut self, segment: &TcpSegment<'_>) {
         let (_, to) = self.locate(segment);

@@ -118,6 +118,26 @@ impl Flow {
         segment.is_some_and(|segment| self.connection.is_reopened_by(self.side(sender), &segment))
     }
 
+    /// Only counts a TCP segment that no dissector would read and that changes no timer. Returns whether it was one.
+    #[inline(always)]
+    pub(super) fn skim(
+        &mut self,
+        (packet, ip, sender): (&Packet<'_>, &Ip<'_>, usize),
+        now: Timestamp,
+    ) -> bool {
+        let side = self.side(sender);
+        let is_plain =
+            |TcpSegment { flags, .. }: &TcpSegment<'_>| !(flags.syn || flags.fin || flags.rst);
+        let is_skimmed = !self.interval.is_empty()
+            && tcp_segment(ip)
+                .filter(is_plain)
+                .is_some_and(|segment| self.connection.skim(side, &segment, packet));
+        if is_skimmed {
+            self.count(packet, side, now);
+        }
+        is_skimmed
+    }
+
     /// Counts a packet and reads what it carries.
     #[inline(always)]
     pub(crate) fn advance(

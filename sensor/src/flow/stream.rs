@@ -122,6 +122,15 @@ impl Stream {
         }
     }
 
+    /// Whether the next bytes lie within a message that is passed over by its length.
+    pub(super) fn skips(&self, length: u64) -> bool {
+        length == 0 || self.phase == Phase::Reading && self.held.is_empty() && length < self.skip
+    }
+
+    pub(super) fn skip(&mut self, length: u64) {
+        self.skip -= length;
+    }
+
     /// Bytes before the next ones were missed.
     pub(crate) fn gap(&mut self, length: u64, reader: &mut Reader<'_, '_>) {
         reader.sink.tally.dropped("tcp.gap");

@@ -95,6 +95,35 @@ fn what_a_message_says_to_skip_is_not_held() {
 }
 
 #[test]
+fn a_skipped_message_survives_reordering_and_repeats_and_is_counted() {
+    let mut numbers = Numbers::new(35);
+    let stream = [toy(b'S', &"T".repeat(9_000)), toy(b'O', "next")].concat();
+    for _ in 0..200 {
+        let size = 300 + numbers.below(1_200);
+        let mut pieces: Vec<_> = (11..).step_by(size).zip(stream.chunks(size)).collect();
+        let at = 1 + numbers.below(pieces.len() - 2);
+        pieces.swap(at, at + numbers.below(2));
+        pieces.insert(1 + numbers.below(pieces.len()), pieces[numbers.below(pieces.len())]);
+        let mut line = Line::open();
+        for (sequence, bytes) in &pieces {
+            line.table.tcp((CLIENT, SERVER), "A", *sequence, bytes);
+            line.answer(b"");
+        }
+        line.table.finish();
+        assert_eq!(
+            (line.table.texts(), line.table.dropped("tcp.gap")),
+            (vec!["next".to_owned()], 0)
+        );
+        let counters = &line.table.flows()[0].counters;
+        let sent = pieces.iter().map(|(_, bytes)| 54 + bytes.len() as u64).sum::<u64>();
+        assert_eq!(
+            [0, 1, 2].map(|at| counters[at].value),
+            [pieces.len() as u64 + 1, sent + 54, pieces.len() as u64 + 1]
+        );
+    }
+}
+
+#[test]
 fn one_direction_teaches_the_other() {
     let mut line = Line::open();
     line.answer(b"T");
