@@ -34,6 +34,11 @@ const FRAME_BYTES: usize = 2_048;
 /// network is late by as much.
 const BLOCK_MILLISECONDS: u32 = 50;
 
+/// Half the time in which a 10 Gbit/s link fills a block. A reader that has caught up pauses this long for each
+/// block of its ring: waking for every block, with cold caches, costs more than reading it.
+const PAUSE_PER_BLOCK: Duration = Duration::from_micros(100);
+const PAUSE_MAX: Duration = Duration::from_millis(20);
+
 /// Hardware types (ARPHRD of linux/if_arp.h).
 const ETHERNET: u16 = 1;
 const LOOPBACK: u16 = 772;
@@ -217,6 +222,7 @@ impl LiveCapture {
 
     /// Waits for the next block; whether something came.
     fn wait(&mut self, patience: Duration) -> io::Result<bool> {
+        std::thread::sleep((PAUSE_PER_BLOCK * self.blocks as u32).min(PAUSE_MAX).min(patience));
         let timeout = Timespec::try_from(patience).map_err(|_| io::ErrorKind::InvalidInput)?;
         let mut waiting = [PollFd::new(&self.socket, PollFlags::IN | PollFlags::ERR)];
         match poll(&mut waiting, Some(&timeout)) {

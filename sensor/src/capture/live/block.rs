@@ -7,6 +7,8 @@ use std::ops::Range;
 
 use wardmesh_common::time::Timestamp;
 
+use super::sys::prefetch;
+
 /// Room before each frame for its tag, bytes: what `PACKET_RESERVE` asks for.
 pub(super) const TAG_BYTES: usize = 4;
 
@@ -82,7 +84,12 @@ impl Cursor {
         let mut frame = Captured { at, place, wire_length: word(header, WIRE_AT)?, outgoing };
         let (status, tag) = (word(header, STATUS_AT)?, word(header, TAG_AT)? as u16);
         let tag_type = half(header, TAG_TYPE_AT)?;
-        self.next += word(header, NEXT_AT)? as usize;
+        let stride = word(header, NEXT_AT)? as usize;
+        self.next += stride;
+        // Another core wrote the ring. Bulk frames come in runs of one length, which places the ones after the next.
+        for ahead in [0, stride, 2 * stride] {
+            prefetch(block, self.next + ahead);
+        }
         if status & libc::TP_STATUS_VLAN_VALID != 0 {
             let stated = status & libc::TP_STATUS_VLAN_TPID_VALID != 0;
             frame.put_tag(if stated { tag_type } else { CUSTOMER_TAG }, tag, block)?;

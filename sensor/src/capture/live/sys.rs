@@ -185,6 +185,21 @@ impl Memory {
     }
 }
 
+/// Starts to load a frame's descriptor and headers into the processor's cache.
+#[inline(always)]
+pub(super) fn prefetch(block: &[u8], at: usize) {
+    for byte in [0, 64, 128].into_iter().filter_map(|line| block.get(at + line)) {
+        // SAFETY: a prefetch changes nothing, and every x86-64 processor has SSE.
+        #[cfg(target_arch = "x86_64")]
+        unsafe {
+            use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
+            _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(byte).cast());
+        }
+        #[cfg(not(target_arch = "x86_64"))]
+        let _ = byte;
+    }
+}
+
 impl Drop for Memory {
     fn drop(&mut self) {
         // SAFETY: the mapping of `map`, which nobody borrows any more. It can fail only for a mapping that
