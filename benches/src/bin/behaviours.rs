@@ -151,10 +151,13 @@ fn measure(devices: u64) -> anyhow::Result<Costs> {
             .count() as u64
     };
     let found = count(&offline);
-    // A new leader reads files. Without this, the smaller fleet would be read from memory.
-    offline.flush_rollups()?;
+    // Measured before the flush, whose freed memory would hide the growth.
     forget_peak();
     let before = usage()?.resident_bytes;
+    offline.check_behaviours()?;
+    let mib = usage()?.peak_bytes.saturating_sub(before) as f64 / 1_048_576.0;
+    // A new leader reads files. Without this, the smaller fleet would be read from memory.
+    offline.flush_rollups()?;
     let from_cold = seconds(|| (0..STARTS).try_for_each(|_| Ok(offline.check_behaviours()?)))?
         / f64::from(STARTS);
     ensure!(
@@ -162,10 +165,5 @@ fn measure(devices: u64) -> anyhow::Result<Costs> {
         "{found}, then {} findings for {devices} devices",
         count(&offline)
     );
-    Ok(Costs {
-        ingest,
-        rounds,
-        from_cold,
-        mib: usage()?.peak_bytes.saturating_sub(before) as f64 / 1_048_576.0,
-    })
+    Ok(Costs { ingest, rounds, from_cold, mib })
 }
