@@ -38,4 +38,6 @@ pub const TARGETS: &[Target] = &[
     Target { name: "stored", run: |bytes| _ = fuzzing::stored(bytes) },
     Target { name: "headers", run: |bytes| _ = fuzzing::headers(bytes) },
     Target { name: "proxy", run: |bytes| _ = wardmesh_sensor::uplink::fuzz_proxy(bytes) },
+    Target { name: "snmp", run: wardmesh_sensor::fuzz_snmp },
+    Target { name: "netbox", run: |bytes| _ = fuzzing::netbox(bytes) },
 ];

@@ -64,3 +64,6 @@ pub mod tally;
 pub mod uplink;
 pub mod vitals;
 pub mod worker;
+
+#[doc(hidden)]
+pub use snmp::fuzzing::run as fuzz_snmp;

@@ -50,6 +50,7 @@ pub use matcher::Matcher;
 pub(crate) use part::CVSS_DEFAULT;
 pub use priority::{Priority, Term};
 pub(crate) use reach::Reach;
+pub(crate) use software::names_software;
 pub use survey::{Counts, InstalledCount, Survey, Surveyed, Surveyor};
 #[doc(hidden)]
 pub use {

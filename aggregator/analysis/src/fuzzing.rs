@@ -57,7 +57,7 @@ pub fn packs(bytes: &[u8]) -> bool {
     ImportedPack::compile("fuzzed", &String::from_utf8_lossy(bytes)).is_ok()
 }
 
-/// Version ranges, product identifiers, maintenance windows, sort orders and policy terms.
+/// Version ranges, product identifiers, banners, Windows releases, maintenance windows, sort orders and policy terms.
 /// A second line is a version.
 pub fn phrases(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
@@ -71,11 +71,16 @@ pub fn phrases(bytes: &[u8]) -> bool {
         Scheme::Maven,
         Scheme::Python,
         Scheme::System,
+        Scheme::Semantic,
+        Scheme::Upstream,
+        Scheme::Banner,
+        Scheme::Firmware,
     ];
     std::hint::black_box(schemes.map(|scheme| scheme.relation(text, version)));
     std::hint::black_box(advisories::name::Name::prose(text));
     range.first_unaffected(Some(version)).is_some()
         | advisories::identifier::Identifier::read(text).is_some()
+        | super::exposures::names_software(text)
         | text.parse::<Window>().is_ok()
         | text.parse::<Order>().is_ok()
         | text.parse::<Peer>().is_ok()

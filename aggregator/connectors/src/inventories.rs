@@ -13,6 +13,7 @@ use crate::outbound::{Trust, describe, retry_after};
 use crate::sinks::Environment;
 use crate::sinks::settings::{holds_secret, is_name};
 
+pub mod fuzzing;
 pub mod netbox;
 pub mod plan;
 

@@ -3,6 +3,7 @@
 pub use wardmesh_analysis::fuzzing::{documents, packs, phrases, tables};
 use wardmesh_api::http::fuzz_sign_in;
 use wardmesh_connectors::clickhouse::row;
+pub use wardmesh_connectors::inventories::fuzzing::netbox;
 use wardmesh_raft::rpc::Report;
 use wardmesh_store::rollups;
 

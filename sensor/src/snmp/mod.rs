@@ -18,6 +18,7 @@ use self::report::Reporter;
 pub(crate) use self::settings::{Source, Table};
 use crate::privacy::PrivacyConfig;
 
+pub(crate) mod fuzzing;
 mod report;
 mod settings;
 mod tables;

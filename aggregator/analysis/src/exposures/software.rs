@@ -184,3 +184,15 @@ pub(super) fn contains(range: &str, versions: &[String]) -> Membership {
     let memberships = versions.iter().map(|own| read.contains(own));
     memberships.min().unwrap_or(Membership::Undecided("its version is not known"))
 }
+
+/// For fuzzing: whether a text is a Windows release, or a banner with a product.
+pub(crate) fn names_software(text: &str) -> bool {
+    let mentions = ["http.server", "ssh.software"].map(|key| banners::mentions(key, text));
+    let version = banners::version_at(text.trim_start_matches(|one: char| !one.is_ascii_digit()));
+    let package = version.and_then(|version| {
+        std::hint::black_box(banners::full_version(text, version));
+        banners::package(text, known::all().next()?, version)
+    });
+    let windows = Windows::read(text).map(|one| (one.refined(text).name(), one.version()));
+    windows.is_some() | package.is_some() | mentions.iter().any(|found| !found.is_empty())
+}

@@ -1,0 +1,5 @@
+//! Fuzzes the readers of NetBox's objects.
+
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| _ = wardmesh_aggregator::fuzzing::netbox(bytes));
