@@ -57,7 +57,7 @@ impl<'a> Selection<'a> {
             breakdown.new += usize::from(entry.first_seen >= new_since);
             breakdown.end_of_life += usize::from(entry.is_end_of_life);
             for (attribute, tallies) in by.iter().zip(&mut by_cell) {
-                tallies[entry.cells[*attribute as usize] as usize].include(1, entry.score);
+                tallies[self.index.code(entry, *attribute) as usize].include(1, entry.score);
             }
         }
         breakdown.facets =

@@ -136,7 +136,7 @@ impl Index {
         let mut verdicts: Vec<_> = sizes.map(|size| vec![None; size]).collect();
         let meets_conditions = |entry: &&Entry| {
             filter.conditions.iter().zip(&mut verdicts).all(|((attribute, tests), verdicts)| {
-                *verdicts[entry.cells[*attribute as usize] as usize].get_or_insert_with(|| {
+                *verdicts[self.code(entry, *attribute) as usize].get_or_insert_with(|| {
                     let mut values = self.cell(entry, *attribute).split('\n');
                     values.any(|value| tests.iter().any(|test| test.accepts(value)))
                 })

@@ -59,7 +59,8 @@ impl Action<'_> {
 impl<'a> Selection<'a> {
     /// The devices for each combination of values, most first. A device counts under each of its sites or VLANs.
     pub fn counts(mut self, by: &[Attribute]) -> Vec<(Vec<&'a str>, Tally)> {
-        let cells = |entry: &'a Entry| by.iter().map(move |one| entry.cells[*one as usize]);
+        let index = self.index;
+        let cells = |entry: &'a Entry| by.iter().map(move |one| index.code(entry, *one));
         self.entries.sort_unstable_by(|a, b| cells(a).cmp(cells(b)));
         let mut groups: BTreeMap<Vec<&str>, Tally> = BTreeMap::new();
         if by.is_empty() {
@@ -84,7 +85,7 @@ impl<'a> Selection<'a> {
         let column = &self.index.columns[Attribute::Site as usize];
         let mut by_cell = vec![RiskTally::default(); column.len()];
         for entry in &self.entries {
-            tally::add(&mut by_cell[entry.cells[Attribute::Site as usize] as usize], entry.score);
+            tally::add(&mut by_cell[self.index.code(entry, Attribute::Site) as usize], entry.score);
         }
         let mut total = RiskTally::default();
         for (cell, tally) in (0..).zip(&by_cell) {
@@ -108,7 +109,7 @@ impl<'a> Selection<'a> {
     pub fn actions(&self) -> Vec<(&'a Remedy, Action<'a>)> {
         let mut groups: BTreeMap<_, (&'a Entry, Tally, Vec<_>)> = BTreeMap::new();
         for &entry in self.entries.iter().filter(|entry| !entry.steps.is_empty()) {
-            let key = (Arc::as_ptr(&entry.steps).addr(), entry.cells[Attribute::Class as usize]);
+            let key = (Arc::as_ptr(&entry.steps).addr(), self.index.code(entry, Attribute::Class));
             let (_, tally, examples) =
                 groups.entry(key).or_insert_with(|| (entry, Tally::default(), Vec::new()));
             tally.include(1, entry.score);

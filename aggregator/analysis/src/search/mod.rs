@@ -16,9 +16,11 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::identity::Identity;
 use wardmesh_domain::state::networks::Network;
 use wardmesh_domain::state::source::Source;
 use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::unseen::is_stand_in;
 
 use super::exposures::Checked;
 use super::risk::{Risk, Step};
@@ -47,7 +49,8 @@ const ATTRIBUTES: usize = Attribute::ALL.len();
 /// One device. Its texts are numbers in the index's dictionaries.
 struct Entry {
     id: DeviceId,
-    cells: [u32; ATTRIBUTES],
+    /// Its position among the entries and in each attribute's cells.
+    slot: u32,
     text: u32,
     score: u8,
     steps: Arc<[Step]>,
@@ -58,6 +61,8 @@ struct Entry {
     has_matches: bool,
     is_listed: bool,
     is_vital: bool,
+    /// HL7 messages describe it, so a gateway may report for it.
+    is_in_hl7: bool,
     /// It is retired and not seen.
     is_retired: bool,
     checked: Checked,
@@ -65,6 +70,8 @@ struct Entry {
 
 pub struct Index {
     entries: Vec<Entry>,
+    /// By attribute, so that a query reads only those that it tests.
+    cells: [Vec<u32>; ATTRIBUTES],
     slots: HashMap<DeviceId, usize, HashKey>,
     columns: [Dictionary; ATTRIBUTES],
     texts: Dictionary,
@@ -77,6 +84,7 @@ impl Index {
     pub fn new(key: HashKey) -> Self {
         Self {
             entries: Vec::new(),
+            cells: std::array::from_fn(|_| Vec::new()),
             slots: HashMap::with_hasher(key),
             columns: std::array::from_fn(|_| Dictionary::new(key)),
             texts: Dictionary::new(key),
@@ -104,9 +112,10 @@ impl Index {
             steps
         });
         let cell = |one: Attribute| self.columns[one as usize].get(cells[one as usize]);
+        let slot = *self.slots.entry(device.id).or_insert(self.entries.len());
         let entry = Entry {
             id: device.id,
-            cells,
+            slot: slot as u32,
             text: self.texts.intern(&text::of(device, around, cell)),
             score,
             steps,
@@ -117,20 +126,21 @@ impl Index {
             has_matches: risk.assessed.has_exposures(),
             is_listed: device.evidence.iter().any(|one| one.source == Source::INVENTORY),
             is_vital: supports_life(device),
+            is_in_hl7: matches!(device.identity, Identity::Equipment { .. })
+                || device.evidence.iter().any(|one| one.source.as_str().starts_with("hl7.")),
             is_retired: risk.assessed.is_retired,
             checked: risk.checked,
         };
-        let slot = *self.slots.entry(device.id).or_insert(self.entries.len());
-        match self.entries.get_mut(slot) {
-            Some(known) => *known = entry,
-            None => self.entries.push(entry),
-        }
+        set(&mut self.entries, slot, entry);
+        self.cells.iter_mut().zip(cells).for_each(|(column, cell)| set(column, slot, cell));
     }
 
     pub fn remove(&mut self, id: DeviceId) {
         let Some(slot) = self.slots.remove(&id) else { return };
         self.entries.swap_remove(slot);
-        if let Some(moved) = self.entries.get(slot) {
+        self.cells.iter_mut().for_each(|column| _ = column.swap_remove(slot));
+        if let Some(moved) = self.entries.get_mut(slot) {
+            moved.slot = slot as u32;
             self.slots.insert(moved.id, slot);
         }
     }
@@ -143,6 +153,17 @@ impl Index {
         }
     }
 
+    /// The devices whose indexed time of last sighting is before `time`. They may have been seen since.
+    pub fn seen_before(&self, time: Timestamp) -> impl Iterator<Item = DeviceId> {
+        let seen = self.entries.iter().filter(|entry| !is_stand_in(entry.id));
+        seen.filter(move |entry| entry.last_seen < time).map(|entry| entry.id)
+    }
+
+    /// A superset of the devices that a gateway reports for.
+    pub fn described_in_hl7(&self) -> impl Iterator<Item = DeviceId> {
+        self.entries.iter().filter(|entry| entry.is_in_hl7).map(|entry| entry.id)
+    }
+
     /// The devices that an advisory names.
     pub fn matched(&self) -> impl Iterator<Item = DeviceId> {
         self.entries.iter().filter(|entry| entry.has_matches).map(|entry| entry.id)
@@ -153,8 +174,21 @@ impl Index {
         sizes.chain([self.plans.len()]).any(|size| size > 2 * self.entries.len() + GARBAGE_MAX)
     }
 
+    /// The number of an entry's cell in the attribute's dictionary.
+    fn code(&self, entry: &Entry, attribute: Attribute) -> u32 {
+        self.cells[attribute as usize][entry.slot as usize]
+    }
+
     fn cell(&self, entry: &Entry, attribute: Attribute) -> &str {
-        self.columns[attribute as usize].get(entry.cells[attribute as usize])
+        self.columns[attribute as usize].get(self.code(entry, attribute))
+    }
+}
+
+/// Replaces an item, or appends it.
+fn set<T>(items: &mut Vec<T>, slot: usize, item: T) {
+    match items.get_mut(slot) {
+        Some(known) => *known = item,
+        None => items.push(item),
     }
 }
 
@@ -178,7 +212,7 @@ impl Selection<'_> {
         let mut counts = std::collections::BTreeMap::<Vec<_>, usize>::new();
         let has_room = |entry: &&&Entry| {
             let count = counts
-                .entry(by.iter().map(|one| entry.cells[*one as usize]).collect())
+                .entry(by.iter().map(|one| self.index.code(entry, *one)).collect())
                 .or_default();
             *count += 1;
             *count <= most

@@ -1,5 +1,7 @@
 //! Sorts a selection one page at a time, by keys that mean the same on every node.
 
+use std::cell::Cell;
+use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::str::FromStr;
 
@@ -111,17 +113,25 @@ impl Selection<'_> {
         let mut best = BinaryHeap::with_capacity(limit + 1);
         let mut keys: Vec<Option<Key>> = vec![None; KEYS_CACHED];
         let count = self.entries.len();
-        let positions = (0..count).map(|at| {
+        // Of a full page by risk: the last device's score and ID, which rule out most others without a key.
+        let bar = Cell::new((Reverse(0), DeviceId(MintedId(u128::MAX))));
+        let positions = (0..count).filter_map(|at| {
             // Entries are roughly in discovery order. Starting at the likely winners spares the heap.
             let is_reversed = order.is_descending && order != Order::RISK;
             let entry = self.entries[if is_reversed { count - 1 - at } else { at }];
+            if (Reverse(entry.score), entry.id) > bar.get() {
+                return None;
+            }
             let cached = match order.by {
                 By::Attribute(Attribute::Risk) => keys.get_mut(usize::from(entry.score)),
-                By::Attribute(one) => keys.get_mut(entry.cells[one as usize] as usize),
+                By::Attribute(one) => keys.get_mut(self.index.code(entry, one) as usize),
                 _ => None,
             };
             let key = || self.key(entry, order);
-            Position(cached.map_or_else(key, |cached| *cached.get_or_insert_with(key)), entry.id)
+            Some(Position(
+                cached.map_or_else(key, |cached| *cached.get_or_insert_with(key)),
+                entry.id,
+            ))
         });
         for position in positions.filter(|one| after.as_ref().is_none_or(|after| one > after)) {
             if best.len() <= limit {
@@ -130,6 +140,11 @@ impl Selection<'_> {
                 && position < *worst
             {
                 *worst = position;
+            }
+            if let Some(Position(key, id)) =
+                best.peek().filter(|_| order == Order::RISK && best.len() > limit)
+            {
+                bar.set((Reverse(!key[0]), *id));
             }
         }
         let (has_more, mut page) = (best.len() > limit, best.into_sorted_vec());

@@ -128,10 +128,19 @@ impl Inventory {
     /// Updates the parts of the index that only some queries read.
     pub(super) fn prepare(&mut self, api: &Api, query: &Query) {
         let has_times = self.times.complete.is_some_and(|at| at.elapsed() < TIMES_AGE_MAX);
-        if (query.order.uses_times() && !has_times)
-            || query.filter.seen_since.or(query.filter.not_seen_since).is_some()
-        {
+        if query.order.uses_times() && !has_times {
             self.visit_all(api, set_times);
+        } else if let Some(bound) = query.filter.seen_since.max(query.filter.not_seen_since)
+            && self.at.is_none()
+        {
+            // A sighting only moves the time forward, so it can only change the side of these.
+            let behind: Vec<_> = self.index.seen_before(bound).collect();
+            for ids in behind.chunks(STEP) {
+                let view = api.view_of(&self.principal);
+                ids.iter()
+                    .filter_map(|id| view.device(*id))
+                    .for_each(|device| self.index.set_times(&device));
+            }
         }
         if query.filter.with_unseen {
             self.update_stand_ins(api);
