@@ -7,6 +7,7 @@ use axum::response::Response;
 use serde::Serialize;
 use utoipa::ToSchema;
 use wardmesh_analysis::flows::dependents::Dependents;
+use wardmesh_analysis::search::{Attribute, Filter, Index, Test, UNKNOWN};
 use wardmesh_analysis::summary::display_name;
 use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, WEEK_HOURS};
 use wardmesh_common::id::{DeviceId, SiteId};
@@ -25,7 +26,8 @@ use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody, kinds};
-use crate::query::exposures::{aside, visible_devices};
+use crate::query::exposures::aside;
+use crate::query::search;
 use crate::query::utilisation::Unit;
 
 const LISTED_MAX: usize = 5_000;
@@ -134,14 +136,37 @@ struct Reach {
     without_attachment: usize,
 }
 
+/// The devices that may be attached to the subject or reported through it, and the medical devices without a port.
+fn candidates(index: &Index, subject: &Subject) -> (BTreeSet<DeviceId>, usize) {
+    let select = |conditions| {
+        index.select(&Filter { conditions, external: Some(false), ..Filter::default() }).ids()
+    };
+    let names = || subject.aliases.iter().cloned().map(Test::IsHost).collect();
+    let attached = [Attribute::Switch, Attribute::AccessPoint]
+        .into_iter()
+        .flat_map(|one| select(vec![(one, names())]));
+    let is = |attribute, value: &str| (attribute, vec![Test::Is(value.to_owned())]);
+    let places =
+        [Attribute::Switch, Attribute::Port, Attribute::AccessPoint].map(|one| is(one, UNKNOWN));
+    let unplaced = select(
+        [is(Attribute::Category, Category::Medical.as_str())].into_iter().chain(places).collect(),
+    );
+    (
+        attached.chain(index.described_in_hl7()).collect(),
+        unplaced.iter().filter(|id| Some(**id) != subject.device).count(),
+    )
+}
+
 fn reach(
     api: &Api,
     principal: &Principal,
+    (mut candidates, without_attachment): (BTreeSet<DeviceId>, usize),
     knowledge: &Knowledge,
     subject: &Subject,
     calendar: &Calendar,
 ) -> Result<Reach, Problem> {
-    let (mut reach, mut peers, mut senders) = (Reach::default(), BTreeSet::new(), BTreeSet::new());
+    let mut reach = Reach { without_attachment, ..Reach::default() };
+    let (mut peers, mut senders) = (BTreeSet::new(), BTreeSet::new());
     if let Some(server) = subject.device {
         let mut all =
             Dependents { server, with_contacted: !subject.is_equipment, found: BTreeMap::new() };
@@ -156,9 +181,13 @@ fn reach(
         senders.insert(server);
     }
     let mut reported = Vec::new();
-    for device in visible_devices(api, principal).filter(|device| Some(device.id) != subject.device)
-    {
+    candidates.extend(&peers);
+    for id in candidates.into_iter().filter(|id| Some(*id) != subject.device) {
         let view = api.view_of(principal);
+        let Some(device) = view.device(id).filter(|whole| whole.id == id && !whole.is_external())
+        else {
+            continue;
+        };
         let (around, class) =
             (view.surroundings(&device), device.value(Field::Class).unwrap_or_default());
         let is_attached = around.attachment.is_some_and(|place| subject.holds(place));
@@ -169,7 +198,6 @@ fn reach(
             reach.unidentified += usize::from((is_attached || is_peer) && traits.generic);
             continue;
         }
-        reach.without_attachment += usize::from(around.attachment.is_none());
         let through = if is_attached {
             "attached"
         } else if is_peer {
@@ -277,8 +305,12 @@ pub(super) async fn impact(State(api): State<Api>, asked: Asked) -> Result<Respo
     };
     let (at, calendar) = (parameters.time("at", now)?.unwrap_or(now), calendar(&parameters, now)?);
     let principal = asked.principal.clone();
+    let found = api.search(&principal, search::Query::default(), move |_, inventory, _| {
+        (candidates(&inventory.index, &subject), subject)
+    });
+    let (found, subject) = found.await?;
     let answer = aside(move || {
-        let mut reach = reach(&api, &principal, &packs.knowledge, &subject, &calendar)?;
+        let mut reach = reach(&api, &principal, found, &packs.knowledge, &subject, &calendar)?;
         if subject.device.is_none() && !reach.is_attachment {
             let place = subject.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
             let missing = || {
