@@ -70,3 +70,8 @@ pub(crate) fn millis(span: Duration) -> u64 {
 pub(crate) fn hex(number: u64) -> String {
     format!("{number:016x}")
 }
+
+/// `None` for an empty text.
+pub(crate) fn given(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
+}

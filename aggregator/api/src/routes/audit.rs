@@ -11,6 +11,7 @@ use wardmesh_domain::state::audit::Deed;
 use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
+use crate::http::format::given;
 use crate::http::page::{List, PageParameters, Paging, take};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
@@ -56,19 +57,15 @@ impl DeedView {
             number: deed.place,
             at: deed.at.to_string(),
             by: deed.by.clone(),
-            from: said(&deed.from),
+            from: given(&deed.from),
             what: deed.what.clone(),
             about: deed.about.clone(),
             detail: deed.detail.clone(),
-            reason: said(&deed.reason),
+            reason: given(&deed.reason),
             hash: digits(&deed.hash()),
             previous: digits(&deed.previous),
         }
     }
-}
-
-fn said(text: &str) -> Option<String> {
-    (!text.is_empty()).then(|| text.to_owned())
 }
 
 fn digits(hash: &[u8]) -> String {

@@ -16,7 +16,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::choices::WorkStatuses;
 use crate::http::consistency::ReadParameters;
-use crate::http::format::{time, time_of};
+use crate::http::format::{given, time, time_of};
 use crate::http::page::{List, PageParameters, Paging};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
@@ -94,10 +94,6 @@ struct WorkNote {
     by: String,
     /// Text.
     text: String,
-}
-
-fn given(text: &str) -> Option<String> {
-    (!text.is_empty()).then(|| text.to_owned())
 }
 
 fn status(item: &WorkItem, now: Timestamp) -> &'static str {

@@ -11,7 +11,7 @@ use wardmesh_domain::state::findings::Finding;
 use wardmesh_domain::state::notes::Note;
 
 use super::packets::FindingPackets;
-use crate::http::format::{time, time_of};
+use crate::http::format::{given, time, time_of};
 use crate::query::view::View;
 
 /// A host that a finding names.
@@ -218,11 +218,11 @@ impl FindingView {
             evidence: finding.evidence.iter().map(|at| at.to_string()).collect(),
             detail: finding.detail.clone(),
             revision: finding.revision,
-            assignee: said(&finding.assignee),
-            note: said(&finding.note),
+            assignee: given(&finding.assignee),
+            note: given(&finding.note),
             notes: state.notes_of(finding).iter().map(FindingNote::of).collect(),
             read_only: !state.owns_finding(finding.id),
-            updated_by: said(&finding.updated_by),
+            updated_by: given(&finding.updated_by),
             updated_at: time_of(finding.updated_at),
             acknowledged_at: time_of(state.handling(finding).map(|one| one.acknowledged_at)),
             resolved_at: time_of(state.handling(finding).and_then(|one| one.resolved_at)),
@@ -243,8 +243,4 @@ impl FindingView {
     pub(super) fn with_packets(self, packets: FindingPackets) -> Self {
         Self { packets, ..self }
     }
-}
-
-fn said(text: &str) -> Option<String> {
-    (!text.is_empty()).then(|| text.to_owned())
 }
