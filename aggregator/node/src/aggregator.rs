@@ -137,6 +137,7 @@ impl Aggregator {
             environment,
             shipper: shipper.clone(),
         };
+        let (api_routes, probe_routes) = http::node_routers(Arc::clone(&backend));
         let mut tasks = vec![
             tokio::spawn(leader.run(stopping.clone())),
             tokio::spawn(compile_packs::run(Arc::clone(&replica), stopping.clone())),
@@ -149,8 +150,8 @@ impl Aggregator {
             )),
             tokio::spawn(identities.keep(served, Arc::clone(&metrics), stopping.clone())),
             tokio::spawn(listener::accept(ingest_endpoint.clone(), registrar.into(), metrics)),
-            serve(api, tls, http::router(Arc::clone(&backend))),
-            serve(probes.end().await?, None, http::metrics_router(Arc::clone(&backend))),
+            serve(api, tls, api_routes),
+            serve(probes.end().await?, None, probe_routes),
         ];
         tasks.extend(shipper.map(|shipper| tokio::spawn(shipper.measure(stopping.clone()))));
         if let Some(rollups) = store.rollups().cloned() {

@@ -31,6 +31,7 @@ pub(crate) mod parameters;
 pub(crate) mod permits;
 pub(crate) mod problem;
 pub(crate) mod propose;
+pub(crate) mod reuse;
 pub(crate) mod serve;
 pub(crate) mod session;
 mod startup;
@@ -48,8 +49,19 @@ use problem::{Problem, kinds};
 
 /// The console and the API with its documentation and probes, for the HTTP port.
 pub fn router(backend: Arc<dyn Backend>) -> Router {
+    main_router(Api::new(backend))
+}
+
+/// Both routers of a starting node, whose readiness waits for the search index of a large inventory.
+#[doc(hidden)]
+pub fn node_routers(backend: Arc<dyn Backend>) -> (Router, Router) {
+    let is_starting = Arc::new(true.into());
+    let api = || Api { is_starting: Arc::clone(&is_starting), ..Api::new(Arc::clone(&backend)) };
+    (main_router(api()), probe_router(api()))
+}
+
+fn main_router(api: Api) -> Router {
     let (routes, _) = openapi::described().split_for_parts();
-    let api = Api::new(backend);
     let routes = fallen_back(routes.merge(docs::pages()));
     let routes =
         enclosed(routes.layer(from_fn_with_state(api.clone(), auth::identify)), api.clone());
@@ -72,8 +84,12 @@ pub(crate) async fn digest(
 
 /// Probes and metrics alone, for their own port.
 pub fn metrics_router(backend: Arc<dyn Backend>) -> Router {
+    probe_router(Api::new(backend))
+}
+
+fn probe_router(api: Api) -> Router {
     let (routes, _) = routes::probes::routes().split_for_parts();
-    enclosed(fallen_back(routes).layer(from_fn(auth::without_name)), Api::new(backend))
+    enclosed(fallen_back(routes).layer(from_fn(auth::without_name)), api)
 }
 
 fn fallen_back(routes: Router<Api>) -> Router<Api> {

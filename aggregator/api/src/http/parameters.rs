@@ -94,6 +94,11 @@ impl Asked {
         self.known(&[])
     }
 
+    /// The parameters, for a reader that leaves unknown ones to the route.
+    pub(crate) fn unchecked(&self) -> Parameters<'_> {
+        Parameters(&self.pairs)
+    }
+
     /// Where a parameter is not among these, an error that names the nearest.
     pub(crate) fn known(&self, known: &[&str]) -> Result<Parameters<'_>, Problem> {
         let strange = self.pairs.iter().find(|(name, _)| !known.contains(&name.as_str()));

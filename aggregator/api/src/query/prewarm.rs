@@ -1,8 +1,9 @@
 //! Keeps the search index and the exposure survey of console users current, so that no page waits for them.
 //!
-//! A node whose console nobody opens does none of this work and holds no index.
+//! A node with a large inventory prepares the default tenant's before it reports ready.
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -25,6 +26,9 @@ const ACTIVE_FOR: Duration = Duration::from_secs(600);
 const IDLE_INTERVAL: Duration = Duration::from_secs(20);
 const KEPT_FOR: Duration = Duration::from_secs(3 * 86_400);
 
+/// Readiness waits no longer than this for the first index.
+const START_MAX: Duration = Duration::from_secs(60);
+
 type Scope = (TenantId, Option<Vec<SiteId>>);
 type LastVisit = Mutex<Instant>;
 
@@ -36,7 +40,11 @@ pub(crate) struct Warmer {
 
 impl Warmer {
     pub(crate) fn new(api: Api) -> Arc<Self> {
-        Arc::new(Self { api, visits: Mutex::default() })
+        let warmer = Arc::new(Self { api, visits: Mutex::default() });
+        if warmer.api.is_starting.load(Ordering::Relaxed) {
+            tokio::spawn(start(Arc::downgrade(&warmer)));
+        }
+        warmer
     }
 
     /// Starts on the default tenant while the first visitor signs in. Further anonymous requests cause no work.
@@ -48,8 +56,7 @@ impl Warmer {
     }
 
     pub(crate) fn visit(self: &Arc<Self>, principal: &Principal) {
-        let devices: u64 = self.api.view_of(principal).sites().map(|site| site.devices).sum();
-        if devices < DEVICES_MIN {
+        if !is_large(&self.api, principal) {
             return;
         }
         let mut visits = self.visits.lock();
@@ -65,6 +72,32 @@ impl Warmer {
             let oldest = visits.values().map(|last| *last.lock()).min();
             visits.retain(|_, last| Some(*last.lock()) != oldest);
         }
+    }
+}
+
+fn is_large(api: &Api, principal: &Principal) -> bool {
+    api.view_of(principal).sites().map(|site| site.devices).sum::<u64>() >= DEVICES_MIN
+}
+
+/// Whether readiness still waits for the first index.
+pub(crate) fn is_pending(api: &Api) -> bool {
+    api.is_starting.load(Ordering::Relaxed) && is_large(api, &Principal::anyone())
+}
+
+/// Builds the default tenant's index as soon as the node has caught up.
+async fn start(warmer: Weak<Warmer>) {
+    while let Some(warmer) = warmer.upgrade() {
+        let (api, principal) = (&warmer.api, Principal::anyone());
+        if api.backend.readiness().iter().all(|check| check.ok) {
+            if is_large(api, &principal) {
+                // A failure is repeated, and logged, by the visit's task.
+                _ = tokio::time::timeout(START_MAX, refresh(api, &principal, true)).await;
+                warmer.visit(&principal);
+            }
+            return api.is_starting.store(false, Ordering::Relaxed);
+        }
+        drop(warmer);
+        tokio::time::sleep(TICK / 4).await;
     }
 }
 

@@ -13,9 +13,11 @@ use utoipa_axum::routes;
 use wardmesh_domain::state::command::newest_version;
 
 use crate::Api;
+use crate::backend::Check;
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
 use crate::metrics::Metrics;
+use crate::query::prewarm;
 
 pub(crate) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
@@ -43,7 +45,7 @@ async fn livez() -> &'static str {
 /// Check readiness
 ///
 /// A node is ready when it knows a leader, has caught up once since starting and has a usable
-/// volume.
+/// volume. With 5,000 devices or more, it first builds its search index, for at most a minute.
 #[utoipa::path(get, path = "/readyz", tag = "probes",
     operation_id = "readyz",
     params(("verbose" = Option<bool>, Query, allow_reserved,
@@ -54,7 +56,11 @@ async fn livez() -> &'static str {
 async fn readyz(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
     let verbose = asked.known(&["verbose"])?.one("verbose")?;
     let verbose = verbose.is_some_and(|value| value != "false" && value != "0");
-    let checks = api.backend.readiness();
+    let mut checks = api.backend.readiness();
+    if prewarm::is_pending(&api) {
+        let detail = "the search index is being built".to_owned();
+        checks.push(Check { name: "index", ok: false, detail });
+    }
     let ready = checks.iter().all(|check| check.ok);
     let mut text = String::new();
     for check in checks.iter().filter(|check| verbose || !check.ok) {

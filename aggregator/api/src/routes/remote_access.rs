@@ -22,6 +22,7 @@ use crate::http::format::time;
 use crate::http::page::{List, PageParameters, Paging};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
+use crate::http::reuse::{ReuseParameters, reused};
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
 mod vendors;
@@ -73,12 +74,16 @@ struct SessionView {
         ("tool" = inline(Option<Vec<RemoteTools>>), Query, description = "Filter by tool."),
         ("status" = inline(Option<Vec<SessionStatuses>>), Query, description = "Filter by status."),
         ("vendor" = Option<String>, Query, description = "Filter by vendor name."),
-        SpanParameters, PageParameters, ReadParameters),
+        SpanParameters, PageParameters, ReuseParameters, ReadParameters),
     responses((status = 200, body = List<SessionView>),
         (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
 async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    reused(api, asked, answer).await
+}
+
+async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
     let parameters =
-        asked.list(&["device", "tool", "status", "vendor", "site", "since", "until"])?;
+        asked.list(&["device", "tool", "status", "vendor", "site", "since", "until", "max_age"])?;
     let paging = Paging::read(&asked, &parameters)?;
     let tools = parameters.all_of("tool", &RemoteTools::words())?;
     let statuses = parameters.all_of("status", &SessionStatuses::words())?;

@@ -245,6 +245,32 @@ async fn the_cluster_answers_without_a_leader() {
 }
 
 #[tokio::test]
+async fn a_node_with_many_devices_is_ready_once_its_index_is_built() {
+    use wardmesh_domain::state::testkit::{Fleet, sighting};
+    let node = fake();
+    let state = node.state.lock().clone();
+    let mut fleet = Fleet { now: state.at(), state };
+    fleet.enrol(3, "north");
+    fleet.open(3, 3, &[]);
+    let mut feed = fleet.feed(3);
+    for high in 1..=20 {
+        let macs = (0..=255).map(|low| format!("00:09:fb:00:{high:02x}:{low:02x}"));
+        fleet.hear(&mut feed, &macs.map(|mac| sighting(&mac, 5_000)).collect::<Vec<_>>());
+    }
+    *node.state.lock() = fleet.state;
+    let (_routes, probes) = crate::http::node_routers(std::sync::Arc::new(node));
+    let client = Client::on(probes);
+    let waiting = "[-]index not ok the search index is being built\nnot ready\n";
+    assert_eq!(client.fetch("/readyz").await.text, waiting);
+    let ready = async {
+        while client.fetch("/readyz").await.status != 200 {
+            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(50), ready).await.unwrap();
+}
+
+#[tokio::test]
 async fn probes() {
     let (client, _) = Client::of(fake());
     assert_eq!(client.fetch("/livez").await.text, "ok\n");

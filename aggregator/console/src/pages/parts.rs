@@ -223,3 +223,8 @@ pub(super) fn name(form: &Form) -> Result<&str, Failure> {
     let name = form.optional("name").filter(|name| !matches!(*name, "." | ".."));
     name.ok_or_else(|| Failure::invalid("Enter a name with at least one letter or digit."))
 }
+
+/// The age of an answer that may have been reused.
+pub(crate) fn computed(page: &Page, list: &Value) -> Markup {
+    html! { small { "Computed " (ui::ago(page, &list["meta"]["as_of"])) } }
+}

@@ -11,7 +11,7 @@ use serde_json::json;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::latencies::Latencies;
 use wardmesh_benches::report::{Report, Target};
-use wardmesh_cli::local::Node;
+use wardmesh_cli::local::{Mesh, Node};
 
 use super::once;
 
@@ -20,7 +20,7 @@ const STARTS: [&str; 3] =
     ["/console", "/console/devices?q=ard-123", "/console/devices?q=ward&class=printer&sort=name"];
 
 /// Links to these are downloads, or leave the console.
-const SKIPPED: [&str; 5] = ["/assets/", "/console/export", "/download", "/stix", "/sign-"];
+const SKIPPED: [&str; 5] = ["/assets/", "/export", "/download", "/stix", "/sign-"];
 
 /// Gives every screen something to show: a policy, an equipment list, and a hunt that raises findings.
 fn furnish(node: &Node) -> anyhow::Result<()> {
@@ -130,6 +130,30 @@ pub(super) fn measure(node: &Node, rounds: u64, report: &mut Report) -> anyhow::
         pages.iter().map(|page| page.latencies.millis(950)).fold(0.0, f64::max),
     );
     report.summary("first_visit_kib", kib.round());
+    Ok(())
+}
+
+/// Restarts a node, and compares its first overview with the next ones.
+pub(super) fn restart(mesh: &mut Mesh, place: usize, report: &mut Report) -> anyhow::Result<()> {
+    mesh.stop_node(place)?;
+    mesh.start_node(place)?;
+    let (address, begun) = (&mesh.nodes()[place].http_address, Instant::now());
+    while !once(address, "/readyz").is_ok_and(|answer| answer == "ok\n") {
+        ensure!(begun.elapsed() < Duration::from_mins(5), "the node did not become ready");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    report.section("after a restart");
+    report.figure("until the node is ready", begun.elapsed().as_secs_f64(), "s");
+    let overview = || {
+        let begun = Instant::now();
+        once(address, STARTS[0]).map(|_| begun.elapsed())
+    };
+    let (first, mut warm) = (overview()?.as_secs_f64() * 1e3, Latencies::default());
+    for _ in 0..9 {
+        warm.push(overview()?);
+    }
+    report.figure("the first overview", first, "ms");
+    report.target("against the next ones", first / warm.millis(500), "times", Target::AtMost(5.0));
     Ok(())
 }
 

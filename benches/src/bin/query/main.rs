@@ -60,7 +60,7 @@ fn bench() -> anyhow::Result<()> {
     let rounds = option("--console", 0)?;
     let advisories = option("--advisories", if rounds > 0 { 2_500 } else { 0 })?;
     let cves = option("--cves", 0)?;
-    let cluster = Cluster::found()?;
+    let mut cluster = Cluster::found()?;
     let enrolled = enrol(&cluster.mesh, "ward", 1, 1)?.pop().context("a sensor")?;
     let sensor = enrolled.sensor;
     let mut writer = Writer { has_banners: cves > 0, ..Writer::new(enrolled, devices) };
@@ -141,10 +141,13 @@ fn bench() -> anyhow::Result<()> {
         report.summary("slowest_list_per_s", slowest.round());
         report.summary("longest_list_p99_ms", longest);
     }
+    if rounds > 0 {
+        console::restart(&mut cluster.mesh, place, &mut report)?;
+    }
     // A run that is not verified ends the bench with an error.
     report.summary("verified", true);
     report.print()?;
-    console::hold(node)?;
+    console::hold(&cluster.mesh.nodes()[place])?;
     cluster.mesh.stop()
 }
 

@@ -9,10 +9,9 @@ use crate::http::problem::Problem;
 
 /// A faster scan is never reused.
 const SLOW: Duration = Duration::from_millis(100);
-/// Results kept. The oldest makes room.
-const RESULTS_MAX: usize = 16;
 
-pub(crate) struct Recent<T>(Mutex<Vec<Kept<T>>>);
+/// Keeps `RESULTS_MAX` results. The oldest makes room.
+pub(crate) struct Recent<T, const RESULTS_MAX: usize = 16>(Mutex<Vec<Kept<T>>>);
 
 struct Kept<T> {
     key: String,
@@ -21,13 +20,13 @@ struct Kept<T> {
     is_renewing: bool,
 }
 
-impl<T> Default for Recent<T> {
+impl<T, const RESULTS_MAX: usize> Default for Recent<T, RESULTS_MAX> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<T: Send + Sync + 'static> Recent<T> {
+impl<T: Send + Sync + 'static, const RESULTS_MAX: usize> Recent<T, RESULTS_MAX> {
     /// A result younger than `max_age`, or else that of `scan`. One past a tenth of that age is also renewed.
     pub(crate) async fn get(
         self: &Arc<Self>,
@@ -78,7 +77,7 @@ mod tests {
 
     #[test]
     fn a_result_is_reused_within_its_age_and_renewed_once() {
-        let (recent, seconds) = (Recent::default(), Duration::from_secs);
+        let (recent, seconds) = (Recent::<_>::default(), Duration::from_secs);
         recent.keep("north".into(), &Arc::new(7), Instant::now() - seconds(20));
         assert_eq!(recent.find("south", seconds(3600)), None);
         assert_eq!(recent.find("north", seconds(10)), None);

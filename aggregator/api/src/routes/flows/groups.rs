@@ -26,6 +26,7 @@ use crate::http::format::time;
 use crate::http::page::{FullPageParameters, List, Meta, Paging};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
+use crate::http::reuse::ReuseParameters;
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -93,9 +94,7 @@ struct CellView {
 #[utoipa::path(get, path = "/flows/matrix", tag = "events",
     operation_id = "get_flow_matrix",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
-        ("max_age" = Option<String>, Query, description = "Accept the result of an earlier, slow scan \
-            up to this age, such as `1h`. `meta.as_of` has its time."),
-        SpanParameters, FullPageParameters, ReadParameters),
+        SpanParameters, FullPageParameters, ReuseParameters, ReadParameters),
     responses((status = 200, body = List<CellView>),
         (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
 async fn matrix(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {

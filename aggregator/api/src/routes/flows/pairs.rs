@@ -22,6 +22,7 @@ use crate::http::consistency::ReadParameters;
 use crate::http::page::{List, PageParameters, Paging};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
+use crate::http::reuse::{ReuseParameters, reused};
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
 /// The flows that one host opened to another.
@@ -64,11 +65,16 @@ struct Pairs {
         ("group" = Option<String>, Query, description = "A group at either end."),
         ("peer" = Option<String>, Query, description = "The address of either host, or a part of an external server's name."),
         ("port" = Option<u16>, Query, description = "The server's port."),
-        SpanParameters, PageParameters, ReadParameters),
+        SpanParameters, PageParameters, ReuseParameters, ReadParameters),
     responses((status = 200, body = List<PairView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
 pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters =
-        asked.list(&["by", "from", "to", "group", "peer", "port", "site", "since", "until"])?;
+    reused(api, asked, answer).await
+}
+
+async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&[
+        "by", "from", "to", "group", "peer", "port", "site", "since", "until", "max_age",
+    ])?;
     let paging = Paging::read(&asked, &parameters)?;
     let by = parameters.all_of("by", &FlowAxes::words())?;
     let axis = Axis::ALL

@@ -20,6 +20,7 @@ use crate::http::format::time;
 use crate::http::page::{FullPageParameters, List, Meta, Paging};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
+use crate::http::reuse::{ReuseParameters, reused};
 use crate::query::exposures::{aside, visible_devices};
 use crate::query::traffic::ranked;
 use crate::query::utilisation::Unit;
@@ -73,11 +74,15 @@ fn site_of(device: &Device) -> Option<&SiteId> {
     params(("by" = inline(Option<FleetAxes>), Query, description = "`model` (the default), `class`, or `site` for each class at each site."),
         ("site" = Option<String>, Query, description = "Only units that were last seen at this site."),
         ("class" = Option<String>, Query, description = "Only this class and its subclasses."),
-        CalendarParameters, FullPageParameters, ReadParameters),
+        CalendarParameters, FullPageParameters, ReuseParameters, ReadParameters),
     responses((status = 200, body = List<FleetUse>),
         (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
 pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["by", "site", "class", "days", "until", "tz"])?;
+    reused(api, asked, answer).await
+}
+
+async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
+    let parameters = asked.list(&["by", "site", "class", "days", "until", "tz", "max_age"])?;
     let paging = Paging::read_full(&asked, &parameters)?;
     let by =
         parameters.all_of("by", &FleetAxes::words())?.first().map_or("model", |by| by).to_owned();

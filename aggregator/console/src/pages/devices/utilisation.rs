@@ -105,7 +105,7 @@ pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
 
 pub(super) async fn fleets(page: Page) -> Reply {
     let source = page.forward(Link::api("/utilisation"), &["by", "site", "class", "days"]);
-    let list = page.list(source.clone()).await?;
+    let list = page.list(source.clone().with("max_age", "1h")).await?;
     let table = Table::new("Fleets").columns(&["Fleet"]).numbers(&["Units", "Peak in use", "Time in use", "Unknown"]).columns(&["Never used"])
         .empty("No measured device was seen", "Use is measured for imaging, pumps, monitors, ventilators and analysers.")
         .export(&source).paged(&page, &list)
@@ -131,6 +131,7 @@ pub(super) async fn fleets(page: Page) -> Reply {
         html! {
             (filters) (table)
             p { small { "The peak is the most units in use within one hour. Units of unknown use may add to it. " (list["data"][0]["caution"].text()) } }
+            (crate::pages::parts::computed(&page, &list))
         },
     )
 }

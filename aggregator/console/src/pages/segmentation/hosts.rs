@@ -24,7 +24,7 @@ pub(super) async fn show(page: Page) -> Reply {
     let source = page
         .forward(Link::api("/flows/pairs"), &["site", "by", "from", "to", "group", "peer", "port"])
         .with("since", start);
-    let pairs = page.list(source.clone()).await?;
+    let pairs = page.list(source.clone().with("max_age", "1h")).await?;
     let title = match ["from", "to", "group"].map(|name| group(&page, page.query(name))) {
         [from, to, _] if !from.is_empty() && !to.is_empty() => format!("{from} to {to}"),
         [.., either] if !either.is_empty() => format!("Connections of {either}"),
@@ -45,6 +45,6 @@ pub(super) async fn show(page: Page) -> Reply {
     );
     page.render(
         heading.lead("A device's name leads to its flows."),
-        html! { (filters) (table(&page, list, &pairs)) },
+        html! { (filters) (parts::computed(&page, &pairs)) (table(&page, list, &pairs)) },
     )
 }

@@ -31,8 +31,10 @@ struct Edge {
 
 pub(super) async fn show(page: Page) -> Reply {
     let ((since, start), open) = (period(&page), page.query("open"));
-    let read = |path| page.forward(Link::api(path), &["site", "by"]).with("since", start);
-    let cells = page.take(read("/flows/matrix").with("max_age", "1h"), 1000).await?;
+    let read = |path| {
+        page.forward(Link::api(path), &["site", "by"]).with("since", start).with("max_age", "1h")
+    };
+    let cells = page.take(read("/flows/matrix"), 1000).await?;
     let hosts = page.forward(Link::console("/segmentation/hosts"), &["site", "by", "since"]);
     let node = |name: &str| Node {
         label: group(&page, name),
@@ -97,7 +99,7 @@ pub(super) async fn show(page: Page) -> Reply {
         if open.is_empty() { "Who connects to whom".to_owned() } else { group(&page, open) };
     page.render(Heading::new("Segmentation").lead("Hosts on the left open connections to hosts on the right."), html! {
         (parts::tabs(&page, "Network map", &super::VIEWS))
-        (filters)
+        (filters) (parts::computed(&page, &cells))
         (ui::card_with(&title, aside, if edges.is_empty() { ui::empty("No sensor saw traffic in this period", "") } else { drawing(&edges, is_cut) }))
     })
 }

@@ -42,7 +42,7 @@ fn tool(name: &Value) -> &str {
 async fn sessions(page: Page) -> Reply {
     let source =
         page.forward(Link::api("/remote-access"), &["site", "status", "tool", "since", "device"]);
-    let sessions = page.list(source.clone()).await?;
+    let sessions = page.list(source.clone().with("max_age", "1m")).await?;
     let table = Table::new("Remote sessions")
         .columns(&["Status", "Device", "Remote end", "Tool", "Started"])
         .numbers(&["Duration", "Volume"])
@@ -71,7 +71,7 @@ async fn sessions(page: Page) -> Reply {
         (field("tool", "Tool", "Any tool").select(TOOLS))
         (field("since", "Period", "Any time").select(parts::PERIODS))
     });
-    render(&page, "Sessions", html! { (filters) (table) })
+    render(&page, "Sessions", html! { (filters) (table) (parts::computed(&page, &sessions)) })
 }
 
 async fn vendors(page: Page) -> Reply {

@@ -29,7 +29,7 @@ pub(super) async fn show(page: Page) -> Reply {
         html! {
             (parts::tabs(&page, "Traffic matrix", &super::VIEWS))
             (filters)
-            small { "Computed " (ui::ago(&page, &pairs["meta"]["as_of"])) }
+            (parts::computed(&page, &pairs))
             @if !pairs.items().is_empty() { (heat_map(&page, pairs.items())) }
             div.stack #pairs {
                 @if chosen.len() > TABLE_ROWS_MAX || pairs["page"]["next"].is_string() {
