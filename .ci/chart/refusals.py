@@ -4,6 +4,7 @@ AGGREGATOR, SENSOR = "wardmesh-aggregator", "wardmesh-sensor"
 
 REFUSALS = [
     (AGGREGATOR, {"replicaCout": 3}, "replicaCout"),
+    (AGGREGATOR, {"api": {"route": {"enabled": True}}}, "api.route.parentRefs"),
     (AGGREGATOR, {"replicaCount": 2}, "replicaCount"),
     (AGGREGATOR, {"replicaCount": "3"}, "replicaCount"),
     (AGGREGATOR, {"image": {"tag": "latest"}}, "image/tag"),

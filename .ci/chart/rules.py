@@ -192,7 +192,21 @@ def an_image_without_a_registry_is_warned_of(case):
         yield "the notes do not match image.repository"
 
 
+def a_route_verifies_the_api_that_it_leads_to(case):
+    ports = {(one["metadata"]["name"], port["port"]) for one in case.kind("Service") for port in one["spec"]["ports"]}
+    names = {name for one in case.kind("Certificate") for name in one["spec"].get("dnsNames", [])}
+    verified = {target["name"]: policy["spec"]["validation"]["hostname"]
+                for policy in case.kind("BackendTLSPolicy") for target in policy["spec"]["targetRefs"]}
+    backends = [one for route in case.kind("HTTPRoute") for rule in route["spec"]["rules"] for one in rule["backendRefs"]]
+    if bool(backends) != case.all_values.get("api", {}).get("route", {}).get("enabled", False):
+        yield "the HTTPRoute does not follow api.route.enabled"
+    for backend in backends:
+        if (backend["name"], backend["port"]) not in ports or verified.get(backend["name"]) not in names:
+            yield f"{backend} is no Service's port, or is not verified under a name of its certificate"
+
+
 RULES = [names_are_unique_and_short, pods_keep_the_standard, containers_are_bounded_and_pinned, references_resolve,
          services_lead_to_ports, ports_and_probes_are_the_binarys, drains_leave_a_majority,
          the_policy_lets_in_what_is_served, every_pod_reaches_dns_on_openshift, every_claim_is_used_at_installation,
-         a_first_sync_needs_no_cluster, an_image_without_a_registry_is_warned_of]
+         a_first_sync_needs_no_cluster, an_image_without_a_registry_is_warned_of,
+         a_route_verifies_the_api_that_it_leads_to]
