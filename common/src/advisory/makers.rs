@@ -63,8 +63,11 @@ impl Maker {
     #[must_use]
     pub fn read(name: &str) -> Self {
         let words = words(name);
-        let names =
-            |phrases: &[&str]| phrases.iter().any(|phrase| contains(&words, phrase.split(' ')));
+        // Nearly every phrase fails the first, cheap test.
+        let has = |phrase: &&str| {
+            words.iter().any(|word| phrase.starts_with(word)) && contains(&words, phrase.split(' '))
+        };
+        let names = |phrases: &[&str]| phrases.iter().any(has);
         let known = MAKERS.iter().enumerate().filter(|(_, phrases)| names(phrases));
         let known: Vec<_> = known.map(|(at, _)| at).collect();
         let left = words.iter().filter(|word| !LEGAL_FORMS.contains(&word.as_str())).cloned();
