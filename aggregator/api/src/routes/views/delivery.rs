@@ -27,14 +27,11 @@ const FILE_BYTES_MAX: usize = 700 << 10;
 const NAMES_MAX: usize = 12;
 
 pub(crate) async fn deliver(api: &Api, tenant: TenantId, name: &str) -> Result<(), Problem> {
-    let Some(view) = api
-        .backend
-        .state()
-        .saved_view(&tenant, name)
-        .map(|view| SavedView { file: None, ..view.clone() })
-    else {
-        return Ok(());
+    let system = Principal::system(tenant.clone());
+    let own = |view: &SavedView| {
+        (view.settings.name == name).then(|| SavedView { file: None, ..view.clone() })
     };
+    let Some(view) = api.view_of(&system).saved_views().find_map(own) else { return Ok(()) };
     let mut delivery = Delivery {
         name: name.to_owned(),
         saved_at: view.saved_at,
