@@ -40,6 +40,22 @@ async fn a_stream_resumes_after_an_event_and_reports_a_reset() {
 }
 
 #[tokio::test]
+async fn one_caller_cannot_take_every_stream() {
+    let whole = client();
+    let viewer = whole.granted("viewer", &json!({"name": "many tabs"})).await;
+    let request = || Request::get("/api/v1/stream?duration=1h").body(Body::empty()).unwrap();
+    let mut open = Vec::new();
+    for _ in 0..32 {
+        open.push(viewer.open(request()).await);
+    }
+    assert!(open.iter().all(|stream| stream.status() == 200));
+    assert_eq!(viewer.open(request()).await.status(), 503);
+    assert_eq!(whole.open(request()).await.status(), 200);
+    open.pop();
+    assert_eq!(viewer.open(request()).await.status(), 200);
+}
+
+#[tokio::test]
 async fn the_stream_and_the_export_stay_within_the_callers_scope() {
     let whole = client();
     let id = events(&whole, "after=0").await[0]["id"].as_str().unwrap().to_owned();

@@ -378,7 +378,8 @@ impl Client {
         self.away(answer.json()["token"].as_str().unwrap())
     }
 
-    pub(super) async fn send(&self, mut request: Request<Body>) -> Answer {
+    /// The response, with its body still to be read.
+    pub(super) async fn open(&self, mut request: Request<Body>) -> axum::response::Response {
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(ConnectInfo(peer));
         }
@@ -386,8 +387,11 @@ impl Client {
             let bearer = format!("Bearer {token}").parse().unwrap();
             request.headers_mut().insert("authorization", bearer);
         }
-        let response = self.router.clone().oneshot(request).await.unwrap();
-        let (parts, body) = response.into_parts();
+        self.router.clone().oneshot(request).await.unwrap()
+    }
+
+    pub(super) async fn send(&self, request: Request<Body>) -> Answer {
+        let (parts, body) = self.open(request).await.into_parts();
         let bytes = to_bytes(body, 64 << 20).await.unwrap();
         let text = String::from_utf8_lossy(&bytes).into_owned();
         Answer { status: parts.status.as_u16(), headers: parts.headers, text }
