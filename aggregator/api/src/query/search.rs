@@ -31,6 +31,9 @@ const IDLE_MAX: Duration = Duration::from_secs(3_600);
 const SLOW: Duration = Duration::from_millis(5);
 const LAG: u32 = 20;
 
+/// Steps in which one background refresh reads the times of devices.
+const TIMES_STEPS: usize = 128;
+
 /// The scopes with their last use, the latest last.
 #[derive(Default)]
 pub(crate) struct Scopes(Mutex<Vec<(Instant, Arc<Scope>)>>);
@@ -109,14 +112,12 @@ impl Api {
     pub(crate) async fn warm_index(&self, principal: &Principal) -> Result<(), Problem> {
         let filter = Filter { with_unseen: true, ..Filter::default() };
         self.search(principal, Query { filter, ..Query::default() }, |_, _, _| ()).await?;
-        let mut cached = Arc::clone(&self.scopes.of(principal).inventory).lock_owned().await;
-        let api = self.clone();
-        aside(move || {
-            if let Some(inventory) = cached.as_mut() {
-                inventory.advance_times(&api);
-            }
-        })
-        .await
+        let (scope, api) = (self.scopes.of(principal), self.clone());
+        // Queries get the index between the steps.
+        let step = move || {
+            scope.inventory.blocking_lock().as_mut().is_some_and(|one| one.advance_times(&api))
+        };
+        aside(move || _ = (0..TIMES_STEPS).all(|_| step())).await
     }
 
     /// Brings the caller's index up to date for a query, then runs `read` on a blocking thread.

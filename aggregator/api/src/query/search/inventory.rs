@@ -29,9 +29,6 @@ const SWEEP: usize = if cfg!(test) { 0 } else { STEP };
 /// The least time between the steps of a sweep, so that the queries of one page share a step.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Steps in which one background refresh reads the times of devices.
-const TIMES_STEPS: usize = 128;
-
 /// A sort uses times from the background refresh up to this age.
 const TIMES_AGE_MAX: Duration = Duration::from_secs(60);
 
@@ -148,15 +145,14 @@ impl Inventory {
     }
 
     /// Reads the times of the next devices, so that a sort by time need not read them all.
-    pub(super) fn advance_times(&mut self, api: &Api) {
+    /// Returns whether the pass goes on.
+    pub(super) fn advance_times(&mut self, api: &Api) -> bool {
         self.times.started.get_or_insert_with(Instant::now);
-        for _ in 0..TIMES_STEPS {
-            self.times.after = self.visit(api, self.times.after, STEP, set_times);
-            if self.times.after.is_none() {
-                self.times.complete = self.times.started.take();
-                break;
-            }
+        self.times.after = self.visit(api, self.times.after, STEP, set_times);
+        if self.times.after.is_none() {
+            self.times.complete = self.times.started.take();
         }
+        self.times.after.is_some()
     }
 
     /// Passes devices and stand-ins to `show` in order, as they are now. Those that are gone are skipped.

@@ -42,7 +42,7 @@ fn tool(name: &Value) -> &str {
 async fn sessions(page: Page) -> Reply {
     let source =
         page.forward(Link::api("/remote-access"), &["site", "status", "tool", "since", "device"]);
-    let sessions = page.list(source.clone().with("max_age", "1m")).await?;
+    let sessions = page.list(source.clone().with("max_age", "5m")).await?;
     let table = Table::new("Remote sessions")
         .columns(&["Status", "Device", "Remote end", "Tool", "Started"])
         .numbers(&["Duration", "Volume"])
