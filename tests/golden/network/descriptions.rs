@@ -105,3 +105,14 @@ fn a_version_field_with_several_parts_is_split() {
         json!("2.4.1")
     );
 }
+
+#[test]
+fn the_maker_of_a_network_card_does_not_contradict_a_lists_vendor() {
+    let segments = "OBX|1||69985^MDC_DEV_PUMP_INFUS_MDS^MDC|1.0.0.0|||||||X|||||||P9^^001B21FFFE000009^EUI-64\r\
+        OBX|2|ST|531972^MDC_ID_PROD_SPEC_SERIAL^MDC|1.0.0.2|SN01009||||||R\r";
+    let traffic = local().on_link(End::Client, CLIENT);
+    let cluster =
+        Cluster::of(&traffic.oru_from("P9^001B21FFFE000009^EUI-64", PCD_01, segments).events());
+    let answer = cluster.upload("devices/import", "serial,manufacturer\nSN01009,Fluxline\n");
+    assert_eq!(answer["matched"], 1, "{answer}");
+}

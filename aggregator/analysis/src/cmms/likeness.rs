@@ -47,11 +47,14 @@ pub(super) fn reports_other_serial(device: &Device, listed: &Listed) -> bool {
         && own.all(|one| loose(one) != loose(&listed.serial))
 }
 
-/// The registrant of a MAC address does not count: it often made only the network card.
+/// The registrant of a MAC address does not count: it often made only the network card. Neither does that of an
+/// EUI-64, if the classifier does not take it for the vendor.
 pub(super) fn is_other_maker(device: &Device, listed: &Listed) -> bool {
     let mut makers =
         evidence(device, Field::Vendor).filter(|known| !known.source.is_of_address()).peekable();
-    let listed = listed.value(Field::Vendor).filter(|_| makers.peek().is_some());
+    let listed = listed
+        .value(Field::Vendor)
+        .filter(|_| makers.peek().is_some() && device.vendor().is_some());
     listed.is_some_and(|listed| makers.all(|maker| !are_alike(&maker.value, listed)))
 }
 
