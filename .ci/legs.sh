@@ -331,6 +331,13 @@ leg_netbox() {
     programs && PYTHONPATH=$PWD/.ci/upgrade within 2400 unshare --net --pid --kill-child --mount-proc python3 .ci/netbox_sync.py "$tools" "$WARDMESH_BIN"
 }
 
+leg_soak() {
+    unshare --net --pid --fork true || { left_out 'namespaces need root'; return; }
+    need iproute2 procps tcpreplay
+    within 3600 cargo build --locked --release --bin wardmesh --bin wardmesh-aggregator --bin wardmesh-sensor || return
+    PYTHONPATH=$PWD/.ci/upgrade within 4800 unshare --net --pid --kill-child --mount-proc python3 .ci/soak/check.py "$WARDMESH_BIN/../release"
+}
+
 leg_upgrade() {
     programs && within 5400 .ci/upgrade/run
 }

@@ -76,7 +76,7 @@ class Sensor:
     def check_stored(self, node: Node) -> None:
         """Check that a node holds every emitted event exactly once."""
         emitted = self.events("emitted")
-        rows = node.rows("events", site=self.site, since="2026-01-01T00:00:00Z")
+        rows = node.each("events", site=self.site, since="2026-01-01T00:00:00Z")
         stored = Counter((row["epoch"], row["lane"], row["seq"], row["position"]) for row in rows)
         lost, extra = (emitted - stored).total(), (stored - emitted).total()
         print(f"{node.name}, site {self.site}: {emitted.total()} events, {lost} lost, {extra} extra")

@@ -109,13 +109,15 @@ class Node:
 
     def rows(self, path: str, **query: object) -> list[Any]:
         """Return all pages of a list, with everything committed so far."""
-        rows = []
+        return list(self.each(path, **query))
+
+    def each(self, path: str, **query: object) -> Iterator[Any]:
         while True:
             page = self.get(path, limit=1000, consistency="linearizable", **query)
-            rows += page["data"]
+            yield from page["data"]
             query["cursor"] = page["page"].get("next")
             if not query["cursor"]:
-                return rows
+                return
 
 
 class Client:

@@ -1,0 +1,225 @@
+"""Runs three nodes with live sensors and every leader task, kills the leader, and replaces a volume.
+
+Usage: check.py BINARIES [MINUTES [DEVICES]], in new network and PID namespaces.
+"""
+
+import os
+import re
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Callable
+from pathlib import Path
+
+from counterparts import LISTED, Counterparts
+from load import Sensor
+from nodes import ENVIRONMENT, TIMEOUT, Client, CommandError, Node, run, until
+from users import User
+
+BUILD = Path(sys.argv[1]).resolve()
+MINUTES, DEVICES = map(int, [*sys.argv[2:], *("45", "100000")[len(sys.argv) - 2 :]])
+SITES = {
+    "a": "--view flat --episode worm --episode hl7-leak",
+    "b": "--view routed --episode title-sweep --episode rogue-dhcp",
+    "c": "--view tunnelled --episode monitoring",
+}
+# Each capture is replayed at this many packets a second, whatever its timestamps: its first minute has all devices boot.
+RATE = DEVICES // 40
+SIMULATED_MINUTES = MINUTES // 15 + 1
+UPDATE_MINUTES = 3
+
+# Memory has levelled off if the last fifth of the run needs at most this much more than the fifth before.
+GROWTH_MAX = 1.1
+
+
+def memory_mib(process: subprocess.Popen[bytes] | None) -> int:
+    """The resident memory of a process and its children, without cached files."""
+    assert process and process.poll() is None, "a process has exited by itself"
+    pids = run("ps", "--no-headers", "-o", "pid", "--ppid", str(process.pid), "--pid", str(process.pid)).split()
+    texts = (Path(f"/proc/{pid}/status").read_text() for pid in pids)
+    return sum(int(size) for text in texts for size in re.findall(r"RssAnon:\s+(\d+)", text)) // 1024
+
+
+class Mirror(Sensor):
+    """A running sensor, and a simulated hospital on its interface."""
+
+    def listen(self, token: str) -> None:
+        self.enrol(token)
+        size = f"--devices {DEVICES // len(SITES) + 1} --minutes {SIMULATED_MINUTES} --ordinary-it"
+        simulate = f"simulate --site {self.site} --seed {ord(self.site)} {size} {SITES[self.site]}"
+        run(self.build / "wardmesh", *simulate.split(), "-o", self.home / "traffic.pcap")
+        run("ip", "link", "add", f"tap-{self.site}", "type", "veth", "peer", "name", f"wire-{self.site}")
+        for end in (f"tap-{self.site}", f"wire-{self.site}"):
+            Path(f"/proc/sys/net/ipv6/conf/{end}/disable_ipv6").write_text("1")
+            run("ip", "link", "set", end, "mtu", "9000", "up")
+        self.config.write_text(f'{self.config.read_text()}[capture]\ninterfaces=["tap-{self.site}"]\n')
+        with self.log.open("a") as log:
+            command = (self.program, "run", "--config", self.config, "--ledger", self.ledger)
+            self.process = subprocess.Popen(command, env=ENVIRONMENT, stdout=log, stderr=log)
+        until("the capture", lambda: f"tap-{self.site}" in run("ss", "--packet"))
+
+    def play(self) -> subprocess.Popen[bytes]:
+        pace = f"--timer=nano --pps={RATE} --pps-multi=50 --duration={60 * MINUTES}"
+        command = ("tcpreplay", "-q", *pace.split(), f"--intf1=wire-{self.site}", f"{self.home}/traffic.pcap")
+        return subprocess.Popen(command, stdout=subprocess.DEVNULL)
+
+
+class Soak:
+    def __init__(self, folder: Path) -> None:
+        self.folder, self.counterparts = folder, Counterparts()
+        *self.nodes, self.spare = [Node(folder, number) for number in range(1, 5)]
+        self.sensors = [Mirror(BUILD, folder, site, [*self.nodes, self.spare]) for site in SITES]
+        self.cli, self.users = Client(BUILD), list[User]()
+        self.memory: dict[str, list[int]] = {}
+
+    def start(self) -> None:
+        first, url = self.nodes[0], self.counterparts.url
+        run(BUILD / "wardmesh", "certs", "create", self.folder / "ca")
+        for node in self.nodes:
+            node.start(BUILD, "livez")
+        seeds = ",".join(node.raft for node in self.nodes)
+        self.cli = Client(BUILD, self.cli(first, f"cluster init --expect 3 --seeds {seeds}")["admin_token"])
+        for sensor in self.sensors:
+            self.cli(first, f"sites add {sensor.site} --title {sensor.site}")
+            sensor.listen(self.cli(first, f"token create --site {sensor.site} --name {sensor.site}")["token"])
+        self.cli(first, "detection set --learning-period 5m --reason soak")
+        self.cli(first, f"sinks add findings --type webhook --url {url}/findings --topic findings")
+        self.cli(first, f"sinks add others --type webhook --url {url}/others --topic exposures,audit,heartbeat,work,views")
+        self.cli(first, f"connectors add cmms --type list --url {url}/equipment.csv --every 5m")
+        for seed, scope in enumerate(("", "", "--site a")):
+            token = self.cli(first, f"credentials create --role analyst --for user-{seed} {scope}")["token"]
+            self.users.append(User(seed, token, lambda: self.nodes))
+            self.users[-1].start()
+
+    def update_feeds(self) -> None:
+        self.counterparts.revision += 1
+        self.cli(self.nodes[0], f"advisories update --nvd-url {self.counterparts.url}/nvd/")
+
+    def plan_work(self) -> None:
+        self.cli(self.nodes[0], "work create --remedy encrypt:DICOM --owner user-0")
+        self.cli(self.nodes[0], "views save pumps --class infusion-pump --notify --sink others")
+
+    def leader(self) -> Node:
+        name = f"n{self.nodes[0].get('cluster')['leader']}"
+        return next(node for node in self.nodes if node.name == name)
+
+    def kill_leader(self) -> None:
+        leader = self.leader()
+        print(f"killing the leader, {leader.name}")
+        leader.kill()
+        time.sleep(20)
+        leader.start(BUILD)
+
+    def replace_volume(self) -> None:
+        lost = self.leader()
+        print(f"replacing the leader, {lost.name}, with an empty node")
+        lost.kill()
+        shutil.rmtree(self.folder / lost.name)
+        self.nodes = [node for node in self.nodes if node is not lost]
+        self.spare.start(BUILD, "livez")
+
+        def is_replaced() -> bool:
+            try:
+                self.cli(self.nodes[0], f"cluster replace {lost.name[1:]} --yes --with {self.spare.raft}")
+            except CommandError as error:
+                print(error)
+                return False
+            return True
+
+        until("the replacement", is_replaced)
+        self.nodes = [*self.nodes, self.spare]
+
+    def run(self) -> None:
+        steps: dict[int, Callable[[], None]] = {
+            MINUTES // 6: self.plan_work,
+            MINUTES // 4: self.kill_leader,
+            MINUTES * 2 // 5: self.replace_volume,
+        }
+        players, began = [sensor.play() for sensor in self.sensors], time.monotonic()
+        for minute in range(1, MINUTES + 1):
+            time.sleep(max(0, began + 60 * minute - time.monotonic()))
+            if minute % UPDATE_MINUTES == 1:
+                self.update_feeds()
+            steps.get(minute, lambda: None)()
+            sizes = {node.name: memory_mib(node.process) for node in self.nodes}
+            sizes |= {f"sensor {sensor.site}": memory_mib(sensor.process) for sensor in self.sensors}
+            for name, size in sizes.items():
+                self.memory.setdefault(name, []).append(size)
+            print(f"minute {minute}, leader {self.leader().name}, MiB: {sizes}")
+        assert all(player.wait(TIMEOUT) == 0 for player in players)
+
+    def check_events(self) -> None:
+        for sensor in self.sensors:
+            sensor.drain()
+        first = self.nodes[0]
+        applied = first.get("cluster", consistency="linearizable")["applied"]
+        until("a digest", lambda: first.get("cluster")["digest"]["index"] >= applied)
+        index = first.get("cluster")["digest"]["index"]
+        digests = [node.get("cluster", digest_at=index, min_index=index, wait="25s")["digest"] for node in self.nodes]
+        assert digests == [digests[0]] * 3, digests
+        # The new node got its archive from the others.
+        for sensor in self.sensors:
+            sensor.check_stored(self.spare)
+        for node, sensor in zip(self.nodes[:2], self.sensors, strict=False):
+            sensor.check_stored(node)
+
+    def check_results(self) -> None:
+        first, counterparts = self.nodes[0], self.counterparts
+        devices, findings = sum(1 for _ in first.each("devices")), first.rows("findings")
+        print(f"{devices} devices; findings: {dict(Counter(finding['rule'] for finding in findings))}")
+        assert DEVICES * 0.98 <= devices <= DEVICES * 1.02
+        titles = Counter((finding["rule"], finding["title"], *finding["sites"]) for finding in findings)
+        assert findings and max(titles.values()) == 1, titles.most_common(3)
+        until("every finding's webhook", lambda: {finding["id"] for finding in findings} <= counterparts.announced)
+        repeated = counterparts.deliveries.total() - len(counterparts.deliveries)
+        print(f"{len(counterparts.deliveries)} webhooks, and {repeated} repeated with the same key")
+        assert [one["entries"] for one in first.rows("devices/lists")] == [LISTED]
+        assert [one["status"] for one in first.rows("connectors")] in (["ok"], ["running"])
+        self.cli(first, "audit verify")
+
+    def check_users(self) -> None:
+        for user in self.users:
+            user.stopped.set()
+            user.join()
+        seconds = [one for user in self.users for one in user.seconds]
+        statuses = sum((user.statuses for user in self.users), Counter[int]())
+        print(f"console pages by status: {dict(statuses)}; p95 {statistics.quantiles(seconds, n=20)[-1]:.2f} s")
+        failures = [failure for user in self.users for failure in user.failures]
+        assert not failures and len(seconds) > 0.9 * statuses.total(), failures[:20]
+
+    def check_memory(self) -> None:
+        fifth, growths = MINUTES // 5, []
+        for name in (*(node.name for node in self.nodes), *(f"sensor {site}" for site in SITES)):
+            sizes = self.memory[name]
+            before, last = statistics.median(sizes[-2 * fifth : -fifth]), statistics.median(sizes[-fifth:])
+            print(f"{name}: {before} MiB, then {last} MiB; at most {max(sizes)} MiB")
+            growths.append(last / before)
+        assert max(growths) <= GROWTH_MAX
+
+
+def main(folder: Path) -> None:
+    soak, failed = Soak(folder), []
+    try:
+        soak.start()
+        soak.run()
+        for check in (soak.check_users, soak.check_memory, soak.check_events, soak.check_results):
+            try:
+                check()
+            except (AssertionError, OSError, CommandError) as error:
+                failed.append(f"{check.__name__}: {error!r}")
+        assert not failed, failed
+    except Exception:
+        for log in sorted(folder.glob("*.log")):
+            print(f"--- {log.name}", *log.read_text().splitlines()[-10:], sep="\n")
+        raise
+
+
+if os.getpid() != 1:
+    sys.exit("this makes interfaces and leaves its processes to the kernel, so it runs only in new namespaces")
+run("ip", "link", "set", "lo", "up")
+with tempfile.TemporaryDirectory(prefix="wardmesh-soak-", ignore_cleanup_errors=True) as name:
+    main(Path(name))
