@@ -29,7 +29,8 @@ pub(crate) trait Json {
 /// with whether the member existed. The browser test fails on a place that never finds its member.
 #[track_caller]
 fn record_read(value: &Value) {
-    static FILE: LazyLock<Option<Mutex<(File, HashSet<String>)>>> = LazyLock::new(|| {
+    type Log = Mutex<(File, HashSet<String>)>;
+    static FILE: LazyLock<Option<Log>> = LazyLock::new(|| {
         let file = File::options().append(true).open(std::env::var_os("WARDMESH_CONSOLE_READS")?);
         Some(Mutex::new((file.ok()?, HashSet::new())))
     });
