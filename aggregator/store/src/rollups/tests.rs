@@ -80,6 +80,16 @@ impl Node {
         self.rollups = Arc::new(Rollups::open(&self.folder.path().join(name), None).unwrap());
     }
 
+    fn replace_from(&self, peer: &Rollups, joined: u64) {
+        let manifest =
+            Manifest::decode(&peer.read_file(Rollups::MANIFEST, 0, 1 << 20).unwrap()).unwrap();
+        for (id, bytes) in &manifest.files {
+            let path = self.rollups.fetched_path(*id, *bytes).unwrap().unwrap();
+            fs::write(path, peer.read_file(*id, 0, 1 << 20).unwrap()).unwrap();
+        }
+        assert!(self.rollups.adopt(manifest, || joined).unwrap());
+    }
+
     fn crash(&mut self) {
         self.reopen("rollups");
         self.fleet.state = self.snapshot.clone();
@@ -253,11 +263,7 @@ fn a_peers_rollups_replace_a_shorter_history() {
         !node.rollups.gains_from(&manifest, joined + 10),
         "entries that only this node has would be lost"
     );
-    for (id, bytes) in &manifest.files {
-        let path = node.rollups.fetched_path(*id, *bytes).unwrap().unwrap();
-        fs::write(path, peer.read_file(*id, 0, 1 << 20).unwrap()).unwrap();
-    }
-    assert!(node.rollups.adopt(manifest, || joined).unwrap());
+    node.replace_from(&peer, joined);
     node.rebuild();
     node.check();
 }
@@ -308,7 +314,7 @@ fn a_bundle_restores_whole_or_is_refused() {
 }
 
 #[test]
-fn hours_of_use_survive_flushes_merges_a_rebuild_and_the_retention_of_traffic() {
+fn hours_of_use_survive_merges_a_backup_a_replacement_and_the_retention_of_traffic() {
     use wardmesh_common::event::{Attribute, EventKind, Peer};
 
     let mut node = Node::new(3);
@@ -348,6 +354,21 @@ fn hours_of_use_survive_flushes_merges_a_rebuild_and_the_retention_of_traffic() 
         .unwrap()
     {}
     assert_eq!(read(&node, &query), expected);
+    let (original, applied) = (Arc::clone(&node.rollups), node.fleet.state.applied());
+    let bundle = Bundle::of(&original, wardmesh_common::id::ClusterId([9; 16])).unwrap();
+    let (mut backup, mut at) = (vec![0; bundle.length() as usize], 0);
+    while at < backup.len() {
+        at += bundle.read_at(&mut backup[at..], at as u64).unwrap();
+    }
+    let file = node.folder.path().join("backup");
+    fs::write(&file, backup).unwrap();
+    Bundle::unpack(&file, &node.folder.path().join("restored"), applied).unwrap();
+    node.reopen("restored");
+    assert_eq!(read(&node, &query), expected);
+    node.reopen("replacement");
+    node.replace_from(&original, applied);
+    assert_eq!(read(&node, &query), expected);
+    node.rollups = original;
     let nothing = vec![HourOfUse::default(); 1_000];
     assert_eq!(
         read(&node, &UsageQuery { sites: Some(vec!["west".parse().unwrap()]), ..query.clone() }),
