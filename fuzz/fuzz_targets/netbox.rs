@@ -2,4 +2,6 @@
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| _ = wardmesh_aggregator::fuzzing::netbox(bytes));
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    wardmesh_aggregator::fuzzing::netbox(bytes);
+});
