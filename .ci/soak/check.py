@@ -100,7 +100,8 @@ class Soak:
         self.cli(self.nodes[0], f"advisories update --nvd-url {self.counterparts.url}/nvd/")
 
     def plan_work(self) -> None:
-        self.cli(self.nodes[0], "work create --remedy encrypt:DICOM --owner user-0")
+        remedy = self.nodes[0].get("risks/actions")["data"][0]["key"]
+        self.cli(self.nodes[0], "work create --owner user-0 --remedy", remedy)
         self.cli(self.nodes[0], "views save pumps --class infusion-pump --notify --sink others")
 
     def leader(self) -> Node:

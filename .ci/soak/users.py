@@ -12,8 +12,8 @@ from collections.abc import Callable
 
 from nodes import TIMEOUT, Node
 
-START = "/console/"
-LINK = re.compile(r'<a [^>]*?href="(/console/[^"#]*)')
+START = "/console"
+LINK = re.compile(r'<a [^>]*?href="(/console[^"#]*)')
 PAUSE = 3
 
 
