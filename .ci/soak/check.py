@@ -17,7 +17,7 @@ from pathlib import Path
 
 from counterparts import LISTED, Counterparts
 from load import Sensor
-from nodes import ENVIRONMENT, TIMEOUT, Client, CommandError, Node, run, until
+from nodes import ENVIRONMENT, TIMEOUT, Client, CommandError, Node, check_digests, run, until
 from users import User
 
 BUILD = Path(sys.argv[1]).resolve()
@@ -156,12 +156,7 @@ class Soak:
     def check_events(self) -> None:
         for sensor in self.sensors:
             sensor.drain()
-        first = self.nodes[0]
-        applied = first.get("cluster", consistency="linearizable")["applied"]
-        until("a digest", lambda: first.get("cluster")["digest"]["index"] >= applied)
-        index = first.get("cluster")["digest"]["index"]
-        digests = [node.get("cluster", digest_at=index, min_index=index, wait="25s")["digest"] for node in self.nodes]
-        assert digests == [digests[0]] * 3, digests
+        check_digests(self.nodes)
         # The new node got its archive from the others.
         for sensor in self.sensors:
             sensor.check_stored(self.spare)

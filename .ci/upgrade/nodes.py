@@ -120,6 +120,16 @@ class Node:
                 return
 
 
+def check_digests(nodes: list[Node]) -> None:
+    """Compare all nodes at an index that covers every write so far."""
+    first = nodes[0]
+    applied = first.get("cluster", consistency="linearizable")["applied"]
+    until("a digest", lambda: first.get("cluster")["digest"]["index"] >= applied)
+    index = first.get("cluster")["digest"]["index"]
+    digests = [node.get("cluster", digest_at=index, min_index=index, wait="25s")["digest"] for node in nodes]
+    assert digests == [digests[0]] * 3, digests
+
+
 class Client:
     """One build's CLI with an API token. Without a token, it is the node's own host."""
 

@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 
 from load import Sensor
-from nodes import TIMEOUT, Client, Node, run, until
+from nodes import TIMEOUT, Client, Node, check_digests, run, until
 from writes import write_everything
 from writes_v2 import Writes
 
@@ -53,28 +53,19 @@ class Scenario:
         if self.apply_version >= 2:
             Writes(self.cli, node, self.folder, f"127.0.0.1:{self.syslog.getsockname()[1]}").write_all()
 
-    def check_digests(self) -> None:
-        """Compare all nodes at an index that covers every write so far."""
-        first = self.nodes[0]
-        applied = first.get("cluster", consistency="linearizable")["applied"]
-        until("a digest", lambda: first.get("cluster")["digest"]["index"] >= applied)
-        index = first.get("cluster")["digest"]["index"]
-        digests = [node.get("cluster", digest_at=index, min_index=index, wait="25s")["digest"] for node in self.nodes]
-        assert digests == [digests[0]] * 3, digests
-
     def restart(self, node: Node, build: Path) -> None:
         """Restart a node from a snapshot and a log tail, make it the leader, and write through it."""
         print(f"{node.name} restarts on the {'released' if build == self.old else 'current'} build")
         self.cli(node, "cluster snapshot")
         self.sensors[0].await_progress()
         node.start(build)
-        self.check_digests()
+        check_digests(self.nodes)
         self.cli(node, f"cluster transfer-leader --to {node.get('cluster')['node_id']}")
         self.write(node)
         for sensor in self.sensors:
             sensor.await_progress()
         assert self.viewer(node, "devices list")
-        self.check_digests()
+        check_digests(self.nodes)
 
     def roll(self) -> None:
         first, second, last = self.nodes
@@ -100,12 +91,12 @@ class Scenario:
         self.cli.refused(first, "cluster upgrade", "older build", "(n4,")
         self.cli(first, "cluster remove 4 --yes")
         self.spare.kill()
-        self.check_digests()
+        check_digests(self.nodes)
 
         upgraded = self.cli(first, "cluster upgrade")
         print(f"upgraded: {upgraded}")
         assert upgraded["was"] == self.apply_version < upgraded["apply_version"]
-        self.check_digests()
+        check_digests(self.nodes)
 
         print("the released build can neither join nor start on an upgraded volume")
         self.spare = Node(self.folder, 5)
@@ -126,7 +117,7 @@ class Scenario:
         sensors = [*self.sensors, self.late]
         for sensor in sensors:
             sensor.drain()
-        self.check_digests()
+        check_digests(self.nodes)
         for node in self.nodes:
             for sensor in sensors:
                 sensor.check_stored(node)
