@@ -50,19 +50,22 @@ fn without(filter: &Filter, attribute: Attribute) -> Option<Filter> {
 
 impl<'a> Selection<'a> {
     fn breakdown(&self, by: &[Attribute], new_since: Timestamp) -> Breakdown<'a> {
-        let mut breakdown = Breakdown { total: self.entries.len(), ..Breakdown::default() };
-        let sizes = by.iter().map(|attribute| self.index.columns[*attribute as usize].len());
-        let mut by_cell: Vec<_> = sizes.map(|size| vec![Tally::default(); size]).collect();
-        for entry in &self.entries {
-            breakdown.new += usize::from(entry.first_seen >= new_since);
-            breakdown.end_of_life += usize::from(entry.is_end_of_life);
-            for (attribute, tallies) in by.iter().zip(&mut by_cell) {
-                tallies[self.index.code(entry, *attribute) as usize].include(1, entry.score);
+        let (index, slots) = (self.index, || self.slots.iter().copied());
+        let scores: Vec<_> = slots().map(|slot| index.entry(slot).score).collect();
+        let facet = |attribute: &Attribute| {
+            let cells = &index.cells[*attribute as usize];
+            let mut by_cell = vec![Tally::default(); index.columns[*attribute as usize].len()];
+            for (slot, score) in slots().zip(&scores) {
+                by_cell[cells[slot as usize] as usize].include(1, *score);
             }
+            self.values(*attribute, &by_cell)
+        };
+        Breakdown {
+            total: self.slots.len(),
+            new: slots().filter(|slot| index.first_seen[*slot as usize] >= new_since).count(),
+            end_of_life: slots().filter(|slot| index.entry(*slot).is_end_of_life).count(),
+            facets: by.iter().map(facet).collect(),
         }
-        breakdown.facets =
-            by.iter().zip(&by_cell).map(|(one, cells)| self.values(*one, cells)).collect();
-        breakdown
     }
 
     fn values(&self, attribute: Attribute, by_cell: &[Tally]) -> Vec<(&'a str, Tally)> {

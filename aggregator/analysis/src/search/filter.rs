@@ -6,9 +6,8 @@ use std::ops::RangeInclusive;
 use ipnet::IpNet;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::unseen::is_stand_in;
 
-use super::{Attribute, Entry, Index, Selection, UNKNOWN};
+use super::{Attribute, Index, Selection, Slot, UNKNOWN};
 use crate::device_index::Facet;
 
 #[derive(Clone, Debug, Default)]
@@ -103,50 +102,84 @@ impl Filter {
 
     /// Whether a device passes a filter that has these [facets](Self::facets).
     pub fn accepts(&self, groups: &[Vec<Facet>], device: &Device) -> bool {
-        self.accepts_presence(device.last_seen, device.is_external())
+        self.seen_since.is_none_or(|since| device.last_seen >= since)
+            && self.external.is_none_or(|wanted| device.is_external() == wanted)
             && groups.iter().all(|group| group.iter().any(|facet| facet.describes(device)))
-    }
-
-    fn accepts_presence(&self, last_seen: Timestamp, is_external: bool) -> bool {
-        self.seen_since.is_none_or(|since| last_seen >= since)
-            && self.external.is_none_or(|wanted| is_external == wanted)
     }
 }
 
 impl Index {
+    /// Narrows the devices by one condition at a time, so that only the tested columns are read.
     pub fn select(&self, filter: &Filter) -> Selection<'_> {
-        let passes = |entry: &&Entry| {
-            (if is_stand_in(entry.id) { filter.with_unseen } else { !filter.without_seen })
+        let mut slots = Vec::with_capacity(self.entries.len());
+        slots.extend(self.slots_where(|entry| {
+            (if entry.is_stand_in { filter.with_unseen } else { !filter.without_seen })
                 && !(filter.without_retired && entry.is_retired)
-                && filter.accepts_presence(entry.last_seen, entry.is_external)
-                && filter.end_of_life.is_none_or(|wanted| entry.is_end_of_life == wanted)
-                && filter.not_seen_since.is_none_or(|since| entry.last_seen < since)
-                && filter.first_seen_since.is_none_or(|since| entry.first_seen >= since)
-                && filter.vital.is_none_or(|wanted| entry.is_vital == wanted)
-                && filter.listed.is_none_or(|wanted| entry.is_listed == wanted)
-                && (filter.remedies.is_empty()
-                    || entry
-                        .steps
-                        .iter()
-                        .any(|step| filter.remedies.iter().any(|key| step.remedy.is_named(key))))
-                && (filter.scores.is_empty()
-                    || filter.scores.iter().any(|range| range.contains(&entry.score)))
-        };
-        let sizes = filter.conditions.iter().map(|(one, _)| self.columns[*one as usize].len());
-        let mut verdicts: Vec<_> = sizes.map(|size| vec![None; size]).collect();
-        let meets_conditions = |entry: &&Entry| {
-            filter.conditions.iter().zip(&mut verdicts).all(|((attribute, tests), verdicts)| {
-                *verdicts[self.code(entry, *attribute) as usize].get_or_insert_with(|| {
-                    let mut values = self.cell(entry, *attribute).split('\n');
-                    values.any(|value| tests.iter().any(|test| test.accepts(value)))
-                })
-            })
-        };
-        let mut entries = Vec::with_capacity(self.entries.len());
-        entries.extend(self.entries.iter().filter(passes).filter(meets_conditions));
-        if let Some(query) = &filter.search {
-            entries = self.search(entries, query);
+                && filter.external.is_none_or(|wanted| entry.is_external == wanted)
+        }));
+        let (first, last) = (&self.first_seen, &self.last_seen);
+        narrow(&mut slots, filter.vital, |slot, wanted| self.entry(slot).is_vital == wanted);
+        narrow(&mut slots, filter.listed, |slot, wanted| self.entry(slot).is_listed == wanted);
+        narrow(&mut slots, filter.end_of_life, |slot, wanted| {
+            self.entry(slot).is_end_of_life == wanted
+        });
+        narrow(&mut slots, filter.seen_since, |slot, since| last[slot as usize] >= since);
+        narrow(&mut slots, filter.not_seen_since, |slot, since| last[slot as usize] < since);
+        narrow(&mut slots, filter.first_seen_since, |slot, since| first[slot as usize] >= since);
+        if !filter.scores.is_empty() {
+            let is_wanted =
+                |score| filter.scores.iter().any(|range| range.contains(&(score as u8)));
+            narrow_by_code(&mut slots, 256, |slot| self.entry(slot).score.into(), is_wanted);
         }
-        Selection { index: self, entries }
+        if !filter.remedies.is_empty() {
+            narrow_by_code(
+                &mut slots,
+                self.plans.len(),
+                |slot| self.entry(slot).plan,
+                |plan| {
+                    let mut steps = self.plans[plan as usize].iter();
+                    steps.any(|step| filter.remedies.iter().any(|key| step.remedy.is_named(key)))
+                },
+            );
+        }
+        for (attribute, tests) in &filter.conditions {
+            let (column, cells) =
+                (&self.columns[*attribute as usize], &self.cells[*attribute as usize]);
+            narrow_by_code(
+                &mut slots,
+                column.len(),
+                |slot| cells[slot as usize],
+                |code| {
+                    column
+                        .get(code)
+                        .split('\n')
+                        .any(|value| tests.iter().any(|test| test.accepts(value)))
+                },
+            );
+        }
+        if let Some(query) = &filter.search {
+            slots = self.search(slots, query);
+        }
+        Selection { index: self, slots }
     }
+}
+
+fn narrow<T: Copy>(slots: &mut Vec<Slot>, wanted: Option<T>, test: impl Fn(Slot, T) -> bool) {
+    if let Some(wanted) = wanted {
+        slots.retain(|slot| test(*slot, wanted));
+    }
+}
+
+/// Runs `test` once for each of the `count` codes that occurs.
+fn narrow_by_code(
+    slots: &mut Vec<Slot>,
+    count: usize,
+    code_of: impl Fn(Slot) -> u32,
+    test: impl Fn(u32) -> bool,
+) {
+    let mut verdicts = vec![None; count];
+    slots.retain(|slot| {
+        let code = code_of(*slot);
+        *verdicts[code as usize].get_or_insert_with(|| test(code))
+    });
 }

@@ -2,12 +2,11 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::risk_history::RiskTally;
 
-use super::{Attribute, Entry, Selection};
+use super::{Attribute, Selection};
 use crate::exposures::Coverage;
 use crate::risk::Remedy;
 use crate::risk::tally;
@@ -22,13 +21,12 @@ pub struct Tally {
 }
 
 impl Tally {
-    fn add(&mut self, entries: &[&Entry]) {
-        entries.iter().for_each(|entry| self.include(1, entry.score));
-    }
-
     pub(super) fn include(&mut self, count: u64, score: u8) {
         self.count += count;
-        self.max_score = self.max_score.max(score);
+        // A store that is rarely taken does not make each device wait for the one before.
+        if score > self.max_score {
+            self.max_score = score;
+        }
     }
 }
 
@@ -58,22 +56,24 @@ impl Action<'_> {
 
 impl<'a> Selection<'a> {
     /// The devices for each combination of values, most first. A device counts under each of its sites or VLANs.
-    pub fn counts(mut self, by: &[Attribute]) -> Vec<(Vec<&'a str>, Tally)> {
+    pub fn counts(self, by: &[Attribute]) -> Vec<(Vec<&'a str>, Tally)> {
         let index = self.index;
-        let cells = |entry: &'a Entry| by.iter().map(move |one| index.code(entry, *one));
-        self.entries.sort_unstable_by(|a, b| cells(a).cmp(cells(b)));
         let mut groups: BTreeMap<Vec<&str>, Tally> = BTreeMap::new();
         if by.is_empty() {
             groups.insert(Vec::new(), Tally::default());
         }
-        for alike in self.entries.chunk_by(|a, b| cells(a).eq(cells(b))) {
-            let keys = by.iter().fold(vec![Vec::new()], |keys, attribute| {
-                let values = attribute.shown(self.index.cell(alike[0], *attribute));
+        for (codes, tally) in
+            self.grouped(by, |tally: &mut Tally, slot| tally.include(1, index.entry(slot).score))
+        {
+            let keys = by.iter().zip(codes).fold(vec![Vec::new()], |keys, (attribute, code)| {
+                let values = attribute.shown(index.columns[*attribute as usize].get(code));
                 let extended =
                     |value| keys.iter().map(move |key| [key.as_slice(), &[value]].concat());
                 values.flat_map(extended).collect()
             });
-            keys.into_iter().for_each(|key| groups.entry(key).or_default().add(alike));
+            for key in keys {
+                groups.entry(key).or_default().include(tally.count, tally.max_score);
+            }
         }
         let mut groups: Vec<_> = groups.into_iter().collect();
         groups.sort_by_key(|(_, tally)| Reverse(tally.count));
@@ -84,8 +84,9 @@ impl<'a> Selection<'a> {
     pub fn risk(&self, sites: Option<&[SiteId]>) -> RiskTally {
         let column = &self.index.columns[Attribute::Site as usize];
         let mut by_cell = vec![RiskTally::default(); column.len()];
-        for entry in &self.entries {
-            tally::add(&mut by_cell[self.index.code(entry, Attribute::Site) as usize], entry.score);
+        for &slot in &self.slots {
+            let cell = self.index.code(slot, Attribute::Site);
+            tally::add(&mut by_cell[cell as usize], self.index.entry(slot).score);
         }
         let mut total = RiskTally::default();
         for (cell, tally) in (0..).zip(&by_cell) {
@@ -101,32 +102,35 @@ impl<'a> Selection<'a> {
     /// How far the devices were checked for vulnerabilities.
     pub fn coverage(&self) -> Coverage {
         let mut coverage = Coverage::default();
-        self.entries.iter().for_each(|entry| coverage.add(entry.checked, 1));
+        self.slots.iter().for_each(|slot| coverage.add(self.index.entry(*slot).checked, 1));
         coverage
     }
 
     /// The remedies, by the risk that they remove in total.
     pub fn actions(&self) -> Vec<(&'a Remedy, Action<'a>)> {
-        let mut groups: BTreeMap<_, (&'a Entry, Tally, Vec<_>)> = BTreeMap::new();
-        for &entry in self.entries.iter().filter(|entry| !entry.steps.is_empty()) {
-            let key = (Arc::as_ptr(&entry.steps).addr(), self.index.code(entry, Attribute::Class));
-            let (_, tally, examples) =
-                groups.entry(key).or_insert_with(|| (entry, Tally::default(), Vec::new()));
+        let (index, mut groups) = (self.index, BTreeMap::<_, (Tally, Vec<_>)>::new());
+        for &slot in &self.slots {
+            let entry = index.entry(slot);
+            if index.plans[entry.plan as usize].is_empty() {
+                continue;
+            }
+            let (tally, examples) =
+                groups.entry((entry.plan, index.code(slot, Attribute::Class))).or_default();
             tally.include(1, entry.score);
-            let example = (Reverse(entry.score), self.index.cell(entry, Attribute::Name));
+            let example = (Reverse(entry.score), index.cell(slot, Attribute::Name));
             if examples.get(EXAMPLES_MAX - 1).is_none_or(|last| example < *last) {
                 examples.push(example);
                 keep_first(examples);
             }
         }
         let mut actions: BTreeMap<&Remedy, Action<'_>> = BTreeMap::new();
-        for (first, tally, examples) in groups.into_values() {
-            for step in first.steps.iter() {
+        for ((plan, class), (tally, examples)) in groups {
+            for step in index.plans[plan as usize].iter() {
                 let action = actions.entry(&step.remedy).or_default();
                 action.tally.include(tally.count, tally.max_score);
                 action.reduction += u64::from(step.reduction) * tally.count;
                 action.advisories.extend(&step.advisories);
-                action.classes.insert(self.index.cell(first, Attribute::Class));
+                action.classes.insert(index.columns[Attribute::Class as usize].get(class));
                 action.examples.extend(&examples);
                 keep_first(&mut action.examples);
             }

@@ -6,7 +6,7 @@
 //!
 //! A filter is evaluated once for each distinct value, so a query reads a few numbers for each device.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use hashbrown::HashMap;
@@ -46,16 +46,15 @@ const GARBAGE_MAX: usize = 100_000;
 
 const ATTRIBUTES: usize = Attribute::ALL.len();
 
-/// One device. Its texts are numbers in the index's dictionaries.
+/// A device's position in every column of the index.
+type Slot = u32;
+
+/// The traits that most queries read. Keep it small: a query's time is that of reading its columns.
 struct Entry {
-    id: DeviceId,
-    /// Its position among the entries and in each attribute's cells.
-    slot: u32,
-    text: u32,
+    /// The number of its list of remedies.
+    plan: u32,
     score: u8,
-    steps: Arc<[Step]>,
-    first_seen: Timestamp,
-    last_seen: Timestamp,
+    is_stand_in: bool,
     is_external: bool,
     is_end_of_life: bool,
     has_matches: bool,
@@ -70,13 +69,19 @@ struct Entry {
 
 pub struct Index {
     entries: Vec<Entry>,
-    /// By attribute, so that a query reads only those that it tests.
+    ids: Vec<DeviceId>,
+    first_seen: Vec<Timestamp>,
+    last_seen: Vec<Timestamp>,
+    /// Numbers in `texts`.
+    searchable: Vec<u32>,
+    /// Numbers in `columns`, by attribute.
     cells: [Vec<u32>; ATTRIBUTES],
     slots: HashMap<DeviceId, usize, HashKey>,
     columns: [Dictionary; ATTRIBUTES],
     texts: Dictionary,
     /// Distinct lists of remedies.
-    plans: BTreeSet<Arc<[Step]>>,
+    plans: Vec<Arc<[Step]>>,
+    plan_numbers: BTreeMap<Arc<[Step]>, u32>,
     buffer: String,
 }
 
@@ -84,11 +89,16 @@ impl Index {
     pub fn new(key: HashKey) -> Self {
         Self {
             entries: Vec::new(),
+            ids: Vec::new(),
+            first_seen: Vec::new(),
+            last_seen: Vec::new(),
+            searchable: Vec::new(),
             cells: std::array::from_fn(|_| Vec::new()),
             slots: HashMap::with_hasher(key),
             columns: std::array::from_fn(|_| Dictionary::new(key)),
             texts: Dictionary::new(key),
-            plans: BTreeSet::new(),
+            plans: Vec::new(),
+            plan_numbers: BTreeMap::new(),
             buffer: String::new(),
         }
     }
@@ -106,21 +116,17 @@ impl Index {
             attribute.write((device, network, around), (risk, score), &mut self.buffer);
             self.columns[attribute as usize].intern(&self.buffer)
         });
-        let steps = self.plans.get(steps.as_slice()).cloned().unwrap_or_else(|| {
+        let plan = self.plan_numbers.get(steps.as_slice()).copied().unwrap_or_else(|| {
             let steps: Arc<[Step]> = steps.into();
-            self.plans.insert(Arc::clone(&steps));
-            steps
+            self.plans.push(Arc::clone(&steps));
+            *self.plan_numbers.entry(steps).or_insert(self.plans.len() as u32 - 1)
         });
         let cell = |one: Attribute| self.columns[one as usize].get(cells[one as usize]);
         let slot = *self.slots.entry(device.id).or_insert(self.entries.len());
         let entry = Entry {
-            id: device.id,
-            slot: slot as u32,
-            text: self.texts.intern(&text::of(device, around, cell)),
+            plan,
             score,
-            steps,
-            first_seen: device.first_seen,
-            last_seen: device.last_seen,
+            is_stand_in: is_stand_in(device.id),
             is_external: device.is_external(),
             is_end_of_life: risk.end_of_life().is_some(),
             has_matches: risk.assessed.has_exposures(),
@@ -132,41 +138,47 @@ impl Index {
             checked: risk.checked,
         };
         set(&mut self.entries, slot, entry);
+        set(&mut self.ids, slot, device.id);
+        set(&mut self.first_seen, slot, device.first_seen);
+        set(&mut self.last_seen, slot, device.last_seen);
+        set(&mut self.searchable, slot, self.texts.intern(&text::of(device, around, cell)));
         self.cells.iter_mut().zip(cells).for_each(|(column, cell)| set(column, slot, cell));
     }
 
     pub fn remove(&mut self, id: DeviceId) {
         let Some(slot) = self.slots.remove(&id) else { return };
         self.entries.swap_remove(slot);
+        self.ids.swap_remove(slot);
+        self.first_seen.swap_remove(slot);
+        self.last_seen.swap_remove(slot);
+        self.searchable.swap_remove(slot);
         self.cells.iter_mut().for_each(|column| _ = column.swap_remove(slot));
-        if let Some(moved) = self.entries.get_mut(slot) {
-            moved.slot = slot as u32;
-            self.slots.insert(moved.id, slot);
+        if let Some(moved) = self.ids.get(slot) {
+            self.slots.insert(*moved, slot);
         }
     }
 
     /// Updates a device's times, which change too often to follow.
     pub fn set_times(&mut self, device: &Device) {
-        if let Some(entry) = self.slots.get(&device.id).and_then(|slot| self.entries.get_mut(*slot))
-        {
-            (entry.first_seen, entry.last_seen) = (device.first_seen, device.last_seen);
+        if let Some(&slot) = self.slots.get(&device.id) {
+            (self.first_seen[slot], self.last_seen[slot]) = (device.first_seen, device.last_seen);
         }
     }
 
     /// The devices whose indexed time of last sighting is before `time`. They may have been seen since.
     pub fn seen_before(&self, time: Timestamp) -> impl Iterator<Item = DeviceId> {
-        let seen = self.entries.iter().filter(|entry| !is_stand_in(entry.id));
-        seen.filter(move |entry| entry.last_seen < time).map(|entry| entry.id)
+        let seen = self.slots_where(|entry| !entry.is_stand_in);
+        seen.filter(move |slot| self.last_seen[*slot as usize] < time).map(|slot| self.id(slot))
     }
 
     /// A superset of the devices that a gateway reports for.
     pub fn described_in_hl7(&self) -> impl Iterator<Item = DeviceId> {
-        self.entries.iter().filter(|entry| entry.is_in_hl7).map(|entry| entry.id)
+        self.slots_where(|entry| entry.is_in_hl7).map(|slot| self.id(slot))
     }
 
     /// The devices that an advisory names.
     pub fn matched(&self) -> impl Iterator<Item = DeviceId> {
-        self.entries.iter().filter(|entry| entry.has_matches).map(|entry| entry.id)
+        self.slots_where(|entry| entry.has_matches).map(|slot| self.id(slot))
     }
 
     pub fn needs_rebuild(&self) -> bool {
@@ -174,13 +186,25 @@ impl Index {
         sizes.chain([self.plans.len()]).any(|size| size > 2 * self.entries.len() + GARBAGE_MAX)
     }
 
-    /// The number of an entry's cell in the attribute's dictionary.
-    fn code(&self, entry: &Entry, attribute: Attribute) -> u32 {
-        self.cells[attribute as usize][entry.slot as usize]
+    fn slots_where(&self, test: impl Fn(&Entry) -> bool) -> impl Iterator<Item = Slot> {
+        (0..).zip(&self.entries).filter(move |(_, entry)| test(entry)).map(|(slot, _)| slot)
     }
 
-    fn cell(&self, entry: &Entry, attribute: Attribute) -> &str {
-        self.columns[attribute as usize].get(self.code(entry, attribute))
+    fn id(&self, slot: Slot) -> DeviceId {
+        self.ids[slot as usize]
+    }
+
+    fn entry(&self, slot: Slot) -> &Entry {
+        &self.entries[slot as usize]
+    }
+
+    /// The number of a device's cell in the attribute's dictionary.
+    fn code(&self, slot: Slot, attribute: Attribute) -> u32 {
+        self.cells[attribute as usize][slot as usize]
+    }
+
+    fn cell(&self, slot: Slot, attribute: Attribute) -> &str {
+        self.columns[attribute as usize].get(self.code(slot, attribute))
     }
 }
 
@@ -200,28 +224,45 @@ fn supports_life(device: &Device) -> bool {
     device.value(Field::LifeSupport).map_or_else(by_class, |word| word == "yes")
 }
 
-/// The entries that pass a filter.
+/// The devices that pass a filter.
 pub struct Selection<'a> {
     index: &'a Index,
-    entries: Vec<&'a Entry>,
+    slots: Vec<Slot>,
 }
 
 impl Selection<'_> {
     /// Up to `most` devices for each combination of some attributes' values.
     pub fn samples(&self, by: &[Attribute], most: usize) -> Vec<DeviceId> {
-        let mut counts = std::collections::BTreeMap::<Vec<_>, usize>::new();
-        let has_room = |entry: &&&Entry| {
-            let count = counts
-                .entry(by.iter().map(|one| self.index.code(entry, *one)).collect())
-                .or_default();
+        let mut ids = Vec::new();
+        self.grouped(by, |count: &mut usize, slot| {
             *count += 1;
-            *count <= most
-        };
-        self.entries.iter().filter(has_room).map(|entry| entry.id).collect()
+            ids.extend((*count <= most).then(|| self.index.id(slot)));
+        });
+        ids
     }
 
     /// In no particular order.
     pub fn ids(&self) -> Vec<DeviceId> {
-        self.entries.iter().map(|entry| entry.id).collect()
+        self.slots.iter().map(|slot| self.index.id(*slot)).collect()
+    }
+
+    /// Folds the devices that have the same cells. The result is keyed by the cells' numbers.
+    fn grouped<T: Default>(
+        &self,
+        by: &[Attribute],
+        mut add: impl FnMut(&mut T, Slot),
+    ) -> BTreeMap<Vec<u32>, T> {
+        let (mut groups, mut codes) = (BTreeMap::new(), Vec::new());
+        let code = |slot: &Slot, one: &Attribute| self.index.code(*slot, *one);
+        for alike in self.slots.chunk_by(|a, b| by.iter().all(|one| code(a, one) == code(b, one))) {
+            codes.clear();
+            codes.extend(by.iter().map(|one| code(&alike[0], one)));
+            let group = match groups.get_mut(&codes) {
+                Some(group) => group,
+                None => groups.entry(codes.clone()).or_default(),
+            };
+            alike.iter().for_each(|slot| add(group, *slot));
+        }
+        groups
     }
 }

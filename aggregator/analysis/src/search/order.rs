@@ -8,7 +8,7 @@ use std::str::FromStr;
 use wardmesh_common::id::{DeviceId, MintedId};
 use wardmesh_domain::state::evidence::Criticality;
 
-use super::{Attribute, Entry, Selection};
+use super::{Attribute, Selection, Slot};
 
 /// Texts that agree in this many bytes are ordered by device ID.
 const KEY_LENGTH: usize = 64;
@@ -87,17 +87,23 @@ fn padded(bytes: impl IntoIterator<Item = u8>) -> Key {
 
 /// A key that ignores ASCII case and sorts numbers by value: `9.2` before `10.1`.
 pub(crate) fn natural_key(text: &str) -> Key {
-    let mut key = [0; KEY_LENGTH];
-    let mut free = key.iter_mut();
-    let mut append = |bytes: &[u8], convert: fn(&u8) -> u8| {
-        bytes.iter().zip(&mut free).for_each(|(byte, to)| *to = convert(byte));
+    let (mut key, mut length, mut rest) = ([0; KEY_LENGTH], 0, text.as_bytes());
+    let mut append = |byte: u8| {
+        key.get_mut(length).into_iter().for_each(|free| *free = byte);
+        length += 1;
     };
-    for run in text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()) {
-        let zeros = run.iter().take_while(|byte| **byte == b'0').count();
-        if run[0].is_ascii_digit() {
-            append(&[b'0', (run.len() - zeros) as u8], u8::clone);
+    while let [first, others @ ..] = rest {
+        if first.is_ascii_digit() {
+            let zeros = rest.iter().take_while(|byte| **byte == b'0').count();
+            let digits = rest[zeros..].iter().take_while(|byte| byte.is_ascii_digit()).count();
+            append(b'0');
+            append(digits as u8);
+            rest[zeros..zeros + digits].iter().copied().for_each(&mut append);
+            rest = &rest[zeros + digits..];
+        } else {
+            append(first.to_ascii_lowercase());
+            rest = others;
         }
-        append(&run[zeros..], u8::to_ascii_lowercase);
     }
     key
 }
@@ -112,26 +118,24 @@ impl Selection<'_> {
     ) -> (Vec<DeviceId>, Option<Position>) {
         let mut best = BinaryHeap::with_capacity(limit + 1);
         let mut keys: Vec<Option<Key>> = vec![None; KEYS_CACHED];
-        let count = self.entries.len();
+        let count = self.slots.len();
         // Of a full page by risk: the last device's score and ID, which rule out most others without a key.
         let bar = Cell::new((Reverse(0), DeviceId(MintedId(u128::MAX))));
         let positions = (0..count).filter_map(|at| {
-            // Entries are roughly in discovery order. Starting at the likely winners spares the heap.
+            // Slots are roughly in discovery order. Starting at the likely winners spares the heap.
             let is_reversed = order.is_descending && order != Order::RISK;
-            let entry = self.entries[if is_reversed { count - 1 - at } else { at }];
-            if (Reverse(entry.score), entry.id) > bar.get() {
+            let slot = self.slots[if is_reversed { count - 1 - at } else { at }];
+            let (score, id) = (self.index.entry(slot).score, self.index.id(slot));
+            if (Reverse(score), id) > bar.get() {
                 return None;
             }
             let cached = match order.by {
-                By::Attribute(Attribute::Risk) => keys.get_mut(usize::from(entry.score)),
-                By::Attribute(one) => keys.get_mut(self.index.code(entry, one) as usize),
+                By::Attribute(Attribute::Risk) => keys.get_mut(usize::from(score)),
+                By::Attribute(one) => keys.get_mut(self.index.code(slot, one) as usize),
                 _ => None,
             };
-            let key = || self.key(entry, order);
-            Some(Position(
-                cached.map_or_else(key, |cached| *cached.get_or_insert_with(key)),
-                entry.id,
-            ))
+            let key = || self.key(slot, order);
+            Some(Position(cached.map_or_else(key, |cached| *cached.get_or_insert_with(key)), id))
         });
         for position in positions.filter(|one| after.as_ref().is_none_or(|after| one > after)) {
             if best.len() <= limit {
@@ -152,15 +156,15 @@ impl Selection<'_> {
         (page.iter().map(|position| position.1).collect(), page.pop().filter(|_| has_more))
     }
 
-    fn key(&self, entry: &Entry, Order { by, is_descending }: Order) -> Key {
+    fn key(&self, slot: Slot, Order { by, is_descending }: Order) -> Key {
         let mut key = match by {
-            By::Id if is_descending => padded(entry.id.0.0.to_be_bytes()),
+            By::Id if is_descending => padded(self.index.id(slot).0.0.to_be_bytes()),
             By::Id => [0; KEY_LENGTH],
-            By::FirstSeen => padded(entry.first_seen.as_nanos().to_be_bytes()),
-            By::LastSeen => padded(entry.last_seen.as_nanos().to_be_bytes()),
-            By::Attribute(Attribute::Risk) => padded([entry.score]),
+            By::FirstSeen => padded(self.index.first_seen[slot as usize].as_nanos().to_be_bytes()),
+            By::LastSeen => padded(self.index.last_seen[slot as usize].as_nanos().to_be_bytes()),
+            By::Attribute(Attribute::Risk) => padded([self.index.entry(slot).score]),
             By::Attribute(attribute) => {
-                match (attribute, self.index.cell(entry, attribute).lines().next()) {
+                match (attribute, self.index.cell(slot, attribute).lines().next()) {
                     // Missing values come last in both directions.
                     (_, None) => return [u8::MAX; KEY_LENGTH],
                     (Attribute::Mac, Some(mac)) => padded(mac.bytes()),

@@ -7,10 +7,9 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::surroundings::Surroundings;
-use wardmesh_domain::state::unseen::is_stand_in;
 
 use super::attribute::push;
-use super::{Attribute, Entry, Index};
+use super::{Attribute, Index, Slot};
 use crate::summary::names;
 
 /// Searchable attributes that identify no single device.
@@ -67,35 +66,32 @@ fn notations(term: &str) -> Vec<String> {
 }
 
 impl Index {
-    /// The entries that contain the query as a phrase or, if none does, each of its words.
-    pub(super) fn search<'a>(&self, entries: Vec<&'a Entry>, query: &str) -> Vec<&'a Entry> {
+    /// The devices that contain the query as a phrase or, if none does, each of its words.
+    pub(super) fn search(&self, slots: Vec<Slot>, query: &str) -> Vec<Slot> {
         let words: Vec<_> = query.split_whitespace().collect();
-        let found = self.containing(entries.iter().copied(), &notations(&words.join(" ")));
+        let found = self.containing(slots.iter().copied(), &notations(&words.join(" ")));
         if words.len() < 2 || !found.is_empty() {
             return found;
         }
-        words.iter().fold(entries, |left, word| self.containing(left.into_iter(), &notations(word)))
+        words.iter().fold(slots, |left, word| self.containing(left.into_iter(), &notations(word)))
     }
 
     /// The devices with exactly this name, address, serial number or asset tag, ignoring case.
     pub fn identified_by(&self, name: &str) -> Vec<DeviceId> {
         let lines: Vec<_> = notations(name).iter().map(|name| format!("\n{name}\n")).collect();
-        let devices = self.entries.iter().filter(|entry| !is_stand_in(entry.id));
-        let mut ids: Vec<_> = self.containing(devices, &lines).iter().map(|one| one.id).collect();
+        let devices = self.slots_where(|entry| !entry.is_stand_in);
+        let mut ids: Vec<_> =
+            self.containing(devices, &lines).iter().map(|slot| self.id(*slot)).collect();
         ids.sort_unstable();
         ids
     }
 
-    fn containing<'a>(
-        &self,
-        entries: impl Iterator<Item = &'a Entry>,
-        any: &[String],
-    ) -> Vec<&'a Entry> {
+    fn containing(&self, slots: impl Iterator<Item = Slot>, any: &[String]) -> Vec<Slot> {
         let finders: Vec<_> = any.iter().map(Finder::new).collect();
-        let contains = |entry: &&Entry| {
-            let text = self.texts.get(entry.text).as_bytes();
+        let contains = |slot: &Slot| {
+            let text = self.texts.get(self.searchable[*slot as usize]).as_bytes();
             finders.iter().any(|finder| finder.find(text).is_some())
         };
-        entries.filter(contains).collect()
+        slots.filter(contains).collect()
     }
 }
