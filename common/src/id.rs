@@ -6,7 +6,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use siphasher::sip128::{Hasher128, SipHasher13};
 
@@ -36,6 +36,12 @@ fn is_name(text: &str) -> bool {
         && text.bytes().all(inner)
         && !text.starts_with('-')
         && !text.ends_with('-')
+}
+
+/// Most stored keys start with the default tenant. One copy of its name lets them compare by address.
+fn shared(name: &str) -> Arc<str> {
+    static DEFAULT: LazyLock<Arc<str>> = LazyLock::new(|| "default".into());
+    if name == &**DEFAULT { Arc::clone(&DEFAULT) } else { name.into() }
 }
 
 macro_rules! name {
@@ -84,7 +90,7 @@ macro_rules! name {
             type Err = NotAnId;
 
             fn from_str(text: &str) -> Result<Self, NotAnId> {
-                let valid = is_name(text).then(|| Self(text.into()));
+                let valid = is_name(text).then(|| Self(shared(text)));
                 valid.ok_or_else(|| not_an_id(text, $expected))
             }
         }
@@ -112,7 +118,7 @@ impl TenantId {
     /// The tenant until there is a second: `default`.
     #[must_use]
     pub fn default_tenant() -> Self {
-        Self("default".into())
+        Self(shared("default"))
     }
 }
 

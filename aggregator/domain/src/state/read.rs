@@ -96,7 +96,7 @@ impl State {
     /// One device.
     #[must_use]
     pub fn device(&self, tenant: &TenantId, id: DeviceId) -> Option<&Device> {
-        self.tables.devices.get(&(tenant.clone(), id))
+        self.tables.devices.find(|(owner, own)| owner.cmp(tenant).then(own.cmp(&id)))
     }
 
     /// The keyed hash of a device as it is shown, the same on every replica.
