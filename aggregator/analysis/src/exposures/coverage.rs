@@ -9,6 +9,7 @@ use super::assessment::Assessment;
 use super::reach::Service;
 use super::recorded::evaluate::{release_of, title};
 use super::recorded::index::{Names, exact_keys, watch_keys};
+use super::recorded::similar::Candidates;
 use super::software::{Kind, Software, known, windows};
 use super::{Advised, Catalogue};
 use crate::advisories::company::Company;
@@ -24,15 +25,17 @@ pub enum Gap {
     NoSource,
     IncompleteFeed,
     NoProduct,
+    SimilarProduct,
 }
 
 impl Gap {
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 6] = [
         Self::NotYetAssessed,
         Self::NoVersion,
         Self::NoSource,
         Self::IncompleteFeed,
         Self::NoProduct,
+        Self::SimilarProduct,
     ];
 
     pub const fn as_str(self) -> &'static str {
@@ -42,6 +45,7 @@ impl Gap {
             Self::NoSource => "no_source",
             Self::IncompleteFeed => "incomplete_feed",
             Self::NoProduct => "no_product",
+            Self::SimilarProduct => "similar_product",
         }
     }
 
@@ -52,6 +56,7 @@ impl Gap {
             Self::NoSource => "no imported source covers the product",
             Self::IncompleteFeed => "feed missing, partial or stale",
             Self::NoProduct => "product not identified",
+            Self::SimilarProduct => "the record may name its product under another name",
         }
     }
 }
@@ -283,6 +288,7 @@ impl Checked {
 pub struct Question<'a> {
     advisories: Vec<(u32, &'a Advised)>,
     needed: Knows,
+    candidates: Candidates<'a>,
     /// It asks for a CVE of which no record lists any product, so other products may have it too.
     lacks_record: bool,
 }
@@ -306,7 +312,12 @@ impl<'a> Question<'a> {
         let software = needed & !Knows::MODEL;
         let has_software =
             advisories.iter().any(|(_, one)| Knows::needed(one).0 & Knows::MODEL == 0);
+        let records = advisories.iter().flat_map(|(_, one)| one.records());
         Self {
+            candidates: Candidates::new(
+                &catalogue.knowledge,
+                records.flat_map(CveRecord::products),
+            ),
             needed: Knows(if has_software && software != 0 { software } else { needed }),
             advisories,
             lacks_record,
@@ -391,6 +402,9 @@ impl Assessment {
             // It may be the flawed component under another name.
             _ if question.needed.0 & Knows::COMPONENTS != 0 && self.has_unknown_component => {
                 Checked::Partly(Gap::NoSource)
+            }
+            _ if self.software.iter().any(|(one, _)| question.candidates.may_include(one)) => {
+                Checked::Partly(Gap::SimilarProduct)
             }
             _ => Checked::Fully,
         }

@@ -9,4 +9,5 @@ pub(super) mod derived;
 pub(super) mod evaluate;
 pub(super) mod filter;
 pub(super) mod index;
+pub(super) mod similar;
 mod subject;
