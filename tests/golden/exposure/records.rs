@@ -202,6 +202,41 @@ fn an_imperfect_component_is_matched_or_counts_as_unchecked() {
 }
 
 #[test]
+fn a_record_that_may_use_another_name_clears_nothing() {
+    let component = json!({"name": "Team Concert", "version": "6.0.6", "cpe": "cpe:/a:acme:team_concert:6.0.6"});
+    for (cpe, is_similar) in [
+        ("a:acme:workflow_planner:6.0.6", true),
+        ("a:acme:concert_cloud", true),
+        ("a:buyer:team_concert:6.0.6", true),
+        ("o:example:7000_box_programmer_firmware", true),
+        ("a:acme:workflow_planner:7.0", false),
+        ("a:acme:workflow_planner", false),
+        ("a:acme:concert_cloud:7.0", false),
+        ("a:other:workflow_planner:6.0.6", false),
+        ("o:example:crate_firmware", false),
+    ] {
+        let hospital = unit("Example,Box,1.0,", &component);
+        hospital.send(&about(1, "a:acme:team_concert:5.0"));
+        hospital.send(&about(2, cpe));
+        let coverage = hospital.coverage("&advisory=CVE-2099-0002");
+        assert_eq!(hospital.states("CVE-2099-0002"), [""; 0], "{cpe}");
+        assert_eq!(coverage["checked"], u8::from(!is_similar), "{cpe}");
+        assert_eq!(coverage["reasons"]["similar_product"], u8::from(is_similar), "{cpe}");
+    }
+}
+
+#[test]
+fn a_maker_may_be_known_by_its_initials_and_a_system_may_have_a_number_in_its_name() {
+    let supplier = json!({"name": "International Business Machines Corporation"});
+    let component = json!({"name": "Doors Next", "version": "7.0", "supplier": supplier});
+    let hospital = unit("Example,Box,1.0,Acme Relay 3000 Software 4.1", &component);
+    hospital.send(&about(1, "a:ibm:doors_next:7.0"));
+    hospital.send(&about(2, "o:acme:relay_3000_software:4.1"));
+    assert_eq!(hospital.states("CVE-2099-0001"), ["U affected"]);
+    assert_eq!(hospital.states("CVE-2099-0002"), ["U likely"]);
+}
+
+#[test]
 fn a_distributor_may_also_be_the_maker_of_a_component() {
     let component =
         json!({"name": "Database", "version": "12.1.0.2", "supplier": {"name": "Oracle"}});

@@ -229,11 +229,11 @@ impl Scheme {
     }
 }
 
-/// The release in `4.0 SP4` or `11.5(1) SR7`.
+/// The release in `4.0 SP4`, `11.5(1) SR7` or `8.0 20160726`.
 fn without_update(version: &str) -> &str {
     let is_update = |rest: &str| {
         !tokens(rest).any(|one| matches!(one, Token::Prerelease(_)))
-            && rest.starts_with(char::is_alphabetic)
+            && (rest.starts_with(char::is_alphabetic) || rest.parse::<u64>().is_ok())
     };
     version
         .split_once(' ')
@@ -383,7 +383,9 @@ mod tests {
             (span(Form::FromThrough, "", "4.0"), undecided(Relation::Finer)),
             (span(Form::FromBefore, "", "4.0"), Membership::Outside),
         ] {
-            assert_eq!(Scheme::Upstream.place("4.0 SP4", &span), expected, "{span:?}");
+            for version in ["4.0 SP4", "4.0 20160726"] {
+                assert_eq!(Scheme::Upstream.place(version, &span), expected, "{version} {span:?}");
+            }
         }
     }
 

@@ -131,7 +131,10 @@ impl Subject {
         let initials =
             words.iter().filter(|word| !is_filler(word)).filter_map(|word| word.chars().next());
         let initials = Some(initials.collect::<String>()).filter(|letters| letters.len() > 1);
-        makers.extend(starts.chain(initials).map(|name| Maker::read(&name)));
+        // `International Business Machines Corporation` consists of words that other names only end in.
+        let acronyms = (3..=words.len().min(4))
+            .map(|end| words[..end].iter().filter_map(|word| word.chars().next()).collect());
+        makers.extend(starts.chain(initials).chain(acronyms).map(|name| Maker::read(&name)));
         let (vendor, name) = (vendor.to_owned(), name.to_owned());
         Some(Self { is_model: kind == "model", vendor, name, makers, parsed: OnceLock::new() })
     }

@@ -137,12 +137,11 @@ fn system(text: &str, source: Source) -> Software {
     let text = &if is_cisco { format!("Cisco {text}") } else { text.to_owned() };
     let found = known::system_in(text);
     let rest = found.map_or(text.as_str(), |(_, rest)| rest);
-    let at = rest
-        .match_indices(' ')
-        .map(|(at, _)| at)
-        .chain([0])
-        .filter(|at| version_at(&rest[*at..]).is_some())
-        .min();
+    // An unknown name may have a number in it, as in `Concentrator 3000 Software 4.1`.
+    let starts = rest.match_indices(' ').map(|(at, _)| at).chain([0]);
+    let is_bare = |version: &str| found.is_none() && !version.contains('.');
+    let at = starts.filter_map(|at| Some((is_bare(version_at(&rest[at..])?), at))).min();
+    let at = at.map(|(_, at)| at);
     let version = at.filter(|at| found.is_some() || *at > 0).and_then(|at| version_at(&rest[at..]));
     // Cisco writes a release after its train: `12.2SE 12.2(55)SE5`.
     let release = version.and_then(|train| {
