@@ -201,10 +201,10 @@ impl Rollups {
     pub(super) fn discard(
         &self,
         disk: &mut Disk,
-        damaged: &Arc<Segment>,
+        damaged: &Segment,
         cause: &io::Error,
     ) -> io::Result<()> {
-        let found = self.stored().segments.iter().position(|one| Arc::ptr_eq(one, damaged));
+        let found = self.stored().segments.iter().position(|one| std::ptr::eq(&**one, damaged));
         let Some(at) = found else { return Ok(()) };
         set_aside(&damaged.path, cause);
         self.change(disk, |stored| {

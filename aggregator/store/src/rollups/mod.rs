@@ -19,6 +19,7 @@ pub mod fuzzing;
 #[allow(missing_docs)]
 mod manifest;
 mod memtable;
+mod merged;
 mod ranges;
 mod rebuild;
 mod record;

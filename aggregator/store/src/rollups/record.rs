@@ -93,8 +93,8 @@ impl<'a> Key<'a> {
         Some(Self { tenant, site, ends, service: fields })
     }
 
-    /// The row of the whole day.
-    pub(super) fn row(&self, site: SiteId, body: &Body<'_>) -> Option<Row> {
+    /// Its row, without times or counts.
+    pub(super) fn empty_row(&self, site: SiteId) -> Option<Row> {
         let mut fields = self.service;
         let optional = |number: u64| number.checked_sub(1).map(|number| number as u16);
         let text = |text: &str| (!text.is_empty()).then(|| Arc::from(text));
@@ -114,9 +114,9 @@ impl<'a> Key<'a> {
             reply: *Reply::ALL.get(fields.varint()? as usize)?,
             protocol: text(fields.name()?),
             peer_name: text(fields.name()?),
-            from: body.day,
-            hours: body.hours,
-            counts: body.total,
+            from: Timestamp::EPOCH,
+            hours: 0,
+            counts: Counts::default(),
         })
     }
 }
@@ -164,8 +164,8 @@ pub(super) struct Body<'a> {
     /// The log index of the latest flow.
     pub(super) index: u64,
     day: Timestamp,
-    hours: u32,
-    total: Counts,
+    pub(super) hours: u32,
+    pub(super) total: Counts,
     cells: Fields<'a>,
 }
 
@@ -175,6 +175,11 @@ impl<'a> Body<'a> {
         let (index, hours, total) =
             (cells.varint()?, cells.varint()? as u32, counts(&mut cells, day)?);
         Some(Self { index, day, hours, total, cells })
+    }
+
+    /// Its log index, without decoding the rest.
+    pub(super) fn index_of(bytes: &[u8]) -> Option<u64> {
+        Fields(bytes).varint()
     }
 
     /// Each cell with its minute of the day.

@@ -9,11 +9,11 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
 
 use super::Rollups;
-use super::record::{Body, Key, subject, take_record};
+use super::merged::{Failure, MERGED_MAX, Merged};
+use super::record::{Body, Key, subject};
 use super::row::{Counts, DAY, Grain, HOUR, Query, Row, Scanned, floor, hour_bit};
 use super::segment::{Segment, is_damage};
 use super::selection::{CHUNK, Selection};
-use crate::fields::Fields;
 
 impl Rollups {
     /// Visits the rows of a query in no order. Blocks. `state` is taken briefly and often, and never held during `visit`.
@@ -78,17 +78,21 @@ impl Rollups {
                 rows.clear();
             }
         };
-        for segment in stored
-            .segments
-            .iter()
-            .filter(|segment| !segment.footer.is_usage && query.overlaps(segment.footer.day, DAY))
-        {
-            let footer = &segment.footer;
+        let mut segments: Vec<&Segment> = stored.segments.iter().map(Arc::as_ref).collect();
+        segments.retain(|one| !one.footer.is_usage && query.overlaps(one.footer.day, DAY));
+        for Segment { footer, .. } in &segments {
             footer
                 .hours
                 .iter()
                 .for_each(|(site, hours)| cover(&mut scanned, query, (site, footer.day, *hours)));
-            if let Err(cause) = read(segment, query, subjects, &mut emit) {
+        }
+        segments.retain(|Segment { footer, .. }| {
+            footer.index > query.changed_after && footer.hours.keys().any(|site| query.admits(site))
+        });
+        segments.sort_by_key(|segment| segment.footer.day);
+        let days = segments.chunk_by(|one, other| one.footer.day == other.footer.day);
+        for parts in days.flat_map(|day| day.chunks(MERGED_MAX)) {
+            if let Err(Failure(segment, cause)) = read(parts, query, subjects, &mut emit) {
                 if is_damage(&cause) {
                     self.discard(&mut *self.disk()?, segment, &cause)?;
                 }
@@ -115,69 +119,69 @@ fn cover(
     }
 }
 
-fn read(
-    segment: &Segment,
+/// Reads segments of one day together, so that a key is decoded, resolved and visited once. Each has a wanted site.
+fn read<'a>(
+    segments: &[&'a Segment],
     query: &Query,
     subjects: Option<&[u32]>,
     emit: &mut dyn FnMut(Row),
-) -> io::Result<()> {
-    let footer = &segment.footer;
-    let sites: Vec<_> =
-        footer.hours.keys().filter(|site| query.admits(site)).map(|(_, site)| site).collect();
-    if sites.is_empty() || footer.index <= query.changed_after {
-        return Ok(());
-    }
-    let mut record = |fields: &mut Fields<'_>| {
-        let (key, body) = take_record(fields)?;
-        let key = Key::read(key)?;
+) -> Result<(), Failure<'a>> {
+    let sites = segments.iter().flat_map(|segment| segment.footer.hours.keys());
+    let mut sites: Vec<_> = sites.filter(|site| query.admits(site)).map(|(_, site)| site).collect();
+    sites.sort_unstable();
+    sites.dedup();
+    let mut merged = Merged::open(segments.iter().copied(), subjects)?;
+    let mut site = 0;
+    while let Some(records) = merged.advance()? {
+        let is_old = |body| Body::index_of(body).is_some_and(|index| index <= query.changed_after);
+        let mut changed = records.bodies().filter(|(_, body)| !is_old(*body)).peekable();
+        if changed.peek().is_none() {
+            continue;
+        }
+        let damaged = || Failure::damaged(records.segment);
+        let key = Key::read(records.key).ok_or_else(damaged)?;
         let has =
             |wanted: &[u32]| key.ends.iter().any(|end| wanted.binary_search(&subject(end)).is_ok());
-        if subjects.is_none_or(has)
-            && key.tenant == query.tenant.as_str()
-            && let Ok(site) = sites.binary_search_by_key(&key.site, |site| site.as_str())
-        {
-            let body = Body::read(body, footer.day)?;
-            if body.index > query.changed_after {
-                split(key.row(sites[site].clone(), &body)?, &body, query, emit);
-            }
+        if !subjects.is_none_or(has) || key.tenant != query.tenant.as_str() {
+            continue;
         }
-        Some(())
-    };
-    let reader = segment.reader()?;
-    let blocks = match subjects {
-        Some(subjects) => reader.blocks_of(subjects)?,
-        None => (0..segment.blocks()).collect(),
-    };
-    for number in blocks {
-        let block = reader.block(number)?;
-        let mut fields = Fields(&block);
-        while !fields.0.is_empty() {
-            record(&mut fields).ok_or_else(|| reader.damaged())?;
+        // Keys are sorted by site, so it is usually that of the key before.
+        if sites[site].as_str() != key.site {
+            let Ok(other) = sites.binary_search_by_key(&key.site, |site| site.as_str()) else {
+                continue;
+            };
+            site = other;
+        }
+        let mut day = key.empty_row(sites[site].clone()).ok_or_else(damaged)?;
+        for (segment, body) in changed {
+            let body =
+                Body::read(body, segment.footer.day).ok_or_else(|| Failure::damaged(segment))?;
+            add(&mut day, &body, query, emit);
+        }
+        if day.counts != Counts::default() {
+            emit(day);
         }
     }
     Ok(())
 }
 
-/// Emits the part of a day's row that is within the span, at the query's grain.
-fn split(mut day: Row, body: &Body<'_>, query: &Query, emit: &mut dyn FnMut(Row)) {
+/// Adds the part of a body that is within the span to a day's row, or emits it at a finer grain.
+fn add(day: &mut Row, body: &Body<'_>, query: &Query, emit: &mut dyn FnMut(Row)) {
     if query.grain == Grain::RemoteAccess && day.remote_tool().is_none() {
         return;
     }
     let cells = body.cells().map(|(_, cell)| cell).filter(|cell| query.includes(cell));
     if query.grain != Grain::Day {
-        return cells
-            .for_each(|counts| emit(Row { hours: hour_bit(counts.first), counts, ..day.clone() }));
-    }
-    if query.since > Some(day.counts.first)
-        || query.until.is_some_and(|until| until <= day.counts.last)
+        cells.for_each(|counts| emit(Row { hours: hour_bit(counts.first), counts, ..day.clone() }));
+    } else if query.since > Some(body.total.first)
+        || query.until.is_some_and(|until| until <= body.total.last)
     {
-        (day.hours, day.counts) = Default::default();
         for cell in cells {
             day.hours |= hour_bit(cell.first);
             day.counts.add(&cell);
         }
-    }
-    if day.counts != Counts::default() {
-        emit(day);
+    } else {
+        day.hours |= body.hours;
+        day.counts.add(&body.total);
     }
 }

@@ -179,6 +179,33 @@ fn each_flow_counts_once_across_flushes_merges_and_crashes() {
 }
 
 #[test]
+fn a_key_in_several_segments_of_a_day_is_one_row() {
+    let (mut node, mut rows) = (Node::new(2), Vec::new());
+    for ports in [[3, 1], [2, 3], [1, 3]] {
+        ports.into_iter().for_each(|port| node.hear(flow(host(1), host(2), port, 5, 10)));
+        node.rollups.flush().unwrap();
+    }
+    let visit = |row: &Row| rows.push((row.port.unwrap(), row.counts.bytes));
+    node.rollups.scan(&Query::all(tenant()), || &node.fleet.state, visit).unwrap();
+    assert_eq!(rows, [(1, 20), (2, 10), (3, 30)]);
+}
+
+#[test]
+fn a_merge_does_not_make_a_cursor_read_earlier_rows_again() {
+    let mut node = Node::new(2);
+    node.rebuild();
+    for _ in 0..9 {
+        let changed_after = node.sums(&Query::all(tenant())).unwrap().1.cursor;
+        node.hear(flow(host(1), host(2), 9, 5, 77));
+        node.rollups.flush().unwrap();
+        while node.rollups.maintain(node.fleet.now, KEEP).unwrap() {}
+        let (sums, _) = node.sums(&Query { changed_after, ..Query::all(tenant()) }).unwrap();
+        assert_eq!(sums.into_values().collect::<Vec<_>>(), [77]);
+    }
+    assert_eq!(node.rollups.stored().segments.len(), 6);
+}
+
+#[test]
 fn an_archive_without_rollups_is_rolled_up() {
     for version in [1, 2] {
         let mut node = Node::started(version);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use wardmesh_common::time::Timestamp;
 
 use super::memtable::Memtable;
+use super::merged::MERGED_MAX;
 use super::row::HOUR;
 use super::segment::{Segment, is_damage};
 use super::usage::USAGE_AGE_MAX;
@@ -18,9 +19,6 @@ const FLUSH_PERIOD: Duration = Duration::from_mins(10);
 
 /// Segments of a day that still receives flows; with more, the smallest are merged.
 const SEGMENTS_PER_DAY: usize = 6;
-
-/// Files open in one merge.
-const MERGED_MAX: usize = 32;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Retention {
@@ -86,7 +84,7 @@ impl Rollups {
         let mut days = all.chunk_by(|one, other| one.footer.period() == other.footer.period());
         let Some(parts) = days.find_map(|day| due(day, now)) else { return Ok(false) };
         disk.reserve(parts.iter().map(|part| part.bytes).sum())?;
-        for part in parts {
+        for part in &parts {
             match part.reader().and_then(|reader| reader.verify()) {
                 Err(cause) if is_damage(&cause) => {
                     return self.discard(&mut disk, part, &cause).map(|()| true);
@@ -94,7 +92,7 @@ impl Rollups {
                 verified => verified?,
             }
         }
-        let merged = writer::merge(&disk.folder, parts)?;
+        let merged = writer::merge(&disk.folder, &parts)?;
         self.change(&mut disk, |stored| {
             stored.segments.retain(|segment| parts.iter().all(|part| part.id != segment.id));
             stored.segments.push(merged);
@@ -104,10 +102,18 @@ impl Rollups {
 }
 
 /// The segments to merge among those of a day, smallest first. A large one waits until the others have grown.
-fn due(day: &[Arc<Segment>], now: Timestamp) -> Option<&[Arc<Segment>]> {
+///
+/// The newest waits too. Readers that follow the changes would otherwise read all of the merged segment again.
+fn due(day: &[Arc<Segment>], now: Timestamp) -> Option<Vec<Arc<Segment>>> {
+    let mut parts = day.to_vec();
     let is_over = day.iter().all(|segment| now.since(segment.footer.received) >= HOUR);
-    let is_small =
-        |at: &usize| is_over || day[*at].bytes <= day[..*at].iter().map(|part| part.bytes).sum();
-    let count = 2 + (2..day.len().min(MERGED_MAX)).take_while(is_small).count();
-    day.get(..count).filter(|_| is_over || day.len() > SEGMENTS_PER_DAY)
+    if !is_over {
+        let newest = (0..day.len()).max_by_key(|at| day[*at].footer.index);
+        parts.remove(newest.filter(|_| day.len() > SEGMENTS_PER_DAY)?);
+    }
+    let is_small = |at: &usize| {
+        is_over || parts[*at].bytes <= parts[..*at].iter().map(|part| part.bytes).sum()
+    };
+    let count = 2 + (2..parts.len().min(MERGED_MAX)).take_while(is_small).count();
+    parts.get(..count).map(<[_]>::to_vec)
 }

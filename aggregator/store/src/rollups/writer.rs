@@ -10,11 +10,12 @@ use siphasher::sip::SipHasher13;
 use wardmesh_common::time::Timestamp;
 
 use super::memtable::Memtable;
-use super::record::{Body, Key, folded, put_body, put_key, put_record, subject, take_record};
+use super::merged::{Failure, Merged};
+use super::record::{Body, Key, folded, put_body, put_key, put_record, subject};
 use super::row::Counts;
-use super::segment::{self, Footer, Reader, Segment};
+use super::segment::{self, Footer, Segment};
 use super::usage::{self, HourOfUse, PERIOD_HOURS};
-use crate::fields::{Fields, seal};
+use crate::fields::seal;
 
 /// A query by device expands whole blocks; at this size that takes a few microseconds.
 const BLOCK_BYTES: usize = 8 * 1024;
@@ -176,67 +177,36 @@ fn write_usage(folder: &Path, table: &Memtable) -> io::Result<Vec<Arc<Segment>>>
     periods.collect()
 }
 
-/// A position among a segment's records.
-struct Cursor<'a> {
-    reader: Reader<'a>,
-    next_block: usize,
-    block: Vec<u8>,
-    offset: usize,
-}
-
-impl Cursor<'_> {
-    fn record(&self) -> Option<(&[u8], &[u8])> {
-        take_record(&mut Fields(&self.block[self.offset..]))
-    }
-
-    fn advance(&mut self) -> io::Result<()> {
-        let mut rest = Fields(&self.block[self.offset..]);
-        take_record(&mut rest);
-        self.offset = self.block.len() - rest.0.len();
-        if rest.0.is_empty() && self.next_block < self.reader.segment.blocks() {
-            (self.block, self.offset) = (self.reader.block(self.next_block)?, 0);
-            self.next_block += 1;
-        }
-        Ok(())
-    }
-}
-
-/// Merges segments of one period, holding one block of each in memory.
+/// Merges segments of one period.
 pub(super) fn merge(folder: &Path, segments: &[Arc<Segment>]) -> io::Result<Arc<Segment>> {
-    let (mut footer, mut cursors) = (Footer::default(), Vec::new());
+    let mut footer = Footer::default();
     for segment in segments {
         (footer.is_usage, footer.day) = segment.footer.period();
         footer.received = footer.received.max(segment.footer.received);
         for (site, hours) in &segment.footer.hours {
             *footer.hours.entry(site.clone()).or_default() |= hours;
         }
-        let mut cursor =
-            Cursor { reader: segment.reader()?, next_block: 0, block: Vec::new(), offset: 0 };
-        cursor.advance()?;
-        cursors.push(cursor);
     }
     let ((is_usage, day), mut writer) = (footer.period(), Writer::create(folder, footer)?);
     let mut hours = [HourOfUse::default(); PERIOD_HOURS as usize];
-    let (mut key, mut cells) = (Vec::new(), Vec::new());
-    while let Some(least) = cursors.iter().filter_map(|cursor| Some(cursor.record()?.0)).min() {
-        least.clone_into(&mut key);
+    let (mut merged, mut cells) =
+        (Merged::open(segments.iter().map(Arc::as_ref), None)?, Vec::new());
+    while let Some(records) = merged.advance()? {
         let mut index = 0;
-        for cursor in &mut cursors {
-            let Some((_, body)) = cursor.record().filter(|(own, _)| *own == key) else { continue };
+        for (segment, body) in records.bodies() {
             if is_usage {
                 usage::read_body(body, |hour, counts| hours[hour as usize].add(counts))
-                    .ok_or_else(|| cursor.reader.damaged())?;
+                    .ok_or_else(|| Failure::damaged(segment))?;
             } else {
-                let body = Body::read(body, day).ok_or_else(|| cursor.reader.damaged())?;
+                let body = Body::read(body, day).ok_or_else(|| Failure::damaged(segment))?;
                 cells.extend(body.cells());
                 index = body.index.max(index);
             }
-            cursor.advance()?;
         }
         if is_usage {
-            writer.push_usage(&key, &mut hours)
+            writer.push_usage(records.key, &mut hours)
         } else {
-            writer.push(&key, index, &mut cells)
+            writer.push(records.key, index, &mut cells)
         }?;
     }
     writer.finish()

@@ -1,0 +1,124 @@
+//! Reads several segments of one period together, in key order, holding one block of each.
+
+use std::cmp::Ordering::{Equal, Greater, Less};
+use std::io;
+use std::ops::Range;
+
+use super::record::take_record;
+use super::segment::{self, Reader, Segment};
+use crate::fields::Fields;
+
+/// Files that are open together.
+pub(super) const MERGED_MAX: usize = 32;
+
+/// An error, and the segment that caused it.
+pub(super) struct Failure<'a>(pub(super) &'a Segment, pub(super) io::Error);
+
+impl<'a> Failure<'a> {
+    pub(super) fn damaged(segment: &'a Segment) -> Self {
+        Self(segment, segment::damaged(&segment.path))
+    }
+}
+
+impl From<Failure<'_>> for io::Error {
+    fn from(failure: Failure<'_>) -> Self {
+        failure.1
+    }
+}
+
+/// A position among a segment's records.
+struct Cursor<'a> {
+    reader: Reader<'a>,
+    blocks: std::vec::IntoIter<usize>,
+    block: Vec<u8>,
+    key: Range<usize>,
+    body: Range<usize>,
+    /// It is at the current key, or before its first.
+    is_current: bool,
+    is_done: bool,
+}
+
+impl<'a> Cursor<'a> {
+    fn key(&self) -> &[u8] {
+        &self.block[self.key.clone()]
+    }
+
+    fn advance(&mut self) -> Result<(), Failure<'a>> {
+        let segment = self.reader.segment;
+        while self.body.end == self.block.len() {
+            let Some(number) = self.blocks.next() else {
+                self.is_done = true;
+                return Ok(());
+            };
+            self.block = self.reader.block(number).map_err(|cause| Failure(segment, cause))?;
+            self.body = 0..0;
+        }
+        let record = take_record(&mut Fields(&self.block[self.body.end..]));
+        let [key, body] =
+            <[_; 2]>::from(record.ok_or_else(|| Failure::damaged(segment))?).map(|part| {
+                let start = part.as_ptr().addr() - self.block.as_ptr().addr();
+                start..start + part.len()
+            });
+        (self.key, self.body) = (key, body);
+        Ok(())
+    }
+}
+
+pub(super) struct Merged<'a>(Vec<Cursor<'a>>);
+
+impl<'a> Merged<'a> {
+    /// With `subjects`, only the blocks that have any of them are read.
+    pub(super) fn open(
+        segments: impl Iterator<Item = &'a Segment>,
+        subjects: Option<&[u32]>,
+    ) -> Result<Self, Failure<'a>> {
+        let open = |segment: &'a Segment| {
+            let reader = segment.reader()?;
+            let blocks = match subjects {
+                Some(subjects) => Vec::from_iter(reader.blocks_of(subjects)?),
+                None => Vec::from_iter(0..segment.blocks()),
+            };
+            let (blocks, (block, key, body)) = (blocks.into_iter(), Default::default());
+            Ok(Cursor { reader, blocks, block, key, body, is_current: true, is_done: false })
+        };
+        let cursors =
+            segments.map(|segment| open(segment).map_err(|cause| Failure(segment, cause)));
+        cursors.collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Moves to the next key.
+    pub(super) fn advance(&mut self) -> Result<Option<Keyed<'a, '_>>, Failure<'a>> {
+        self.0.iter_mut().filter(|cursor| cursor.is_current).try_for_each(Cursor::advance)?;
+        self.0.retain(|cursor| !cursor.is_done);
+        let mut least = 0;
+        for at in 0..self.0.len() {
+            let order = if at == 0 { Equal } else { self.0[at].key().cmp(self.0[least].key()) };
+            if order == Less {
+                self.0[least..at].iter_mut().for_each(|cursor| cursor.is_current = false);
+                least = at;
+            }
+            self.0[at].is_current = order != Greater;
+        }
+        let first = self.0.get(least);
+        Ok(first.map(|first| Keyed {
+            key: first.key(),
+            segment: first.reader.segment,
+            cursors: &self.0,
+        }))
+    }
+}
+
+/// The records with one key.
+pub(super) struct Keyed<'a, 'b> {
+    pub(super) key: &'b [u8],
+    /// One of the segments that have it.
+    pub(super) segment: &'a Segment,
+    cursors: &'b [Cursor<'a>],
+}
+
+impl<'a, 'b> Keyed<'a, 'b> {
+    pub(super) fn bodies(&self) -> impl Iterator<Item = (&'a Segment, &'b [u8])> {
+        let current = self.cursors.iter().filter(|cursor| cursor.is_current);
+        current.map(|cursor| (cursor.reader.segment, &cursor.block[cursor.body.clone()]))
+    }
+}
