@@ -1,6 +1,6 @@
 //! The few traits of a device that the rules depend on.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Deref;
 use std::time::Duration;
@@ -18,6 +18,9 @@ use super::Sources;
 /// How long a device is not looked up again, and how long a new one may wait for its class.
 const KEPT: Duration = Duration::from_hours(1);
 const YOUNG: Duration = Duration::from_mins(10);
+
+/// Devices that are read while the state is held.
+const STEP: usize = 1_024;
 
 pub(super) fn hash(value: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
@@ -69,10 +72,14 @@ impl Host {
     }
 }
 
+fn is_young(device: &Device, now: Timestamp) -> bool {
+    now.since(device.known_at) < YOUNG && device.value(Field::Class).is_none()
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Hosts {
     /// Rows come sorted by site, so one site's hosts stay in the processor's cache.
-    known: BTreeMap<SiteId, HashMap<DeviceId, Host>>,
+    known: HashMap<SiteId, HashMap<DeviceId, Host>>,
     /// New hosts without a class, which are looked up again in each round.
     young: Vec<(SiteId, DeviceId)>,
     since: Timestamp,
@@ -86,6 +93,21 @@ impl Hosts {
         }
         for (site, id) in self.young.drain(..) {
             self.known.get_mut(&site).and_then(|hosts| hosts.remove(&id));
+        }
+    }
+
+    /// Reads all devices in their stored order, which is faster than a lookup for each.
+    pub(super) fn load<S: Deref<Target = State>>(&mut self, sources: &Sources<'_, impl Fn() -> S>) {
+        let (mut next, now) = (Some(None), (sources.state)().at());
+        while let Some(after) = next {
+            let (devices, last) = (sources.state)().shared_devices(sources.tenant, after, STEP);
+            next = last.map(Some);
+            for device in devices.iter().filter(|device| !is_young(device, now)) {
+                let host = Host::of(device);
+                for presence in &device.sites {
+                    self.known.entry(presence.site.clone()).or_default().insert(host.id, host);
+                }
+            }
         }
     }
 
@@ -105,8 +127,7 @@ impl Hosts {
             known.get(&id).copied().or_else(|| {
                 let state = (sources.state)();
                 let device = state.shown(state.device(sources.tenant, id)?)?;
-                if device.value(Field::Class).is_none() && state.at().since(device.known_at) < YOUNG
-                {
+                if is_young(&device, state.at()) {
                     self.young.push((site.clone(), id));
                 }
                 Some(*known.entry(id).or_insert(Host::of(&device)))

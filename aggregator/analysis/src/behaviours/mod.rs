@@ -178,6 +178,7 @@ impl Fleet {
             }
             None => {
                 self.started = now;
+                self.hosts.load(sources);
                 let extent =
                     sources.scan(&Query { changed_after: u64::MAX, ..sources.query() }, |_| {})?;
                 let mut by_day = BTreeMap::<_, Vec<_>>::new();
