@@ -10,6 +10,7 @@ use wardmesh_benches::events::event_of;
 use wardmesh_benches::offline::ingest;
 use wardmesh_benches::process::{Usage, forget_peak};
 use wardmesh_benches::report::{Report, Target};
+use wardmesh_benches::stopwatch::Stopwatch;
 use wardmesh_common::event::{Event, Peer, Service};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::map::HashKey;
@@ -28,43 +29,55 @@ const ROUNDS: u64 = 80;
 /// Each device has a flow in one of this many rounds: every six minutes.
 const TURN: u64 = 8;
 
-/// New leaders whose time is averaged.
-const STARTS: u32 = 3;
+/// A node writes its rollups every ten minutes, whatever the size of the fleet.
+const ROUNDS_PER_FLUSH: u64 = 13;
+
+/// New leaders of each fleet.
+const STARTS: usize = 5;
 
 /// The kinds of [`event_of`].
 const SIGHTING: u64 = 0;
 const FLOW: u64 = 3;
 
-struct Costs {
+/// A fleet, and the CPU time that the measured hour has taken so far.
+struct Fleet {
+    devices: u64,
+    offline: Offline,
     ingest: f64,
     rounds: f64,
-    from_cold: f64,
-    mib: f64,
+    _folder: tempfile::TempDir,
 }
 
+/// The two fleets take turns, so that a change in the machine's speed affects both.
 fn main() -> ExitCode {
     cluster::main(|| {
         let devices = option("--devices", 300_000)?.max(10_000);
-        let (small, large) = (measure(devices / 10)?, measure(devices)?);
-        let mut report = Report::new("behaviours");
-        report.target(
-            format!("a new leader evaluates {devices} devices"),
-            large.from_cold,
-            "s",
-            Target::AtMost(60.0),
-        );
-        report.target("its additional memory", large.mib, "MiB", Target::AtMost(300.0));
-        report.target(
-            "against a tenth of the fleet",
-            large.from_cold / small.from_cold,
-            "x",
-            Target::AtMost(12.0),
-        );
+        let (mut small, mut large) = (Fleet::learn(devices / 10)?, Fleet::learn(devices)?);
+        (0..ROUNDS).try_for_each(|round| small.follow(round).and_then(|()| large.follow(round)))?;
+        small.verify()?;
+        large.verify()?;
+        // Measured before the flush, whose freed memory would hide the growth.
+        forget_peak();
+        let before = usage()?.resident_bytes;
+        large.start()?;
+        let mib = usage()?.peak_bytes.saturating_sub(before) as f64 / 1_048_576.0;
+        // A new leader reads files.
+        small.offline.flush_rollups()?;
+        large.offline.flush_rollups()?;
+        let pairs = (0..STARTS).map(|_| anyhow::Ok((large.start()?, small.start()?)));
+        let mut pairs = pairs.collect::<anyhow::Result<Vec<_>>>()?;
+        pairs.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
+        let (from_cold, of_tenth) = pairs[STARTS / 2];
+        let (mut report, scaling) = (Report::new("behaviours"), Target::AtMost(12.0));
+        let what = format!("a new leader evaluates {devices} devices");
+        report.target(what, from_cold, "s", Target::AtMost(60.0));
+        report.target("its additional memory", mib, "MiB", Target::AtMost(300.0));
+        report.target("against a tenth of the fleet", from_cold / of_tenth, "x", scaling);
         report.figure("CPU time to apply the hour's events", large.ingest, "s");
         report.figure("CPU time of a running leader's rounds in that hour", large.rounds, "s");
-        report.figure("against a tenth of the fleet", large.rounds / small.rounds, "x");
-        report.summary("from_cold_s", large.from_cold);
-        report.summary("memory_mib", large.mib);
+        report.target("against a tenth of the fleet", large.rounds / small.rounds, "x", scaling);
+        report.summary("from_cold_s", from_cold);
+        report.summary("memory_mib", mib);
         report.summary("verified", true);
         Ok(report.print()?)
     })
@@ -114,9 +127,9 @@ fn usage() -> anyhow::Result<Usage> {
 }
 
 fn seconds(work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
-    let before = usage()?.cpu_seconds;
+    let watch = Stopwatch::start();
     work()?;
-    Ok(usage()?.cpu_seconds - before)
+    Ok(watch.elapsed().as_secs_f64())
 }
 
 fn deliver(
@@ -127,43 +140,43 @@ fn deliver(
 ) -> anyhow::Result<()> {
     let at = hour.plus(PAUSE * round as u32);
     offline.advance(at.plus(PAUSE));
+    if round.is_multiple_of(ROUNDS_PER_FLUSH) {
+        offline.flush_rollups()?;
+    }
     (0..devices).step_by(PER_SITE as usize).try_for_each(|first| {
         let sensor = offline.sensor(&format!("site-{}", first / PER_SITE).parse()?)?;
         ingest(offline, sensor, events(first..devices.min(first + PER_SITE), round, at, is_attack))
     })
 }
 
-/// One hour is the baseline, and another, nine days later, is measured.
-fn measure(devices: u64) -> anyhow::Result<Costs> {
-    let (folder, hour) = (tempfile::tempdir()?, START.plus(Duration::from_hours(9 * 24)));
-    let mut offline = Offline::on_disk(HashKey([7; 16]), START, folder.path())?;
-    (0..ROUNDS).try_for_each(|round| deliver(&mut offline, devices, (START, round), false))?;
-    let (mut ingest, mut rounds) = (0.0, 0.0);
-    for round in 0..ROUNDS {
-        ingest += seconds(|| deliver(&mut offline, devices, (hour, round), true))?;
-        rounds += seconds(|| Ok(offline.follow_behaviours()?))?;
+impl Fleet {
+    /// One hour is the baseline.
+    fn learn(devices: u64) -> anyhow::Result<Self> {
+        let folder = tempfile::tempdir()?;
+        let mut offline = Offline::on_disk(HashKey([7; 16]), START, folder.path())?;
+        (0..ROUNDS).try_for_each(|round| deliver(&mut offline, devices, (START, round), false))?;
+        Ok(Self { devices, offline, ingest: 0.0, rounds: 0.0, _folder: folder })
     }
-    let count = |offline: &Offline| {
-        offline
-            .state()
-            .findings(&TenantId::default_tenant(), None)
-            .filter(|one| one.rule == "remote-administration")
-            .count() as u64
-    };
-    let found = count(&offline);
-    // Measured before the flush, whose freed memory would hide the growth.
-    forget_peak();
-    let before = usage()?.resident_bytes;
-    offline.check_behaviours()?;
-    let mib = usage()?.peak_bytes.saturating_sub(before) as f64 / 1_048_576.0;
-    // A new leader reads files. Without this, the smaller fleet would be read from memory.
-    offline.flush_rollups()?;
-    let from_cold = seconds(|| (0..STARTS).try_for_each(|_| Ok(offline.check_behaviours()?)))?
-        / f64::from(STARTS);
-    ensure!(
-        [found, count(&offline)] == [devices / 1_000; 2],
-        "{found}, then {} findings for {devices} devices",
-        count(&offline)
-    );
-    Ok(Costs { ingest, rounds, from_cold, mib })
+
+    /// A round of the measured hour, nine days later.
+    fn follow(&mut self, round: u64) -> anyhow::Result<()> {
+        let (offline, hour) = (&mut self.offline, START.plus(Duration::from_hours(9 * 24)));
+        self.ingest += seconds(|| deliver(offline, self.devices, (hour, round), true))?;
+        self.rounds += seconds(|| Ok(offline.follow_behaviours()?))?;
+        Ok(())
+    }
+
+    /// The CPU time of a new leader, which must raise no finding again.
+    fn start(&mut self) -> anyhow::Result<f64> {
+        let time = seconds(|| Ok(self.offline.check_behaviours()?))?;
+        self.verify().map(|()| time)
+    }
+
+    fn verify(&self) -> anyhow::Result<()> {
+        let (state, tenant) = (self.offline.state(), TenantId::default_tenant());
+        let all = state.findings(&tenant, None);
+        let found = all.filter(|one| one.rule == "remote-administration").count() as u64;
+        ensure!(found == self.devices / 1_000, "{found} findings for {} devices", self.devices);
+        Ok(())
+    }
 }
