@@ -102,7 +102,6 @@ SAME = {
     "vmware:ariaoperations": "vmware:cloudfoundationoperations vmware:vcfoperations",
     "vmware:enhancedauthenticationplugin": "vmware:enhancedauthenticationplugineap",
     "vmware:vcenterserver": "vmware:virtualcenter",
-    # The second set of records.
     "arubanetworks:arubamobilitycontroller": "arubanetworks:arubamobilitycontrollers",
     "broadcom:antivirusfortheenterprise": "ca:antivirusfortheenterprise",
     "broadcom:brightstorarcservebackup": "ca:brightstorarcservebackup",
@@ -234,7 +233,6 @@ RELATED = (
     ("vmware:gsxserver", "vmware:server"),
     ("vmware:identitymanager", "vmware:oneaccess"),
     ("vmware:openvmtools", "vmware:tools"),
-    # The second set of records.
     ("apc:networkmanagementcard", "apc:(ap9606|switchedrackpdu)"),
     ("arubanetworks:arubaos", "arubanetworks:arubamobilitycontroller"),
     ("arubanetworks:2530", "arubanetworks:2530.+"),
