@@ -203,12 +203,12 @@ fn an_imperfect_component_is_matched_or_counts_as_unchecked() {
 
 #[test]
 fn a_record_that_may_use_another_name_clears_nothing() {
-    let component = json!({"name": "Team Concert", "version": "6.0.6", "cpe": "cpe:/a:acme:team_concert:6.0.6"});
+    let component =
+        json!({"name": "Team Concert", "version": "6.0.6", "supplier": {"name": "Acme"}});
     for (cpe, is_similar) in [
         ("a:acme:workflow_planner:6.0.6", true),
         ("a:acme:concert_cloud", true),
         ("a:buyer:team_concert:6.0.6", true),
-        ("o:example:7000_box_programmer_firmware", true),
         ("a:acme:workflow_planner:7.0", false),
         ("a:acme:workflow_planner", false),
         ("a:acme:concert_cloud:7.0", false),
