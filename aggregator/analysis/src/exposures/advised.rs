@@ -131,9 +131,13 @@ impl Advised {
     /// Whether it has an ID, as stored, as published, or as that of one of its records.
     #[doc(hidden)]
     pub fn has_id(&self, id: &str) -> bool {
+        self.ids().any(|own| own.eq_ignore_ascii_case(id.trim()))
+    }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = &String> {
         let records = self.rows.iter().map(|row| &row.record.id);
-        let mut ids = [&self.notice.id, &self.details.tracking_id].into_iter().chain(records);
-        ids.any(|own| !own.is_empty() && own.eq_ignore_ascii_case(id.trim()))
+        let ids = [&self.notice.id, &self.details.tracking_id].into_iter().chain(records);
+        ids.filter(|id| !id.is_empty())
     }
 
     /// Whether NVD or the CVE List has rejected it, or every record of it is withdrawn.

@@ -47,6 +47,8 @@ pub struct Catalogue {
     #[doc(hidden)]
     pub imports: Imports,
     index: OnceLock<Index>,
+    /// Every ID and CVE in lower case with its advisory's position, sorted.
+    ids: OnceLock<Vec<(Box<str>, u32)>>,
     /// The components of each SBOM.
     listed: Vec<OnceLock<Vec<Arc<Software>>>>,
     /// By a device's signature, and by the software that follows from it.
@@ -90,7 +92,7 @@ impl Catalogue {
             advised.rate(&exploited, |cve| published.likelihood(tenant, cve));
         }
         let vendors = vendors::group(&knowledge, &advisories, &sboms, &recalls);
-        let (components, index, signatures, assessments, parts) = Default::default();
+        let (components, index, ids, signatures, assessments, parts) = Default::default();
         Self {
             listed: sboms.iter().map(|_| OnceLock::new()).collect(),
             lexicon: Lexicon::of(&knowledge, ""),
@@ -102,6 +104,7 @@ impl Catalogue {
             vendors,
             components,
             index,
+            ids,
             signatures,
             assessments,
             parts,
@@ -124,10 +127,20 @@ impl Catalogue {
     /// The positions of the advisories with an ID or a CVE, ignoring case.
     #[doc(hidden)]
     pub fn select(&self, id: &str) -> Vec<u32> {
-        let has = |one: &Advised| {
-            one.has_id(id) || one.notice.cves.iter().any(|cve| cve.eq_ignore_ascii_case(id.trim()))
-        };
-        (0..).zip(&self.advisories).filter(|(_, one)| has(one)).map(|(at, _)| at).collect()
+        let (all, id) = (self.ids.get_or_init(|| self.sorted_ids()), id.trim().to_ascii_lowercase());
+        let from = &all[all.partition_point(|(own, _)| **own < *id)..];
+        from.iter().take_while(|(own, _)| **own == *id).map(|(_, at)| *at).collect()
+    }
+
+    fn sorted_ids(&self) -> Vec<(Box<str>, u32)> {
+        let each = (0..).zip(&self.advisories).flat_map(|(at, one)| {
+            let ids: BTreeSet<_> =
+                one.ids().chain(&one.notice.cves).map(|id| id.to_ascii_lowercase()).collect();
+            ids.into_iter().map(move |id| (id.into(), at))
+        });
+        let mut all: Vec<_> = each.collect();
+        all.sort_unstable();
+        all
     }
 
     /// The advisories that have every word of a query as a CVE, or in their ID, title or products.
