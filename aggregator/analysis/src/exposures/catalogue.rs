@@ -127,7 +127,8 @@ impl Catalogue {
     /// The positions of the advisories with an ID or a CVE, ignoring case.
     #[doc(hidden)]
     pub fn select(&self, id: &str) -> Vec<u32> {
-        let (all, id) = (self.ids.get_or_init(|| self.sorted_ids()), id.trim().to_ascii_lowercase());
+        let (all, id) =
+            (self.ids.get_or_init(|| self.sorted_ids()), id.trim().to_ascii_lowercase());
         let from = &all[all.partition_point(|(own, _)| **own < *id)..];
         from.iter().take_while(|(own, _)| **own == *id).map(|(_, at)| *at).collect()
     }
@@ -295,13 +296,17 @@ impl WatchList {
 
 /// Caches each tenant's catalogue until its inputs change.
 #[derive(Debug, Default)]
-pub struct Catalogues(Mutex<HashMap<TenantId, (u64, Arc<Catalogue>)>>);
+pub struct Catalogues {
+    cached: Mutex<HashMap<TenantId, (u64, Arc<Catalogue>)>>,
+    /// Held while one is prepared. A second copy would replace the first, and invalidate every index built on it.
+    preparing: Mutex<()>,
+}
 
 impl Catalogues {
     /// The cached catalogue of a tenant, if it is current.
     #[must_use]
     pub fn ready(&self, state: &State, tenant: &TenantId) -> Option<Arc<Catalogue>> {
-        let (print, read) = (state.published_print(), self.0.lock());
+        let (print, read) = (state.published_print(), self.cached.lock());
         let (known, catalogue) = read.get(tenant)?;
         (*known == print).then(|| Arc::clone(catalogue))
     }
@@ -311,14 +316,16 @@ impl Catalogues {
         self.prepare(published, tenant, Knowledge::built_in())
     }
 
-    /// The tenant's current catalogue. Releases `state` before any slow work.
+    /// The tenant's current catalogue. `state` locks the state, which is released before any slow work.
     #[doc(hidden)]
-    pub fn current(
+    pub fn current<Locked: Deref<Target = State>>(
         &self,
-        state: impl Deref<Target = State>,
+        state: impl FnOnce() -> Locked,
         library: &Library,
         tenant: &TenantId,
     ) -> Arc<Catalogue> {
+        let _preparing = self.preparing.lock();
+        let state = state();
         if let Some(catalogue) = self.ready(&state, tenant) {
             return catalogue;
         }
@@ -334,7 +341,7 @@ impl Catalogues {
         knowledge: Knowledge,
     ) -> Arc<Catalogue> {
         let catalogue = Arc::new(Catalogue::new(published, tenant, knowledge));
-        self.0.lock().insert(tenant.clone(), (published.print(), Arc::clone(&catalogue)));
+        self.cached.lock().insert(tenant.clone(), (published.print(), Arc::clone(&catalogue)));
         catalogue
     }
 }

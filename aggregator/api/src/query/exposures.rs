@@ -32,7 +32,7 @@ impl Api {
             return Ok(catalogue);
         }
         let (api, tenant) = (self.clone(), tenant.clone());
-        aside(move || api.catalogues.current(Locked(api.backend.state()), &api.library, &tenant))
+        aside(move || api.catalogues.current(|| Locked(api.backend.state()), &api.library, &tenant))
             .await
     }
 

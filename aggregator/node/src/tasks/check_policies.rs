@@ -112,7 +112,7 @@ impl PolicyMonitor {
                 continue;
             }
             // Only a deployed patch needs the advisories compiled.
-            let catalogue = LazyCell::new(|| self.catalogues.current(state(), library, tenant));
+            let catalogue = LazyCell::new(|| self.catalogues.current(&state, library, tenant));
             let treatments = state().treatments();
             let matcher = LazyCell::new(|| Matcher::new(&catalogue, &treatments));
             let is_exposed =

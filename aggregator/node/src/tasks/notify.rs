@@ -165,7 +165,7 @@ impl LeaderTask for AnnounceExposures {
                 (Arc::clone(replica), Arc::clone(&self.catalogues), tenant.clone());
             let current = self.current.clone();
             let assessment = spawn_blocking(move || {
-                let catalogue = catalogues.current(replica.state(), replica.library(), &whose);
+                let catalogue = catalogues.current(|| replica.state(), replica.library(), &whose);
                 let began = Instant::now();
                 (
                     exposures::differences(|| replica.state(), &catalogue, &whose, &current),
