@@ -19,10 +19,14 @@ use wardmesh_common::time::Timestamp;
 pub use wardmesh_domain::state::records::{CveRecord, Origin};
 use wardmesh_domain::state::records::{Form, Product, Span};
 
+use crate::files::json_text;
 use crate::recalls::abridged;
 
 /// Characters that are kept of a description.
 const SUMMARY_MAX: usize = 500;
+
+/// A smaller record cannot exceed the limits on JSON values, so it is not scanned for them.
+const SCANNED_FROM_BYTES: usize = 1 << 20;
 
 /// The members that tell the formats apart, in the forms that records of any of them may have.
 #[derive(Deserialize)]
@@ -60,14 +64,17 @@ impl Layout {
 
 /// Reads one record. Without a `layout`, its members decide.
 pub fn read(json: &str, layout: Option<Layout>) -> Result<CveRecord, String> {
+    if json.len() > SCANNED_FROM_BYTES {
+        json_text(json.as_bytes()).map_err(|cause| cause.to_string())?;
+    }
     let layout = layout.or_else(|| Layout::of(json));
     let record = match layout.ok_or("not a record of NVD, the CVE List or OSV")? {
         Layout::NvdItem => serde_json::from_str(json).map(|item: nvd::Item| item.cve.record()),
         Layout::NvdBare => serde_json::from_str(json).map(nvd::Cve::record),
         Layout::CveList => serde_json::from_str(json).map(cve_list::Document::record),
-        Layout::Osv => serde_json::from_str(json).map(osv::Document::record),
+        Layout::Osv => serde_json::from_str(json).map(|one: osv::Document| Ok(one.record())),
     };
-    let mut record = record.map_err(|cause| format!("{:.200}", cause.to_string()))?;
+    let mut record = record.map_err(|cause| format!("{:.200}", cause.to_string()))??;
     if record.origin != Origin::Osv && wardmesh_common::advisory::cve(&record.id).is_none() {
         return Err(format!("'{:.40}' is not a CVE ID", record.id));
     }

@@ -13,6 +13,9 @@ use crate::advisories::words::is_among;
 /// Words that stand for no vendor, product or bound.
 const PLACEHOLDERS: &str = " - n/a na unspecified unknown none";
 
+/// The memory for the versions of one record. Each name of a product gets a copy of its versions.
+const SPANS_BYTES_MAX: usize = 64 << 20;
+
 /// The hosts of package registries, and their package URL types.
 const REGISTRIES: [(&str, &str); 8] = [
     ("maven", "maven"),
@@ -106,7 +109,7 @@ struct Change {
 }
 
 impl Document {
-    pub(super) fn record(self) -> CveRecord {
+    pub(super) fn record(self) -> Result<CveRecord, String> {
         let (metadata, Containers { cna, adp }) = (self.cve_metadata, &self.containers);
         let all = || [cna].into_iter().chain(adp);
         let scores = all()
@@ -116,9 +119,9 @@ impl Document {
         let applicability = all().flat_map(|one| &one.cpe_applicability);
         let mut configurations: Vec<_> =
             applicability.flat_map(Applicability::configurations).collect();
-        configurations.push(configuration(all().flat_map(|one| &one.affected)));
+        configurations.push(configuration(all().flat_map(|one| &one.affected))?);
         let id = metadata.cve_id.trim().to_ascii_uppercase();
-        CveRecord {
+        Ok(CveRecord {
             cves: vec![id.clone()],
             id,
             origin: Origin::CveList,
@@ -128,16 +131,27 @@ impl Document {
             summary: summary(&cna.descriptions),
             cvss: scores.min_by_key(|(rank, _)| *rank).map(|(_, score)| score),
             configurations,
-        }
+        })
     }
 }
 
 /// The products of some lists that have an affected version.
-pub(super) fn configuration<'a>(lists: impl Iterator<Item = &'a Affected>) -> Configuration {
-    let mut products = Vec::new();
+pub(super) fn configuration<'a>(
+    lists: impl Iterator<Item = &'a Affected>,
+) -> Result<Configuration, String> {
+    let (mut products, mut bytes) = (Vec::new(), 0);
     for affected in lists {
         let Some(spans) = affected.spans() else { continue };
+        let size: usize =
+            spans.iter().map(|one| size_of::<Span>() + one.from.len() + one.to.len()).sum();
         for key in affected.keys() {
+            bytes += size;
+            if bytes > SPANS_BYTES_MAX {
+                return Err(format!(
+                    "its versions exceed the limit of {} MiB",
+                    SPANS_BYTES_MAX >> 20
+                ));
+            }
             let (kind, scope, spans) = (ProductKind::Unstated, "".into(), spans.clone());
             merge(&mut products, Product { key: key.into(), kind, scope, spans });
         }
@@ -145,7 +159,7 @@ pub(super) fn configuration<'a>(lists: impl Iterator<Item = &'a Affected>) -> Co
     for product in products.iter_mut().filter(|one| one.spans.is_empty()) {
         product.spans.push(span(Form::Text, "Git commits", ""));
     }
-    Configuration { products, platforms: Vec::new() }
+    Ok(Configuration { products, platforms: Vec::new() })
 }
 
 fn stated(text: Option<&String>) -> Option<&str> {

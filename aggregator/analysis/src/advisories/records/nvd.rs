@@ -101,7 +101,7 @@ struct CpeMatch {
 }
 
 impl Cve {
-    pub(super) fn record(self) -> CveRecord {
+    pub(super) fn record(self) -> Result<CveRecord, String> {
         let Metrics { cvss_metric_v31, cvss_metric_v30, cvss_metric_v40, cvss_metric_v2 } =
             &self.metrics;
         let versions = [cvss_metric_v31, cvss_metric_v30, cvss_metric_v40, cvss_metric_v2];
@@ -118,9 +118,9 @@ impl Cve {
         let mut configurations: Vec<_> =
             self.configurations.iter().flat_map(Applicability::configurations).collect();
         let stated = self.affected.iter().flat_map(|one| &one.affected_data);
-        configurations.push(cve_list::configuration(stated));
+        configurations.push(cve_list::configuration(stated)?);
         let id = self.id.trim().to_ascii_uppercase();
-        CveRecord {
+        Ok(CveRecord {
             cves: vec![id.clone()],
             id,
             origin: Origin::Nvd,
@@ -130,7 +130,7 @@ impl Cve {
             summary: summary(&self.descriptions),
             cvss,
             configurations,
-        }
+        })
     }
 }
 

@@ -137,3 +137,22 @@ fn of_several_scores_the_highest_counts() {
     let json = json!({"cve": {"id": "CVE-2099-0001", "metrics": metrics}}).to_string();
     assert_eq!(read(&json, None).unwrap().cvss, Some((100, "Secondary".to_owned())));
 }
+
+#[test]
+fn a_record_that_would_expand_in_memory_is_refused() {
+    let cpes = Vec::from_iter((0..200).map(|at| format!("cpe:2.3:a:acme:p{at}:*:*:*:*:*:*:*:*")));
+    let versions = [json!({"version": "1".repeat(500_000), "status": "affected"})];
+    let copied = json!({"cpes": cpes, "versions": versions}).to_string();
+    for (affected, expected) in [
+        ("{},".repeat(600_000) + "{}", "600000 objects and arrays"),
+        (copied, "versions exceed the limit of 64 MiB"),
+    ] {
+        for layout in [
+            r#"{"cveMetadata": {"cveId": "CVE-2099-0001"}, "containers": {"cna": {"affected": [@]}}}"#,
+            r#"{"cve": {"id": "CVE-2099-0001", "affected": [{"affectedData": [@]}]}}"#,
+        ] {
+            let cause = read(&layout.replace('@', &affected), None).map(drop).unwrap_err();
+            assert!(cause.contains(expected), "{cause}");
+        }
+    }
+}
