@@ -47,7 +47,7 @@ fn records(bytes: &[u8]) -> bool {
         }
         Ok::<_, ()>(())
     };
-    let walked = Walker { budget: (1 << 20).into(), spool: spool_in_memory, visit: &mut visit }
+    let walked = Walker { budget: &(1 << 20).into(), spool: spool_in_memory, visit: &mut visit }
         .walk(&mut &*bytes);
     walked.is_ok() && is_read
 }

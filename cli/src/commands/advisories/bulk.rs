@@ -53,7 +53,7 @@ pub(super) fn walk(
     from: &mut dyn Read,
     visit: &mut dyn FnMut(Item<'_>) -> Result<(), Failure>,
 ) -> Result<Result<(), String>, Failure> {
-    match (Walker { budget: UNPACKED_BYTES_MAX.into(), spool, visit }).walk(from) {
+    match (Walker { budget: &UNPACKED_BYTES_MAX.into(), spool, visit }).walk(from) {
         Ok(()) => Ok(Ok(())),
         Err(WalkError::Invalid(cause) | WalkError::Unreadable(cause)) => Ok(Err(cause)),
         Err(WalkError::Stopped(failure)) => Err(failure),

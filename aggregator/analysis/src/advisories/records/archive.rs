@@ -54,8 +54,8 @@ pub trait Seekable: Read + Seek {}
 impl<T: Read + Seek> Seekable for T {}
 
 pub struct Walker<'a, E> {
-    /// The unpacked bytes that may still be read.
-    pub budget: Cell<u64>,
+    /// The bytes that may still be unpacked, in all layers together.
+    pub budget: &'a Cell<u64>,
     /// Copies a zip archive to a place where it can be read from its end.
     pub spool: fn(&mut dyn Read) -> io::Result<Box<dyn Seekable>>,
     pub visit: &'a mut dyn FnMut(Item<'_>) -> Result<(), E>,
@@ -84,11 +84,11 @@ pub fn is_bulk(
         return true;
     }
     let mut first = |item: Item<'_>| Err(!matches!(item, Item::Document { name: "", .. }));
-    match (Walker { budget: (2 * FILE_BYTES_MAX as u64).into(), spool, visit: &mut first })
-        .walk(&mut head.as_slice().chain(from))
-    {
+    let budget = &Cell::new(2 * FILE_BYTES_MAX as u64);
+    match (Walker { budget, spool, visit: &mut first }).walk(&mut head.as_slice().chain(from)) {
         Err(WalkError::Stopped(is_bulk)) => is_bulk,
-        Err(WalkError::Invalid(_)) => false,
+        // A single document reaches its own limit first.
+        Err(WalkError::Invalid(_)) => budget.get() == 0,
         Err(WalkError::Unreadable(_)) | Ok(()) => true,
     }
 }
@@ -103,9 +103,9 @@ impl<R: Read> Read for Limited<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.inner.read(buffer)?;
         let left = self.left.get().checked_sub(count as u64);
-        self.left
-            .set(left.ok_or_else(|| io::Error::other("the unpacked content exceeds the limit"))?);
-        Ok(count)
+        self.left.set(left.unwrap_or(0));
+        left.map(|_| count)
+            .ok_or_else(|| io::Error::other("the unpacked content exceeds the limit"))
     }
 }
 
@@ -128,7 +128,8 @@ impl<E> Walker<'_, E> {
         let mut all = head.as_slice().chain(from);
         match head.as_slice() {
             [0x1f, 0x8b, ..] => {
-                self.unpack(&mut MultiGzDecoder::new(BufReader::new(all)), name, depth + 1)
+                let inner = MultiGzDecoder::new(BufReader::new(all));
+                self.unpack(&mut Limited { inner, left: self.budget }, name, depth + 1)
             }
             [b'P', b'K', 3, 4, ..] => {
                 let mut archive = zip::ZipArchive::new((self.spool)(&mut all)?)?;
@@ -139,9 +140,9 @@ impl<E> Walker<'_, E> {
                     return self.document(&mut file, name);
                 }
                 for at in 0..archive.len() {
-                    let mut member = archive.by_index(at)?;
+                    let member = archive.by_index(at)?;
                     let name = member.name().map(|name| name.to_string()).unwrap_or_default();
-                    self.member(&mut member, &name, depth)?;
+                    self.member(&mut Limited { inner: member, left: self.budget }, &name, depth)?;
                 }
                 Ok(())
             }
@@ -182,9 +183,8 @@ impl<E> Walker<'_, E> {
     }
 
     fn document(&mut self, from: &mut dyn Read, name: &str) -> Result<(), WalkError<E>> {
-        let mut from = Limited { inner: from, left: &self.budget };
         let mut bytes = Vec::new();
-        (&mut from).take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
+        from.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
         if bytes.len() > FILE_BYTES_MAX {
             return match starts_feed(&bytes[..1 << 16]) {
                 true => List::walk(&mut Cursor::new(bytes).chain(from), self.visit),

@@ -54,7 +54,8 @@ fn sweep(bytes: &[u8]) -> Result<Sweep, String> {
         sweep.take(&item, |_| false);
         Ok(())
     };
-    let mut walker = Walker { budget: 100_000.into(), spool: spool_in_memory, visit: &mut visit };
+    let budget = 100_000.into();
+    let mut walker = Walker { budget: &budget, spool: spool_in_memory, visit: &mut visit };
     match walker.walk(&mut &*bytes) {
         Ok(()) | Err(WalkError::Stopped(())) => Ok(sweep),
         Err(WalkError::Invalid(cause) | WalkError::Unreadable(cause)) => Err(cause),
@@ -121,6 +122,7 @@ fn limits_and_unsupported_files_are_named() {
     let cases = [
         (deep, "nested archives"),
         (gzip(&[b' '; 200_000]), "exceeds the limit"),
+        (gzip(&tar("skipped.txt", &vec![0; 200_000])), "exceeds the limit"),
         (b"\xfd7zXZ\0".to_vec(), "xz is not supported"),
         (br#"{"CVE_data_type": "CVE", "CVE_Items": []}"#.to_vec(), "1.1 feeds are retired"),
     ];

@@ -150,7 +150,7 @@ fn sweep(
         keep(record, &mut sweep)
     };
     let walked =
-        Walker { budget: UNPACKED_BYTES_MAX.into(), spool: spool_in_memory, visit: &mut visit }
+        Walker { budget: &UNPACKED_BYTES_MAX.into(), spool: spool_in_memory, visit: &mut visit }
             .walk(&mut &*bytes);
     walked.map_err(|cause| match cause {
         WalkError::Invalid(cause) | WalkError::Unreadable(cause) => {
