@@ -94,6 +94,11 @@ pub(super) fn read_3(document: &Value, sbom: &mut Sbom) -> Result<(), String> {
     sbom.format = "SPDX 3".to_owned();
     let (graph, id) =
         (items(document, "@graph"), |element: &Value| text(element, &["/spdxId", "/@id"]));
+    if graph.iter().any(|element| items(element, "externalIdentifier").len() > REFERENCES_MAX) {
+        return Err(format!(
+            "an element exceeds the limit of {REFERENCES_MAX} external identifiers"
+        ));
+    }
     let elements: HashMap<_, _> = graph.iter().map(|element| (id(element), element)).collect();
     let follow = |element: &Value, pointers: &[&str]| {
         elements.get(&text(element, pointers)).copied().unwrap_or(&Value::Null)

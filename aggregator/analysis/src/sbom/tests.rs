@@ -83,3 +83,24 @@ fn bad_documents_are_refused_with_the_cause() {
         assert!(parse(text).unwrap_err().contains(cause), "{cause}");
     }
 }
+
+#[test]
+fn documents_that_would_take_quadratic_time_are_refused() {
+    let each = |count: usize, form: &str| {
+        String::from_iter((0..count).map(|at| form.replace('@', &at.to_string())))
+    };
+    let identifiers = each(256, "{},");
+    for (document, expected) in [
+        (format!("<bom{}/>", each(65, " a@='='")), "64 attributes in an element"),
+        (format!("<bom{}", each(65, " a@=''")), "64 attributes in an element"),
+        (format!("<bom>{}</bom>", each(33, "<a xmlns:p@='u'/>")), "32 namespace prefixes"),
+        (format!("<a{}/>", each(64, " a@=''")).repeat(15_626), "1000000 attributes"),
+        (
+            format!(r#"{{"@graph": [{{"externalIdentifier": [{identifiers}{{}}]}}]}}"#),
+            "256 external identifiers",
+        ),
+    ] {
+        let cause = super::read(document.as_bytes(), Model::default()).unwrap_err();
+        assert!(cause.contains(expected), "{cause}");
+    }
+}

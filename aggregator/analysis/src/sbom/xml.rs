@@ -1,18 +1,25 @@
 //! Converts CycloneDX XML to the members of its JSON form.
 
+use std::collections::BTreeSet;
+
 use roxmltree::{Document, Node, ParsingOptions};
 use serde_json::{Map, Value};
 
 const DEPTH_MAX: usize = 100;
 const NODES_MAX: u32 = 1_000_000;
+const ATTRIBUTES_MAX: usize = 1_000_000;
+
+/// The parser takes quadratic time in these two.
+const ELEMENT_ATTRIBUTES_MAX: usize = 64;
+const PREFIXES_MAX: usize = 32;
 
 /// Elements whose children form a JSON array.
 const LISTS: [&str; 6] =
     ["affects", "components", "ratings", "references", "versions", "vulnerabilities"];
 
 pub(super) fn to_json(text: &str) -> Result<Value, String> {
-    if is_too_deep(text) == Some(true) {
-        return Err(format!("the XML exceeds the limit of {DEPTH_MAX} nested elements"));
+    if let Some((limit, unit)) = exceeded_limit(text) {
+        return Err(format!("the XML exceeds the limit of {limit} {unit}"));
     }
     let options = ParsingOptions { nodes_limit: NODES_MAX, ..ParsingOptions::default() };
     let document = Document::parse_with_options(text, options)
@@ -50,9 +57,9 @@ fn convert(element: Node<'_, '_>) -> Value {
     }
 }
 
-/// The parser recurses, so depth is measured first. `None` if the text ends before the limit.
-fn is_too_deep(mut rest: &str) -> Option<bool> {
-    let mut depth = 0_usize;
+/// The first limit that a text exceeds, with its unit. The parser recurses, and checks none of these.
+fn exceeded_limit(mut rest: &str) -> Option<(usize, &'static str)> {
+    let (mut depth, mut attributes, mut prefixes) = (0_usize, 0, BTreeSet::new());
     while depth <= DEPTH_MAX {
         rest = rest.split_once('<')?.1;
         let skipped = [("!--", "-->"), ("![CDATA[", "]]>"), ("?", "?>")];
@@ -63,18 +70,34 @@ fn is_too_deep(mut rest: &str) -> Option<bool> {
         } else if rest.starts_with('/') {
             depth = depth.saturating_sub(1);
         } else {
-            let mut quote = None;
-            let end = rest.find(|c| {
-                quote = if quote == Some(c) {
-                    None
-                } else {
-                    quote.or(matches!(c, '"' | '\'').then_some(c))
-                };
-                quote.is_none() && c == '>'
-            })?;
-            let (tag, after) = rest.split_at(end);
-            (depth, rest) = (depth + usize::from(!tag.ends_with('/')), after);
+            let (tag, own) = start_tag(rest);
+            let declared = tag.split("xmlns:").skip(1).filter_map(|one| one.split('=').next());
+            prefixes.extend(declared.take(ELEMENT_ATTRIBUTES_MAX));
+            (depth, attributes) = (depth + usize::from(!tag.ends_with('/')), attributes + own);
+            rest = &rest[tag.len()..];
+            match () {
+                () if own > ELEMENT_ATTRIBUTES_MAX => {
+                    return Some((ELEMENT_ATTRIBUTES_MAX, "attributes in an element"));
+                }
+                () if attributes > ATTRIBUTES_MAX => return Some((ATTRIBUTES_MAX, "attributes")),
+                () if prefixes.len() > PREFIXES_MAX => {
+                    return Some((PREFIXES_MAX, "namespace prefixes"));
+                }
+                () => {}
+            }
         }
     }
-    Some(true)
+    Some((DEPTH_MAX, "nested elements"))
+}
+
+/// The text up to the end of a start tag, and its number of attributes.
+fn start_tag(text: &str) -> (&str, usize) {
+    let (mut quote, mut attributes) = (None, 0);
+    let end = text.find(|c| {
+        quote =
+            if quote == Some(c) { None } else { quote.or(matches!(c, '"' | '\'').then_some(c)) };
+        attributes += usize::from(quote.is_none() && c == '=');
+        quote.is_none() && c == '>'
+    });
+    (&text[..end.unwrap_or(text.len())], attributes)
 }
