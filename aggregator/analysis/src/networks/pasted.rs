@@ -33,9 +33,8 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = (usize, Cells)> {
 fn lease<'a>(ip: &str, statements: impl Iterator<Item = &'a str>) -> Cells {
     let mut cells = Cells { ip: ip.to_owned(), is_journal: true, ..Cells::default() };
     for statement in statements {
-        match statement.split(';').next().unwrap_or_default().split_whitespace().collect::<Vec<_>>()
-            [..]
-        {
+        let words = statement.split(';').next().unwrap_or_default().split_whitespace();
+        match words.take(5).collect::<Vec<_>>()[..] {
             ["hardware", _, mac] => mac.clone_into(&mut cells.mac),
             ["binding", "state", state] => state.clone_into(&mut cells.state),
             ["ends", "epoch", seconds] => seconds.clone_into(&mut cells.expiry),

@@ -103,15 +103,14 @@ impl Ports {
         let (text, mut found) = (text(bytes).map_err(|cause| cause.to_string())?, Self::default());
         let (mut switch, mut is_port_first, mut rows) = (switch, false, 0);
         let (mut ports, mut extent) = (BTreeMap::<_, BTreeMap<_, _>>::new(), Extent::Ports);
+        let (mut complete, mut is_whole_table) = (BTreeSet::new(), false);
         for (number, line) in
             (1..).zip(text.split('\n').flat_map(|line| line.trim_end_matches('\r').split('\r')))
         {
             if let Some((name, shown)) = prompt(line) {
                 (switch, extent) = (Some(name), shown);
-                found.complete.extend(
-                    (shown == Extent::Whole && line.to_ascii_lowercase().contains("mac"))
-                        .then(|| name.to_owned()),
-                );
+                is_whole_table =
+                    shown == Extent::Whole && line.to_ascii_lowercase().contains("mac");
                 continue;
             }
             let words: Vec<_> = line
@@ -147,6 +146,7 @@ impl Ports {
                     let switch = switch.ok_or_else(|| {
                         format!("line {number}: no prompt names the switch: give it with --switch")
                     })?;
+                    complete.extend(is_whole_table.then_some(switch));
                     ports.entry((switch, port)).or_default().entry(address).or_insert(vlan);
                 }
             }
@@ -154,9 +154,7 @@ impl Ports {
         if rows == 0 {
             return Err("no line has a MAC address: paste the output of 'show mac address-table' or its like".to_owned());
         }
-        found.complete.sort_unstable();
-        found.complete.dedup();
-        found.complete.retain(|name| ports.keys().any(|(switch, _)| switch == name));
+        found.complete = complete.into_iter().map(str::to_owned).collect();
         found.assign(ports);
         Ok(found)
     }
