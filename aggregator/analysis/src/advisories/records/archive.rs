@@ -17,6 +17,9 @@ const DEPTH_MAX: usize = 4;
 /// The start of a file that shows its kind. A tar header takes 512 bytes.
 const HEAD_BYTES: u64 = 512;
 
+/// The long names and extended headers of one tar member, which are read into memory whole.
+const TAR_HEADERS_BYTES_MAX: u64 = 64 << 10;
+
 /// Something in a file.
 pub enum Item<'a> {
     /// The JSON of one record. It is `alone` if the file holds nothing else.
@@ -149,17 +152,26 @@ impl<E> Walker<'_, E> {
             [0xfd, b'7', b'z', b'X', b'Z', ..] => {
                 Err(WalkError::Unreadable("xz is not supported: unpack the file first".to_owned()))
             }
-            _ if head.get(257..262) == Some(b"ustar") => {
-                for member in tar::Archive::new(&mut all).entries()? {
-                    let mut member = member?;
-                    let name = String::from_utf8_lossy(&member.path_bytes()).into_owned();
-                    self.member(&mut member, &name, depth)?;
-                }
-                // Only the end of a gzip stream shows that nothing was cut off.
-                Ok(io::copy(&mut all.take(FILE_BYTES_MAX as u64), &mut io::sink()).map(drop)?)
-            }
+            _ if head.get(257..262) == Some(b"ustar") => self.tar(&mut all, depth),
             _ => self.document(&mut all, name),
         }
+    }
+
+    fn tar(&mut self, from: &mut dyn Read, depth: usize) -> Result<(), WalkError<E>> {
+        let left = &Cell::new(TAR_HEADERS_BYTES_MAX);
+        for member in tar::Archive::new(Limited { inner: &mut *from, left }).entries()? {
+            let mut member = member?;
+            // The holes of a sparse file would not count towards the budget, and JSON has none.
+            if !member.header().entry_type().is_gnu_sparse() {
+                left.set(u64::MAX);
+                let name = String::from_utf8_lossy(&member.path_bytes()).into_owned();
+                self.member(&mut member, &name, depth)?;
+                io::copy(&mut member, &mut io::sink())?;
+            }
+            left.set(TAR_HEADERS_BYTES_MAX);
+        }
+        // Only the end of a gzip stream shows that nothing was cut off.
+        Ok(io::copy(&mut from.take(FILE_BYTES_MAX as u64), &mut io::sink()).map(drop)?)
     }
 
     fn member(

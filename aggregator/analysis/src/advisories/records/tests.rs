@@ -47,6 +47,14 @@ fn tar(name: &str, bytes: &[u8]) -> Vec<u8> {
     archive.into_inner().unwrap()
 }
 
+/// A tar archive whose member has a name of 70,000 bytes.
+fn long_name() -> Vec<u8> {
+    let (mut archive, mut header) = (tar::Builder::new(Vec::new()), tar::Header::new_gnu());
+    header.set_size(0);
+    archive.append_data(&mut header, "n".repeat(70_000), &[][..]).unwrap();
+    archive.into_inner().unwrap()
+}
+
 /// Sweeps a file with a filter that wants nothing.
 fn sweep(bytes: &[u8]) -> Result<Sweep, String> {
     let mut sweep = Sweep::default();
@@ -123,6 +131,7 @@ fn limits_and_unsupported_files_are_named() {
         (deep, "nested archives"),
         (gzip(&[b' '; 200_000]), "exceeds the limit"),
         (gzip(&tar("skipped.txt", &vec![0; 200_000])), "exceeds the limit"),
+        (long_name(), "exceeds the limit"),
         (b"\xfd7zXZ\0".to_vec(), "xz is not supported"),
         (br#"{"CVE_data_type": "CVE", "CVE_Items": []}"#.to_vec(), "1.1 feeds are retired"),
     ];
