@@ -6,6 +6,9 @@ use super::IndicatorList;
 
 const HOSTS: [&str; 4] = ["domain-name", "ipv4-addr", "ipv6-addr", "url"];
 
+/// A pattern's tokens take up to 32 times its size.
+const PATTERN_BYTES_MAX: usize = 8 << 20;
+
 /// Keywords that make a pattern narrower than its single values.
 const NARROWING: [&str; 5] = ["AND", "FOLLOWEDBY", "REPEATS", "START", "WITHIN"];
 
@@ -38,6 +41,9 @@ pub(super) fn read(indicator: &Value, list: &mut IndicatorList) {
     let pattern = indicator["pattern"].as_str().unwrap_or_default();
     if indicator["revoked"] == true {
         return list.skip(pattern, "revoked");
+    }
+    if pattern.len() > PATTERN_BYTES_MAX {
+        return list.skip(pattern, "the pattern exceeds the limit of 8 MiB");
     }
     let is_stix = indicator["pattern_type"].as_str().is_none_or(|kind| kind == "stix");
     let Some(tokens) = tokens(pattern).filter(|_| is_stix) else {

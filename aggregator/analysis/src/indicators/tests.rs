@@ -172,3 +172,10 @@ fn an_address_that_is_asked_of_a_web_proxy_matches() {
         assert_eq!(matcher.matches(&observables(&event)).len(), hits, "{host}");
     }
 }
+
+#[test]
+fn an_oversized_stix_pattern_is_skipped_with_its_reason() {
+    let indicator = serde_json::json!({"type": "indicator", "pattern": "a ".repeat(5 << 20)});
+    let cause = IndicatorList::default().add_json(&indicator).unwrap_err();
+    assert!(cause.contains("limit of 8 MiB"), "{cause}");
+}
