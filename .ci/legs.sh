@@ -331,10 +331,18 @@ leg_netbox() {
     programs && PYTHONPATH=$PWD/.ci/upgrade within 2400 unshare --net --pid --kill-child --mount-proc python3 .ci/netbox_sync.py "$tools" "$WARDMESH_BIN"
 }
 
+release_programs() {
+    within 3600 cargo build --locked --release --bin wardmesh --bin wardmesh-aggregator --bin wardmesh-sensor
+}
+
+leg_import_limits() {
+    release_programs && PYTHONPATH=$PWD/.ci/upgrade within 900 python3 .ci/import_limits.py "$WARDMESH_BIN/../release"
+}
+
 leg_soak() {
     unshare --net --pid --fork true || { left_out 'namespaces need root'; return; }
     need iproute2 procps tcpreplay
-    within 3600 cargo build --locked --release --bin wardmesh --bin wardmesh-aggregator --bin wardmesh-sensor || return
+    release_programs || return
     PYTHONPATH=$PWD/.ci/upgrade within 4800 unshare --net --pid --kill-child --mount-proc python3 .ci/soak/check.py "$WARDMESH_BIN/../release"
 }
 

@@ -1,0 +1,124 @@
+"""Uploads files that expand the most while they are read, and checks that a node stays below 1 GiB.
+
+Usage: import_limits.py BINARIES
+"""
+
+import gzip
+import io
+import json
+import re
+import sys
+import tarfile
+import tempfile
+import time
+import urllib.error
+import urllib.request
+import zipfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from nodes import HTTP, TIMEOUT, Client, Node, run
+
+BUILD = Path(sys.argv[1]).resolve()
+MEMORY_MIB_MAX = 1024
+FILE_BYTES = 49 << 20
+
+RECORDS = "advisories/import?filter=none"
+SBOMS = "sboms/import?vendor=Acme&model=Box"
+PORTS = "networks/ports/import?site=a&switch=sw"
+LEASES = "networks/addresses/import?site=a"
+
+CVE_LIST = '{"cveMetadata":{"cveId":"CVE-2099-0001"},"containers":{"cna":{"affected":[$]}}}'
+NVD = '{"cve":{"id":"CVE-2099-0001","configurations":[{"nodes":[$]}]}}'
+OSV = '{"id":"EX-1","modified":"2025-01-01T00:00:00Z","affected":[$]}'
+SPDX_3 = '{"@graph":[$]}'
+BOM = '<bom xmlns="http://cyclonedx.org/schema/bom/1.5"><components>$</components></bom>'
+
+
+def filled(frame: str, unit: str, count: int = 0) -> bytes:
+    """Replace `$` with `count` units, or with as many as a file may hold. A last comma is dropped."""
+    return frame.replace("$", (unit * (count or FILE_BYTES // len(unit))).removesuffix(",")).encode()
+
+
+def numbered(unit: str, count: int) -> str:
+    return "".join(unit.replace("%", f"{number:06x}") for number in range(count))
+
+
+def zipped(members: int, content: bytes, extension: str) -> bytes:
+    file = io.BytesIO()
+    with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED) as archive:
+        for number in range(members):
+            archive.writestr(f"{number}.{extension}", content)
+    return file.getvalue()
+
+
+def long_tar_name() -> bytes:
+    header = tarfile.TarInfo("././@LongLink")
+    header.type, header.size = tarfile.GNUTYPE_LONGNAME, 500 << 20
+    return gzip.compress(header.tobuf(tarfile.GNU_FORMAT)) + gzip.compress(b"n" * (1 << 20)) * 500
+
+
+def uploads() -> Iterator[tuple[str, str, bytes]]:
+    """Yield a name, a route and a file."""
+    for name, frame in (("CVE List", CVE_LIST), ("NVD", NVD), ("OSV", OSV)):
+        yield f"{name}, too many objects", RECORDS, filled(frame, "{},")
+        yield f"{name}, the most objects", RECORDS, filled(frame, "{},", 599_000)
+        yield f"{name}, nested", RECORDS, filled(frame, "[")
+    cpes = [f"cpe:2.3:a:acme:p{number}:*:*:*:*:*:*:*:*" for number in range(50_000)]
+    product = json.dumps({"cpes": cpes, "versions": [{"version": "1.0", "status": "affected"}] * 50_000})
+    yield "names times versions", RECORDS, filled(CVE_LIST, product, 1)
+    yield "a feed of empty records", RECORDS, filled('{"format":"NVD_CVE","vulnerabilities":[$]}', "{},", 2_000_000)
+    yield "gzip in gzip", RECORDS, gzip.compress(gzip.compress(b" " * (1 << 20)) * 20_000)
+    yield "zip in zip", RECORDS, zipped(100, zipped(4, b'{"vulns":[]}'.ljust(FILE_BYTES), "json"), "zip")
+    yield "a zip of empty files", RECORDS, zipped(400_000, b"", "txt")
+    yield "a long name in tar", RECORDS, long_tar_name()
+    yield "XML, nested", SBOMS, filled(BOM, "<a>")
+    yield "XML, too many elements", SBOMS, filled(BOM, "<a/>")
+    yield "XML, the most elements", SBOMS, filled(BOM, '<a type="b"><b/></a>', 499_000)
+    yield "XML, too many attributes", SBOMS, filled(BOM, "<a" + numbered(' a%=""', 4_000_000) + "/>", 1)
+    yield "XML, entities", SBOMS, filled(f'<!DOCTYPE bom [<!ENTITY e "{"x" * 99_999}">]>{BOM}', "&e;", 999_999)
+    yield "SPDX, too many packages", SBOMS, filled("SPDXVersion: SPDX-2.3\n$", "PackageName:a\n")
+    package = "PackageName:a\n" + "ExternalRef:a b c\n" * 256
+    yield "SPDX, the most references", SBOMS, filled("SPDXVersion: SPDX-2.3\n$", package)
+    yield "SPDX 3, the most objects", SBOMS, filled(SPDX_3, '{"a":1},', 599_000)
+    yield "only prompts", PORTS, numbered("s%#sh mac\n", 3_000_000).encode()
+    yield "too many addresses", PORTS, filled("$", "1 0012.2100.0007 Gi1\n")
+    yield "one lease statement", LEASES, filled("lease 10.0.0.1 {\n$\n}\n", "a ")
+    yield "too many leases", LEASES, filled("$", "10.0.0.1 00:12:21:00:00:07\n")
+
+
+def upload(node: Node, token: str, route: str, file: bytes) -> tuple[int, str]:
+    kind = "text/csv" if route.startswith("networks") else "application/octet-stream"
+    headers = {"Authorization": f"Bearer {token}", "Content-Type": kind}
+    try:
+        with HTTP.open(urllib.request.Request(f"http://{node.http}/api/v1/{route}", file, headers), None, TIMEOUT) as answer:
+            return answer.status, ""
+    except urllib.error.HTTPError as error:
+        return error.code, json.load(error)["detail"]
+
+
+def check(folder: Path, node: Node) -> None:
+    run(BUILD / "wardmesh", "certs", "create", folder / "ca")
+    node.start(BUILD, "livez")
+    token = Client(BUILD)(node, f"cluster init --expect 1 --seeds {node.raft}")["admin_token"]
+    Client(BUILD, token)(node, "sites add a --title a")
+    assert node.process
+    process, failed = Path(f"/proc/{node.process.pid}"), []
+    for name, route, file in uploads():
+        # Resets the peak (proc(5)).
+        (process / "clear_refs").write_text("5")
+        began = time.monotonic()
+        status, detail = upload(node, token, route, file)
+        peak = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0]) // 1024
+        print(f"{name}: {status} in {time.monotonic() - began:.1f} s, {peak} MiB. {detail:.150}")
+        if peak > MEMORY_MIB_MAX or status not in (200, 201, 400, 413, 422):
+            failed.append(name)
+    assert not failed, failed
+
+
+with tempfile.TemporaryDirectory(prefix="wardmesh-limits-") as name:
+    only = Node(Path(name), 1)
+    try:
+        check(Path(name), only)
+    finally:
+        only.kill()
