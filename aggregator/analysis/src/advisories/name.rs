@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_common::advisory::Maker;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::classify::catalogue::Product;
 
@@ -58,9 +57,8 @@ pub(crate) struct Lexicon {
 
 /// The catalogue's vendors that belong to a company.
 pub(crate) fn brands(knowledge: &Knowledge, company: &Company) -> BTreeSet<String> {
-    let products = knowledge.catalogues().flat_map(|catalogue| catalogue.products());
-    let vendors: BTreeSet<&String> = products.map(|product| &product.vendor).collect();
-    vendors.into_iter().filter(|name| company.has(&Maker::read(name))).cloned().collect()
+    let makers = knowledge.catalogues().flat_map(|catalogue| catalogue.makers());
+    makers.filter(|(_, maker)| company.has(maker)).map(|(name, _)| name.clone()).collect()
 }
 
 impl Lexicon {

@@ -3,9 +3,10 @@
 //! Names are compared without case, accents, spaces and punctuation: `V-800` is `v800`.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::Deserialize;
+use wardmesh_common::advisory::Maker;
 
 use super::pattern::Literals;
 use super::vendors::{is_brand_of, is_filler};
@@ -94,6 +95,8 @@ pub struct Catalogue {
     /// Maps each folded name and alias to the vendor's name.
     vendors: HashMap<String, String>,
     products: Vec<Product>,
+    /// The distinct vendors of the products.
+    makers: Vec<(String, Maker)>,
     /// Finds a folded name, and gives the product's position and the name as written.
     names: Option<Literals<(usize, String)>>,
 }
@@ -121,7 +124,15 @@ impl Catalogue {
             }
         }
         let names = (!names.is_empty()).then(|| Literals::new(names)).transpose()?;
-        Ok(Self { vendors, products, names })
+        let makers: BTreeSet<_> = products.iter().map(|product| &product.vendor).collect();
+        let makers = makers.into_iter().map(|name| (name.clone(), Maker::read(name))).collect();
+        Ok(Self { vendors, products, makers, names })
+    }
+
+    /// The vendors that have products, each with its parsed name.
+    #[doc(hidden)]
+    pub fn makers(&self) -> &[(String, Maker)] {
+        &self.makers
     }
 
     /// All product lines.

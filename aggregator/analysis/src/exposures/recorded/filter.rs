@@ -81,14 +81,10 @@ impl Filter {
                 .for_each(|maker| makers.entry(maker.clone()).or_default().push(at));
             subject.lookup().into_iter().for_each(|name| names.entry(name).or_default().push(at));
         }
-        let products = knowledge.catalogues().flat_map(|catalogue| catalogue.products());
-        let vendors: BTreeSet<_> = products.map(|product| &product.vendor).collect();
+        let vendors = knowledge.catalogues().flat_map(|catalogue| catalogue.makers());
         Self {
             keys: list.products.iter().map(|(key, _)| key.clone()).collect(),
-            catalogued: vendors
-                .into_iter()
-                .flat_map(|vendor| readings(&knowledge, vendor))
-                .collect(),
+            catalogued: vendors.flat_map(|(vendor, _)| readings(&knowledge, vendor)).collect(),
             list,
             knowledge,
             subjects,
