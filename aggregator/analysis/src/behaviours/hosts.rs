@@ -19,9 +19,6 @@ use super::Sources;
 const KEPT: Duration = Duration::from_hours(1);
 const YOUNG: Duration = Duration::from_mins(10);
 
-/// Devices that are read while the state is held.
-const STEP: usize = 1_024;
-
 pub(super) fn hash(value: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
@@ -98,15 +95,12 @@ impl Hosts {
 
     /// Reads all devices in their stored order, which is faster than a lookup for each.
     pub(super) fn load<S: Deref<Target = State>>(&mut self, sources: &Sources<'_, impl Fn() -> S>) {
-        let (mut next, now) = (Some(None), (sources.state)().at());
-        while let Some(after) = next {
-            let (devices, last) = (sources.state)().shared_devices(sources.tenant, after, STEP);
-            next = last.map(Some);
-            for device in devices.iter().filter(|device| !is_young(device, now)) {
-                let host = Host::of(device);
-                for presence in &device.sites {
-                    self.known.entry(presence.site.clone()).or_default().insert(host.id, host);
-                }
+        let now = (sources.state)().at();
+        let devices = State::scan_devices(&sources.state, sources.tenant);
+        for device in devices.filter(|device| !is_young(device, now)) {
+            let host = Host::of(&device);
+            for presence in &device.sites {
+                self.known.entry(presence.site.clone()).or_default().insert(host.id, host);
             }
         }
     }

@@ -51,13 +51,7 @@ fn index<S: Deref<Target = State>>(
     lists: &Lists,
     tenant: &TenantId,
 ) -> Known {
-    let mut next = Some(None);
-    let steps = std::iter::from_fn(|| {
-        let (devices, last) = state().shared_devices(tenant, next?, STEP);
-        next = last.map(Some);
-        Some(devices)
-    });
-    let devices = steps.flatten().filter(|device| !device.is_external());
+    let devices = State::scan_devices(state, tenant).filter(|device| !device.is_external());
     Known::new(devices, lists.items(tenant), |id| state().whole_of(id))
 }
 

@@ -19,9 +19,6 @@ use crate::backend::{Backend, Reading};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 
-/// Devices that are looked at while the state is held: only references to them are taken.
-const STEP: usize = 5_000;
-
 impl Api {
     /// What was published to whoever asks, ready to be matched.
     pub(crate) async fn catalogue(
@@ -143,13 +140,8 @@ pub(crate) fn device_within(
 
 /// Merged devices once each, without external hosts.
 fn all_devices(backend: &dyn Backend, tenant: &TenantId) -> impl Iterator<Item = Arc<Device>> {
-    let mut next = Some(None);
-    let steps = std::iter::from_fn(move || {
-        let (devices, last) = backend.state().shared_devices(tenant, next?, STEP);
-        next = last.map(Some);
-        Some(devices)
-    });
-    steps.flatten().filter(|device| !device.is_external())
+    State::scan_devices(move || Locked(backend.state()), tenant)
+        .filter(|device| !device.is_external())
 }
 
 /// Does what takes long on a thread of its own.

@@ -15,9 +15,6 @@ use wardmesh_domain::state::announced::{Announced, ExposureDelta, NewExposure, U
 use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::{State, Stored};
 
-/// Devices taken while the state is held.
-const DEVICES_AT_ONCE: usize = 5_000;
-
 /// The limits of one message. Further units go into further messages; the advisory lists further CVEs.
 const UNITS_MAX: usize = 64;
 const CVES_MAX: usize = 32;
@@ -56,22 +53,18 @@ pub fn differences<S: Deref<Target = State>>(
     }
     let treatments = state().treatments();
     let matcher = Matcher::new(catalogue, &treatments);
-    let mut next = catalogue.advisory(0).map(|_| None);
-    while let Some(after) = next {
-        let (devices, last) = state().shared_devices(tenant, after, DEVICES_AT_ONCE);
-        next = last.map(Some);
-        for device in devices.iter().filter(|device| !device.is_external()) {
-            let assessed = matcher.assess(device);
-            for rated in entries(&assessed) {
-                for presence in &device.sites {
-                    let unit = hash(&[&device.id.0.0.to_le_bytes()]);
-                    comparison.note(
-                        &assessed,
-                        &rated,
-                        Some(&presence.site),
-                        (unit, Unit::Seen(device.id)),
-                    );
-                }
+    let devices = catalogue.advisory(0).map(|_| State::scan_devices(&state, tenant));
+    for device in devices.into_iter().flatten().filter(|device| !device.is_external()) {
+        let assessed = matcher.assess(&device);
+        for rated in entries(&assessed) {
+            for presence in &device.sites {
+                let unit = hash(&[&device.id.0.0.to_le_bytes()]);
+                comparison.note(
+                    &assessed,
+                    &rated,
+                    Some(&presence.site),
+                    (unit, Unit::Seen(device.id)),
+                );
             }
         }
     }

@@ -3,6 +3,7 @@
 //! Each member keeps its row and receives its own events. They are combined on read, so a split loses nothing.
 
 use std::borrow::Cow;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use wardmesh_common::id::{DeviceId, TenantId};
@@ -19,6 +20,9 @@ mod joined;
 
 /// Parts of one device: a server has eight interfaces, a switch is one station.
 pub const PARTS_MAX: usize = 32;
+
+/// Devices that [`State::scan_devices`] takes while it holds the state.
+const SCAN_STEP: usize = 1_024;
 
 /// What is to be put together, or taken apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -147,6 +151,21 @@ impl State {
             }
         }
         (devices, last.filter(|_| looked == count))
+    }
+
+    /// All devices of a tenant as they are shown. `state` locks the state, which is held only while references are taken.
+    #[doc(hidden)]
+    pub fn scan_devices<Locked: Deref<Target = Self>>(
+        state: impl Fn() -> Locked,
+        tenant: &TenantId,
+    ) -> impl Iterator<Item = Arc<Device>> {
+        let mut next = Some(None);
+        let steps = std::iter::from_fn(move || {
+            let (devices, last) = state().shared_devices(tenant, next?, SCAN_STEP);
+            next = last.map(Some);
+            Some(devices)
+        });
+        steps.flatten()
     }
 
     pub(in crate::state) fn merge(
