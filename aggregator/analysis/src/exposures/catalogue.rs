@@ -341,6 +341,8 @@ impl Catalogues {
         knowledge: Knowledge,
     ) -> Arc<Catalogue> {
         let catalogue = Arc::new(Catalogue::new(published, tenant, knowledge));
+        // Otherwise the first assessment builds it, perhaps under the state's lock.
+        catalogue.index();
         self.cached.lock().insert(tenant.clone(), (published.print(), Arc::clone(&catalogue)));
         catalogue
     }

@@ -19,7 +19,10 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::query::view::{Row, View};
 
-/// Devices that are read while the state is held: a few milliseconds.
+/// The state is released after this time. Every log entry waits for all readers, so it bounds the rate of `apply`.
+const HOLD_MAX: Duration = Duration::from_millis(1);
+
+/// Devices in one step of a background pass.
 const STEP: usize = 256;
 
 /// Unchanged devices that each update reads again, in turn. The journal omits what follows from times alone,
@@ -106,15 +109,14 @@ impl Inventory {
         self.assessor = assessor;
         changed.sort_unstable();
         changed.dedup();
-        for ids in changed.chunks(STEP) {
-            let (view, mut scorer) = (api.view_of(&principal), self.assessor.scorer());
-            for id in ids {
-                match view.device(*id).filter(|whole| whole.id == *id) {
-                    Some(device) => put(&mut self.index, &mut scorer, &view, &device),
-                    None => self.index.remove(*id),
-                }
+        let mut scorer = self.assessor.scorer();
+        read_each(api, &principal, &changed, |view, id| {
+            match view.device(id).filter(|whole| whole.id == id) {
+                Some(device) => put(&mut self.index, &mut scorer, view, &device),
+                None => self.index.remove(id),
             }
-        }
+        });
+        drop(scorer);
         if self.swept.is_none() || self.swept_at.elapsed() > SWEEP_INTERVAL {
             self.swept = self.visit(api, self.swept, SWEEP, put);
             self.swept_at = Instant::now();
@@ -132,12 +134,9 @@ impl Inventory {
         {
             // A sighting only moves the time forward, so it can only change the side of these.
             let behind: Vec<_> = self.index.seen_before(bound).collect();
-            for ids in behind.chunks(STEP) {
-                let view = api.view_of(&self.principal);
-                ids.iter()
-                    .filter_map(|id| view.device(*id))
-                    .for_each(|device| self.index.set_times(&device));
-            }
+            read_each(api, &self.principal, &behind, |view, id| {
+                view.device(id).iter().for_each(|device| self.index.set_times(device));
+            });
         }
         if query.filter.with_unseen {
             self.update_stand_ins(api);
@@ -167,52 +166,50 @@ impl Inventory {
         let items: BTreeMap<_, _> =
             items.filter(|(id, _)| wanted.contains(id)).take(wanted.len()).collect();
         let mut scorer = self.assessor.scorer();
-        for ids in ids.chunks(STEP) {
-            let view = api.view_of(&self.principal);
-            for id in ids {
-                let item = items.get(id);
-                let device = match (item, self.at) {
-                    (Some(item), _) => self.stand_in(api, *id, item),
-                    (None, Some(at)) => {
-                        view.device(*id).and_then(|now| now.as_of(at)).map(Cow::Owned)
-                    }
-                    (None, None) => view.device(*id),
-                };
-                if let Some(device) = device.filter(|whole| whole.id == *id) {
-                    scorer.assess(&device, item.map(Unseen::of).as_ref(), |risk| {
-                        show(&view, &device, risk)
-                    });
-                }
+        read_each(api, &self.principal, ids, |view, id| {
+            let item = items.get(&id);
+            let device = match (item, self.at) {
+                (Some(item), _) => self.stand_in(api, id, item),
+                (None, Some(at)) => view.device(id).and_then(|now| now.as_of(at)).map(Cow::Owned),
+                (None, None) => view.device(id),
+            };
+            if let Some(device) = device.filter(|whole| whole.id == id) {
+                scorer.assess(&device, item.map(Unseen::of).as_ref(), |risk| {
+                    show(view, &device, risk)
+                });
             }
-        }
+        });
     }
 
     fn visit_all(&mut self, api: &Api, visit: Visitor) {
-        let mut after = None;
-        while let last @ Some(_) = self.visit(api, after, STEP, visit) {
-            after = last;
-        }
+        self.visit(api, None, usize::MAX, visit);
     }
 
     /// Visits the next devices. Returns the last one unless that was the end.
     fn visit(
         &mut self,
         api: &Api,
-        after: Option<DeviceId>,
-        count: usize,
+        mut after: Option<DeviceId>,
+        mut count: usize,
         visit: Visitor,
     ) -> Option<DeviceId> {
-        let (view, mut last) = (api.view_of(&self.principal), None);
         let mut scorer = self.assessor.scorer();
-        for (number, row) in (1..=count).zip(view.devices(after, Vec::new())) {
-            let row = self.at.into_iter().fold(row, Row::then);
-            match &row.device {
-                Some(device) => visit(&mut self.index, &mut scorer, &view, device),
-                None => self.index.remove(row.id),
+        while count > 0 {
+            let (view, locked_at) = (api.view_of(&self.principal), Instant::now());
+            let mut rows = view.devices(after, Vec::new());
+            loop {
+                let row = self.at.into_iter().fold(rows.next()?, Row::then);
+                match &row.device {
+                    Some(device) => visit(&mut self.index, &mut scorer, &view, device),
+                    None => self.index.remove(row.id),
+                }
+                (after, count) = (Some(row.id), count - 1);
+                if count == 0 || locked_at.elapsed() > HOLD_MAX {
+                    break;
+                }
             }
-            last = Some(row.id).filter(|_| number == count);
         }
-        last
+        after
     }
 
     fn update_stand_ins(&mut self, api: &Api) {
@@ -248,6 +245,24 @@ impl Inventory {
     fn stand_in(&self, api: &Api, id: DeviceId, item: &Item<'_>) -> Option<Cow<'static, Device>> {
         let class = self.assessor.catalogue.class_of(item.listed);
         Some(api.library.refresh(Cow::Owned(unseen::of(&self.principal.tenant, id, item, class)?)))
+    }
+}
+
+/// Calls `read` for each ID, with a view that is renewed after [`HOLD_MAX`].
+fn read_each(
+    api: &Api,
+    principal: &Principal,
+    mut ids: &[DeviceId],
+    mut read: impl FnMut(&View<'_>, DeviceId),
+) {
+    while !ids.is_empty() {
+        let (view, locked_at) = (api.view_of(principal), Instant::now());
+        while let Some(id) = ids.split_off_first() {
+            read(&view, *id);
+            if locked_at.elapsed() > HOLD_MAX {
+                break;
+            }
+        }
     }
 }
 
