@@ -26,6 +26,9 @@ const ACTIVE_FOR: Duration = Duration::from_secs(600);
 const IDLE_INTERVAL: Duration = Duration::from_secs(20);
 const KEPT_FOR: Duration = Duration::from_secs(3 * 86_400);
 
+/// Each file of a feed import invalidates the index, so a refresh waits until none has arrived for this long.
+const IMPORT_PAUSE: Duration = Duration::from_secs(5);
+
 /// Readiness waits no longer than this for the first index.
 const START_MAX: Duration = Duration::from_secs(60);
 
@@ -102,16 +105,22 @@ async fn start(warmer: Weak<Warmer>) {
 }
 
 async fn run(warmer: Weak<Warmer>, last_visit: Weak<LastVisit>, principal: Principal) {
-    let mut refreshed = Instant::now();
+    let (mut refreshed, mut published, mut settled_at) = (Instant::now(), None, Instant::now());
     while let Some(idle) = last_visit.upgrade().map(|last| last.lock().elapsed()) {
+        let Some(api) = warmer.upgrade().map(|warmer| warmer.api.clone()) else { return };
+        let print = api.view_of(&principal).published_print();
+        if published.replace(print).is_some_and(|earlier| earlier != print) {
+            settled_at = Instant::now() + IMPORT_PAUSE;
+        }
         let is_active = idle < ACTIVE_FOR;
-        if is_active || (idle < KEPT_FOR && refreshed.elapsed() > IDLE_INTERVAL) {
-            let Some(api) = warmer.upgrade().map(|warmer| warmer.api.clone()) else { return };
+        let is_due = is_active || (idle < KEPT_FOR && refreshed.elapsed() > IDLE_INTERVAL);
+        if is_due && Instant::now() >= settled_at {
             if let Err(cause) = refresh(&api, &principal, is_active).await {
                 tracing::debug!(?cause, "the console's caches were not refreshed");
             }
             refreshed = Instant::now();
         }
+        drop(api);
         tokio::time::sleep(TICK).await;
     }
 }

@@ -50,6 +50,8 @@ pub(super) struct AnnounceExposures {
     current: exposures::Current,
     /// When the next assessment is due, and the hash of the advisories in the last one.
     next: Option<(Instant, u64)>,
+    /// The hash of the published data at the previous step.
+    published: u64,
 }
 
 /// A sink's thread, which ends when this is dropped.
@@ -145,6 +147,7 @@ impl AnnounceExposures {
             catalogues: Arc::default(),
             current,
             next: None,
+            published: 0,
         }
     }
 }
@@ -156,7 +159,11 @@ impl LeaderTask for AnnounceExposures {
         }
         let replica = &self.feed.node.replica;
         let published = replica.state().published_print();
-        if self.next.is_some_and(|(due, assessed)| Instant::now() < due && assessed == published) {
+        // New advisories are assessed early, but not after every file of an import.
+        let is_importing = std::mem::replace(&mut self.published, published) != published;
+        let can_wait =
+            |(due, assessed)| Instant::now() < due && (assessed == published || is_importing);
+        if self.next.is_some_and(can_wait) {
             return ASSESSMENT_PAUSE;
         }
         let mut took = Duration::ZERO;

@@ -87,6 +87,11 @@ impl View<'_> {
         all.filter_map(|one| one.warning()).collect()
     }
 
+    /// A hash of the published data.
+    pub(crate) fn published_print(&self) -> u64 {
+        self.state.published_print()
+    }
+
     /// A snapshot of the published data. Read it after dropping the view.
     pub(crate) fn published(&self) -> Published {
         self.state.published()
