@@ -96,7 +96,7 @@ impl Hosts {
     /// Reads all devices in their stored order, which is faster than a lookup for each.
     pub(super) fn load<S: Deref<Target = State>>(&mut self, sources: &Sources<'_, impl Fn() -> S>) {
         let now = (sources.state)().at();
-        let devices = State::scan_devices(&sources.state, sources.tenant);
+        let devices = State::scan_devices(sources.state, sources.tenant);
         for device in devices.filter(|device| !is_young(device, now)) {
             let host = Host::of(&device);
             for presence in &device.sites {

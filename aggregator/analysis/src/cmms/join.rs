@@ -12,8 +12,8 @@ use super::import::chunks;
 use super::list::Line;
 use super::matching::Known;
 
-/// Devices that are read under one hold of the state's lock, and joins in one command.
-const STEP: usize = 1_024;
+/// Joins in one command.
+const JOINS_PER_COMMAND: usize = 1_024;
 
 /// The lists that have unmatched entries.
 pub fn waiting(state: &State) -> impl Iterator<Item = &List> {
@@ -28,7 +28,7 @@ pub fn actions<S: Deref<Target = State>>(state: impl Fn() -> S) -> Vec<Action> {
         let [List { tenant, .. }, ..] = of_tenant else { continue };
         let known = index(&state, &lists, tenant);
         for list in of_tenant {
-            actions.extend(chunks(joins(&known, &lists, list), STEP).map(|entries| {
+            actions.extend(chunks(joins(&known, &lists, list), JOINS_PER_COMMAND).map(|entries| {
                 let intent = Intent::JoinEntries(Joins {
                     list: list.name.clone(),
                     base: list.revision,
