@@ -31,6 +31,7 @@ SITES = {
 RATE = DEVICES // 40
 SIMULATED_MINUTES = MINUTES // 15 + 1
 UPDATE_MINUTES = 3
+WORK_UNITS_MAX = 4_000
 
 # Memory has levelled off if the last fifth of the run needs at most this much more than the fifth before.
 GROWTH_MAX = 1.1
@@ -100,7 +101,8 @@ class Soak:
         self.cli(self.nodes[0], f"advisories update --nvd-url {self.counterparts.url}/nvd/")
 
     def plan_work(self) -> None:
-        remedy = self.nodes[0].get("risks/actions")["data"][0]["key"]
+        actions = self.nodes[0].get("risks/actions")["data"]
+        remedy = next(action["key"] for action in actions if action["devices"] <= WORK_UNITS_MAX)
         self.cli(self.nodes[0], "work create --owner user-0 --remedy", remedy)
         self.cli(self.nodes[0], "views save pumps --class infusion-pump --notify --sink others")
 
