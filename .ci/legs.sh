@@ -86,6 +86,7 @@ leg_disks() {
 # The README's test command. Building first keeps compile time out of the tests' time limit.
 leg_tests() {
     need "${fault_tools[@]}" systemd openssl tshark softflowd
+    need_suricata
     within 3600 cargo test --workspace --locked --no-run || return
     within 1500 cargo test --workspace --locked --no-fail-fast
 }

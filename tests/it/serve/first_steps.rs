@@ -3,9 +3,10 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
+use std::process::Command;
 
 use super::{Machine, REPLAY, Server};
-use crate::harness::wait_until;
+use crate::harness::{left_out, wait_until};
 
 #[test]
 fn the_tutorial_prints_what_it_shows() {
@@ -22,6 +23,12 @@ fn the_tutorial_prints_what_it_shows() {
     assert_eq!(steps.len(), 9);
     for step in steps {
         let (command, shown) = step.split_once('\n').unwrap();
+        if command.starts_with("patches verify")
+            && Command::new("suricata").arg("-V").output().is_err()
+        {
+            left_out("the tutorial's 'patches verify'", "Suricata is not installed");
+            continue;
+        }
         let run = || {
             machine.run(
                 &format!("{command} --server {} --token-file data/admin-token", server.url()),
