@@ -75,6 +75,8 @@ fn a_node_that_was_away_catches_up_after_a_purge() {
     (0..NODES).for_each(|node| world.kill(node));
     (0..NODES).for_each(|node| world.start(node));
     world.settle();
+    // The last to start may be sent a snapshot, and then fetches the entries that it skipped.
+    (0..NODES).for_each(|node| await_history(&world, node));
     world.kill(away);
     judge::exactly_once(&world, &sites);
 }
