@@ -161,13 +161,15 @@ impl<E> Walker<'_, E> {
         let left = &Cell::new(TAR_HEADERS_BYTES_MAX);
         for member in tar::Archive::new(Limited { inner: &mut *from, left }).entries()? {
             let mut member = member?;
-            // The holes of a sparse file would not count towards the budget, and JSON has none.
-            if !member.header().entry_type().is_gnu_sparse() {
-                left.set(u64::MAX);
-                let name = String::from_utf8_lossy(&member.path_bytes()).into_owned();
-                self.member(&mut member, &name, depth)?;
-                io::copy(&mut member, &mut io::sink())?;
+            let name = String::from_utf8_lossy(&member.path_bytes()).into_owned();
+            // The holes of a sparse file would not count towards the budget.
+            if member.header().entry_type().is_gnu_sparse() {
+                let cause = "sparse files are not supported: pack the archive without --sparse";
+                return Err(WalkError::Unreadable(format!("{name:.200}: {cause}")));
             }
+            left.set(u64::MAX);
+            self.member(&mut member, &name, depth)?;
+            io::copy(&mut member, &mut io::sink())?;
             left.set(TAR_HEADERS_BYTES_MAX);
         }
         // Only the end of a gzip stream shows that nothing was cut off.

@@ -55,6 +55,15 @@ fn long_name() -> Vec<u8> {
     archive.into_inner().unwrap()
 }
 
+fn sparse_member() -> Vec<u8> {
+    let (mut archive, mut header) = (tar::Builder::new(Vec::new()), tar::Header::new_gnu());
+    header.set_size(0);
+    header.set_entry_type(tar::EntryType::GNUSparse);
+    header.as_gnu_mut().unwrap().set_real_size(0);
+    archive.append_data(&mut header, "feed.json", &[][..]).unwrap();
+    archive.into_inner().unwrap()
+}
+
 /// Sweeps a file with a filter that wants nothing.
 fn sweep(bytes: &[u8]) -> Result<Sweep, String> {
     let mut sweep = Sweep::default();
@@ -132,6 +141,7 @@ fn limits_and_unsupported_files_are_named() {
         (gzip(&[b' '; 200_000]), "exceeds the limit"),
         (gzip(&tar("skipped.txt", &vec![0; 200_000])), "exceeds the limit"),
         (long_name(), "exceeds the limit"),
+        (sparse_member(), "feed.json: sparse files are not supported"),
         (b"\xfd7zXZ\0".to_vec(), "xz is not supported"),
         (br#"{"CVE_data_type": "CVE", "CVE_Items": []}"#.to_vec(), "1.1 feeds are retired"),
     ];
