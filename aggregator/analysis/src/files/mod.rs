@@ -32,6 +32,11 @@ pub(crate) use sheet::{Faults, Sheet};
 /// Bytes of a file, before and after decompression.
 pub const FILE_BYTES_MAX: usize = wardmesh_common::advisory::DOCUMENT_BYTES_MAX;
 
+/// The lines of a text, which may end in LF, CR LF, CR, or the CR CR LF of a terminal's log.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().flat_map(|line| line.trim_end_matches('\r').split('\r'))
+}
+
 /// The reason why a file cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]

@@ -217,7 +217,7 @@ impl Sheet {
 
     /// The lines above the header.
     pub(crate) fn title(&self) -> impl Iterator<Item = &str> {
-        self.text.lines().take(self.header.line - 1)
+        super::lines(&self.text).take(self.header.line - 1)
     }
 
     /// Whether the header has one of `names`.

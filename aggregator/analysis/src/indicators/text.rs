@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{IndicatorList, entry};
+use crate::files::lines;
 
 /// Headings of the columns that hold indicators, without case, spaces and punctuation.
 const HEADINGS: [&str; 20] = [
@@ -38,7 +39,7 @@ pub(super) fn read(content: &str, list: &mut IndicatorList) {
     let (mut columns, before) = (Vec::<usize>::new(), list.read);
     let mut type_column: Option<usize> = None;
     let mut reported = BTreeSet::<usize>::new();
-    for (number, line) in (1_usize..).zip(content.lines().flat_map(|line| line.split('\r'))) {
+    for (number, line) in (1_usize..).zip(lines(content)) {
         let mut cells = cells(line);
         if cells.len() > PIECES_MAX {
             list.skip(line, &format!("line {number}: only its first {PIECES_MAX} cells are read"));

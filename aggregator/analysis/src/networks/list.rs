@@ -8,7 +8,7 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::networks::Network;
 
 use super::{ROWS_MAX, SITE};
-use crate::files::{Choices, Faults, Layout, Sheet, boolean, is_blank, plain, text};
+use crate::files::{Choices, Faults, Layout, Sheet, boolean, is_blank, lines, plain, text};
 
 const PREFIX: &[&str] = &[
     "prefix",
@@ -80,9 +80,9 @@ pub fn read(
                     .to_owned()
             };
             for wanted in
-                INFOBLOX.into_iter().filter(|wanted| text.lines().any(|line| kind(line) == *wanted))
+                INFOBLOX.into_iter().filter(|wanted| lines(&text).any(|line| kind(line) == *wanted))
             {
-                let own = text.lines().map(|line| if kind(line) == wanted { line } else { "" });
+                let own = lines(&text).map(|line| if kind(line) == wanted { line } else { "" });
                 let part = read_table(
                     own.collect::<Vec<_>>().join("\n").as_bytes(),
                     choices,
@@ -91,7 +91,7 @@ pub fn read(
                 )?;
                 layout = Layout { remarks: [layout.remarks, part.remarks].concat(), ..part };
             }
-            let others = (1..).zip(text.lines()).filter(|(_, line)| {
+            let others = (1..).zip(lines(&text)).filter(|(_, line)| {
                 !INFOBLOX.contains(&kind(line).as_str()) && !line.trim().is_empty()
             });
             layout.remarks.extend(named(others.map(|(at, line)| {

@@ -3,14 +3,11 @@
 use std::net::IpAddr;
 
 use super::addresses::{Cells, UNBOUND, hardware};
-use crate::files::{days, plain};
+use crate::files::{days, lines, plain};
 
 /// One row for each line that has an address, or for each `lease` block of ISC DHCP.
 pub(super) fn rows(text: &str) -> impl Iterator<Item = (usize, Cells)> {
-    let mut lines = (1..).zip(
-        text.lines()
-            .flat_map(|line| line.split_terminator('\r').chain(line.is_empty().then_some(""))),
-    );
+    let mut lines = (1..).zip(lines(text));
     std::iter::from_fn(move || {
         loop {
             let (number, line) = lines.next()?;

@@ -7,7 +7,7 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_common::switch_ports::{is_uplink, is_virtual};
 use wardmesh_domain::state::attachments::Attachment;
 
-use crate::files::{mac, text};
+use crate::files::{lines, mac, text};
 
 const ROWS_MAX: usize = 200_000;
 const NAME_LENGTH_MAX: usize = 128;
@@ -104,9 +104,7 @@ impl Ports {
         let (mut switch, mut is_port_first, mut rows) = (switch, false, 0);
         let (mut ports, mut extent) = (BTreeMap::<_, BTreeMap<_, _>>::new(), Extent::Ports);
         let (mut complete, mut is_whole_table) = (BTreeSet::new(), false);
-        for (number, line) in
-            (1..).zip(text.split('\n').flat_map(|line| line.trim_end_matches('\r').split('\r')))
-        {
+        for (number, line) in (1..).zip(lines(&text)) {
             if let Some((name, shown)) = prompt(line) {
                 (switch, extent) = (Some(name), shown);
                 is_whole_table =

@@ -50,6 +50,7 @@ fn every_layout_gives_the_same_network() {
         "prefix,name,vlan,zone,shared\n10.2.0.0/23,Süd,120,clinical,no\n10.2.0.0/23,Süd,120,Clinical,",
         "Prefix,Status,VLAN,Role,Description\r10.2.0.0/23,Active,ICU 2 (120),Clinical,Süd\r",
         "header-network,address*,netmask*,comment,EA-VLAN,EA-Zone\nnetwork,10.2.0.0,255.255.254.0,Süd,120,clinical",
+        "header-network,address*,netmask*,comment,EA-VLAN,EA-Zone\rnetwork,10.2.0.0,255.255.254.0,Süd,120,clinical\rheader-dhcprange,start_address*\r",
         "sep=;\r\nSubnets, all;;\r\n\r\nAddress;CIDR;Display Name;VLAN ID;Zone\r\n;;\r\n10.2.0.0;23;Süd;120,0;clinical;\r\n",
         "Subnet\tName\tVLAN\tZone\n# ICU\n10.2.0.0 255.255.254.0\t Süd \tVlan120\tclinical\n",
     ] {

@@ -8,6 +8,7 @@ use wardmesh_domain::state::sboms::{Component, Sbom, Statement};
 
 use super::{ITEMS_MAX, add_component, add_statement, items, prefer_cve, prose, text};
 use crate::advisories::identifier::Identifier;
+use crate::files::lines;
 
 /// Package URLs and CPE names of one package.
 const REFERENCES_MAX: usize = 256;
@@ -18,7 +19,7 @@ pub(super) fn unsupported_form(content: &str) -> Option<&'static str> {
         '{' | '[' => None,
         '<' if content.contains("<spdxVersion>") => Some("XML"),
         '<' => content.contains("spdx.org/rdf/terms").then_some("RDF"),
-        _ => content.lines().any(|line| line.starts_with("spdxVersion:")).then_some("YAML"),
+        _ => lines(content).any(|line| line.starts_with("spdxVersion:")).then_some("YAML"),
     }
 }
 
@@ -26,7 +27,7 @@ pub(super) fn unsupported_form(content: &str) -> Option<&'static str> {
 pub(super) fn tags_to_json(content: &str) -> Result<Value, String> {
     let (mut document, mut packages) = (json!({}), Vec::<Value>::new());
     let (mut open_text, mut in_package) = (None, false);
-    for (number, line) in (1..).zip(content.lines()) {
+    for (number, line) in (1..).zip(lines(content)) {
         let is_text = open_text.is_some() || line.trim_start().starts_with('#');
         open_text = open_text
             .or((!is_text && line.contains("<text>")).then_some(number))

@@ -27,6 +27,7 @@ fn every_sbom_format_gives_the_component() {
         json!({"spdxVersion": "SPDX-2.3", "packages": [{"name": "parser", "versionInfo": "NOASSERTION",
             "externalRefs": [{"referenceLocator": PURL}]}]}).to_string(),
         format!("SPDXVersion: SPDX-2.2\r\nPackageName: parser\r\nPackageComment: <text>\r\nPackageName: none</text>\r\nExternalRef: PACKAGE-MANAGER purl {PURL}"),
+        format!("SPDXVersion: SPDX-2.2\rPackageName: parser\rExternalRef: PACKAGE-MANAGER purl {PURL}\r"),
         json!({"@graph": [{"type": "software_Package", "name": "parser", "software_packageUrl": PURL}]}).to_string(),
     ];
     for document in documents {
