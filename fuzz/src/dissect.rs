@@ -7,7 +7,8 @@ use std::net::IpAddr;
 
 use wardmesh_common::net::MacAddress;
 use wardmesh_sensor::dissect::{
-    Carrier, DISSECTORS, Dissector, Endpoint, Observations, Payload, Probe, Progress,
+    Carrier, DISSECTORS, Dialogue, Dissector, Endpoint, Observations, Payload, Probe, Progress,
+    StreamState,
 };
 
 /// Text of one observation: an event that is larger than a batch (112 KiB) would be left out.
@@ -20,7 +21,7 @@ pub struct Input<'a> {
     pub dissector: &'static dyn Dissector,
     /// What carries it.
     pub carrier: Carrier,
-    /// Bytes of a stream that arrive at once.
+    /// Bytes of a stream that arrive at once. If it is odd, the stream is the server's.
     pub step: u8,
     /// The sender's port.
     pub port: u16,
@@ -81,13 +82,13 @@ pub fn run(input: &[u8]) {
     } else {
         let payload = input.payload(input.bytes, true);
         input.dissector.probe(&payload);
-        let _ = dissect(&input, &payload);
+        let _ = checked(&payload, |found| input.dissector.dissect(&payload, found));
     }
 }
 
-fn dissect(input: &Input<'_>, payload: &Payload<'_>) -> Progress {
+fn checked(payload: &Payload<'_>, read: impl FnOnce(&mut Observations) -> Progress) -> Progress {
     let mut found = Observations::default();
-    let progress = input.dissector.dissect(payload, &mut found);
+    let progress = read(&mut found);
     for said in &found.0 {
         let texts = said.attributes.iter().flat_map(|attribute| &attribute.values);
         let length: usize = texts.map(String::len).sum();
@@ -100,6 +101,8 @@ fn dissect(input: &Input<'_>, payload: &Payload<'_>) -> Progress {
 fn stream(input: &Input<'_>) {
     let step = usize::from(input.step).max(1) * 16;
     let (mut from, mut until) = (0, 0);
+    let mut dialogue = Dialogue { from_server: input.step % 2 == 1, whole: true, note: 0 };
+    let mut state = StreamState::default();
     while until < input.bytes.len() {
         until = (until + step).min(input.bytes.len());
         let ended = until == input.bytes.len();
@@ -108,7 +111,9 @@ fn stream(input: &Input<'_>) {
             if input.dissector.probe(&payload) == Probe::Unsure && !ended {
                 break;
             }
-            match dissect(input, &payload) {
+            let follow =
+                |found: &mut _| input.dissector.follow(&payload, &mut dialogue, &mut state, found);
+            match checked(&payload, follow) {
                 Progress::Consumed(count) => {
                     assert!(count > 0, "no progress on {} bytes", held.len());
                     from = from.saturating_add(count);
@@ -117,7 +122,7 @@ fn stream(input: &Input<'_>) {
                     assert!(count > held.len(), "asks for {count} and has {}", held.len());
                     break;
                 }
-                Progress::Malformed { .. } => from = until,
+                Progress::Malformed { .. } => (from, state) = (until, StreamState::default()),
             }
         }
     }

@@ -5,7 +5,8 @@ use std::cell::{Cell, RefCell};
 use std::sync::OnceLock;
 
 use wardmesh_sensor::dissect::{
-    Carrier, DISSECTORS, Dissector, Finder, Observations, Payload, Probe, Progress,
+    Carrier, DISSECTORS, Dialogue, Dissector, Finder, Observations, Payload, Probe, Progress,
+    StreamState,
 };
 use wardmesh_sensor::flow::Dissectors;
 
@@ -47,7 +48,22 @@ impl Dissector for Watched {
     }
 
     fn dissect(&self, payload: &Payload<'_>, found: &mut Observations) -> Progress {
-        let progress = self.0.dissect(payload, found);
+        self.record(payload, self.0.dissect(payload, found))
+    }
+
+    fn follow(
+        &self,
+        payload: &Payload<'_>,
+        dialogue: &mut Dialogue,
+        state: &mut StreamState,
+        found: &mut Observations,
+    ) -> Progress {
+        self.record(payload, self.0.follow(payload, dialogue, state, found))
+    }
+}
+
+impl Watched {
+    fn record(&self, payload: &Payload<'_>, progress: Progress) -> Progress {
         let length = payload.bytes.len();
         add(match progress {
             Progress::Consumed(count) => count.min(length),
