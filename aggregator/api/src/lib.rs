@@ -63,6 +63,7 @@ struct Api {
     /// Anonymous requests by host.
     strangers: Arc<wardmesh_common::quota::Shares>,
     memory: Arc<http::budget::Budget>,
+    unpacking: http::unpacking::Unpacking,
     catalogues: Arc<Catalogues>,
     surveys: Arc<Surveys>,
     answers: Arc<query::traffic::Recent<http::reuse::Answer, 128>>,
@@ -106,6 +107,7 @@ impl Api {
             waiting,
             strangers: wardmesh_common::quota::Shares::of(http::consistency::WAITING_MAX / 8),
             memory: http::budget::Budget::of_memory(),
+            unpacking: http::unpacking::Unpacking::new(),
             catalogues,
             surveys,
             matrices: Arc::default(),

@@ -10,6 +10,7 @@ use wardmesh_domain::state::packs::PACK_BYTES_MAX;
 
 use super::problem::{Problem, kinds};
 use crate::Api;
+use crate::access::principal::Principal;
 
 /// Bytes of a body: the largest is a list of a few addresses.
 pub(crate) const BODY_LENGTH_MAX: usize = 64 * 1024;
@@ -78,8 +79,8 @@ pub(crate) struct Upload(pub(crate) Bytes);
 impl FromRequest<Api> for Upload {
     type Rejection = Problem;
 
-    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
-        read(request, FILE_BYTES_MAX, &[&[JSON], TABLES].concat()).await.map(Self)
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        read_file(api, request, &[&[JSON], TABLES].concat()).await.map(Self)
     }
 }
 
@@ -89,8 +90,8 @@ pub(crate) struct Table(pub(crate) Bytes);
 impl FromRequest<Api> for Table {
     type Rejection = Problem;
 
-    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
-        read(request, FILE_BYTES_MAX, TABLES).await.map(Self)
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        read_file(api, request, TABLES).await.map(Self)
     }
 }
 
@@ -118,6 +119,11 @@ const TABLES: &[&str] = &[
     "application/gzip",
     "application/octet-stream",
 ];
+
+async fn read_file(api: &Api, request: Request, types: &[&str]) -> Result<Bytes, Problem> {
+    let caller = request.extensions().get().cloned().unwrap_or_else(Principal::anyone);
+    api.unpacking.admit(&caller, read(request, FILE_BYTES_MAX, types).await?).await
+}
 
 /// The bytes of a body that says that it is of one of these types.
 async fn read(request: Request, most: usize, types: &[&str]) -> Result<Bytes, Problem> {

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 
 use super::body::BODY_LENGTH_MAX;
 use super::consistency::RETRY;
+use super::memory_limit;
 use super::problem::{Problem, kinds};
 use crate::access::principal::Principal;
 
@@ -50,15 +51,7 @@ impl Budget {
 
     /// A quarter of the control group's memory limit, and at most 1 GiB.
     pub(crate) fn of_memory() -> Arc<Self> {
-        let read = |path: &str| std::fs::read_to_string(path).ok();
-        let own = read("/proc/self/cgroup").and_then(|text| {
-            Some(text.lines().find_map(|line| line.strip_prefix("0::"))?.to_owned())
-        });
-        let files = [
-            format!("/sys/fs/cgroup{}/memory.max", own.unwrap_or_default()),
-            "/sys/fs/cgroup/memory/memory.limit_in_bytes".to_owned(),
-        ];
-        let limit = files.iter().filter_map(|path| read(path)?.trim().parse::<u64>().ok()).min();
+        let limit = memory_limit::lowest(|path| std::fs::read_to_string(path).ok());
         let total = (limit.unwrap_or(u64::MAX) / 4).min(1 << 30);
         Self::new(total, total / 2)
     }
@@ -99,19 +92,29 @@ impl Budget {
         let asking = (amount > 0).then(|| (Arc::clone(self), caller.clone()));
         async move {
             let Some((budget, caller)) = asking else { return Ok(None) };
-            for _ in 0..WAIT.as_millis() / POLL.as_millis() {
-                match budget.claim(&caller, amount) {
-                    None => tokio::time::sleep(POLL).await,
-                    claim => return Ok(claim),
-                }
-            }
-            Err(Problem::new(
-                &kinds::OVERLOADED,
-                "Uploads and expensive queries have used up the memory that you may take.",
-            )
-            .retry_after(RETRY))
+            let refusal =
+                "Uploads and expensive queries have used up the memory that you may take.";
+            within_wait(budget.wait_for(&caller, amount), refusal).await.map(Some)
         }
     }
+
+    pub(super) async fn wait_for(self: &Arc<Self>, caller: &Principal, amount: u64) -> Claim {
+        loop {
+            match self.claim(caller, amount) {
+                Some(claim) => return claim,
+                None => tokio::time::sleep(POLL).await,
+            }
+        }
+    }
+}
+
+/// Refuses a request that has waited too long for a resource.
+pub(super) async fn within_wait<T>(
+    resource: impl Future<Output = T>,
+    refusal: &'static str,
+) -> Result<T, Problem> {
+    let waited = tokio::time::timeout(WAIT, resource).await;
+    waited.map_err(|_| Problem::new(&kinds::OVERLOADED, refusal).retry_after(RETRY))
 }
 
 impl Drop for Claim {

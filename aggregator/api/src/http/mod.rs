@@ -25,6 +25,7 @@ pub(crate) mod docs;
 pub(crate) mod format;
 pub(crate) mod layers;
 mod local;
+mod memory_limit;
 pub(crate) mod openapi;
 pub(crate) mod page;
 pub(crate) mod parameters;
@@ -36,6 +37,7 @@ pub(crate) mod serve;
 pub(crate) mod session;
 mod startup;
 pub(crate) mod table;
+pub(crate) mod unpacking;
 
 pub use console::fuzzing::sign_in as fuzz_sign_in;
 pub use local::LocalApi;
