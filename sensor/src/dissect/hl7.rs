@@ -15,6 +15,7 @@ mod allowed;
 mod device;
 mod encoding;
 mod message;
+mod pieces;
 #[cfg(test)]
 mod tests;
 mod unit;

@@ -39,6 +39,9 @@ pub(super) const OPENINGS: [(&[u8], Encoding); 16] = [
 
 /// The text of a field: UTF-8 if it is valid, else Latin-1. MSH-18 is too often missing to go by.
 pub(super) fn text(bytes: &[u8]) -> String {
+    if bytes.is_ascii() {
+        return reader::text(bytes);
+    }
     match str::from_utf8(bytes) {
         // A long field may have been cut inside a character.
         Err(fault) if fault.error_len().is_some() || bytes.len() < TEXT_BYTES_MAX => {

@@ -5,6 +5,7 @@
 use memchr::memchr_iter;
 
 use super::encoding::text;
+use super::pieces::piece;
 use crate::dissect::reader::TEXT_BYTES_MAX;
 
 /// One message: its delimiters and its segments.
@@ -118,15 +119,17 @@ impl<'a> Message<'a> {
 }
 
 impl<'a> Segment<'a> {
-    /// The repetitions of field `number`, counted as the standard does; in a header, whose field
-    /// separator is field 1 itself, one further.
-    pub(super) fn field(self, number: usize) -> impl Iterator<Item = Field<'a>> {
+    /// Field `number` with all its repetitions. In a header, the field separator itself is field 1.
+    fn repeated(self, number: usize) -> &'a [u8] {
         let index = if self.bytes.starts_with(b"MSH") { number.wrapping_sub(1) } else { number };
-        let Self { bytes, delimiters } = self;
-        let whole = bytes.split(move |byte| *byte == delimiters.field).nth(index);
-        let whole = whole.unwrap_or_default();
-        let repeated = whole.split(move |byte| *byte == delimiters.repetition);
-        repeated.map(move |bytes| Field { bytes, delimiters })
+        piece(self.bytes, self.delimiters.field, index)
+    }
+
+    /// The repetitions of field `number`.
+    pub(super) fn field(self, number: usize) -> impl Iterator<Item = Field<'a>> {
+        let delimiters = self.delimiters;
+        let repetitions = self.repeated(number).split(move |byte| *byte == delimiters.repetition);
+        repetitions.map(move |bytes| Field { bytes, delimiters })
     }
 
     /// Whether the segment has this name.
@@ -136,8 +139,8 @@ impl<'a> Segment<'a> {
 
     /// The first repetition of field `number`.
     pub(super) fn first(self, number: usize) -> Field<'a> {
-        let empty = Field { bytes: &[], delimiters: self.delimiters };
-        self.field(number).next().unwrap_or(empty)
+        let delimiters = self.delimiters;
+        Field { bytes: piece(self.repeated(number), delimiters.repetition, 0), delimiters }
     }
 }
 
@@ -149,7 +152,7 @@ impl<'a> Field<'a> {
 
     /// Component `number` of [`parts`](Self::parts), from 1.
     pub(super) fn part(self, number: usize) -> &'a [u8] {
-        self.parts().nth(number.saturating_sub(1)).unwrap_or_default()
+        piece(self.bytes, self.delimiters.component, number.saturating_sub(1)).trim_ascii()
     }
 
     pub(super) fn is_empty(self) -> bool {
@@ -164,8 +167,7 @@ impl<'a> Field<'a> {
 
     /// Component `number`, from 1; empty where there is none.
     pub(super) fn component(self, number: usize) -> String {
-        let mut components = self.bytes.split(|byte| *byte == self.delimiters.component);
-        components.nth(number.saturating_sub(1)).map(|bytes| self.render(bytes)).unwrap_or_default()
+        self.render(self.part(number))
     }
 
     /// The first component that says something.
@@ -179,7 +181,7 @@ impl<'a> Field<'a> {
     fn render(self, bytes: &[u8]) -> String {
         let bytes = bytes.trim_ascii();
         let bytes = bytes.get(..TEXT_BYTES_MAX).unwrap_or(bytes);
-        if bytes == b"\"\"" {
+        if matches!(bytes, b"" | b"\"\"") {
             return String::new();
         }
         if !bytes.contains(&self.delimiters.escape) {
