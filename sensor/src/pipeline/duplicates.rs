@@ -11,8 +11,10 @@ use crate::decode::{Detail, Ip, Packet, Segment};
 use crate::flow::is_group;
 use crate::hash::{SPREAD, mix};
 
-/// Buckets of two packets each. The table stays in the processor's cache.
+/// Buckets of the index, for two packets each.
 const BUCKETS: usize = 2_048;
+/// Packets in the ring. By the time one is overwritten, it has usually left its bucket.
+const RING: usize = 4 * BUCKETS;
 
 /// How long a router may hold a packet.
 const ROUTED_NANOS_MAX: u64 = 100_000_000;
@@ -58,27 +60,31 @@ impl Original {
 }
 
 /// The most recent packets.
+///
+/// A packet that is no copy touches only the small index and the ring's next place. Random writes to a table of whole
+/// packets would miss the cache once a packet, because a live reader sleeps between its rounds.
 pub(super) struct Duplicates {
     key: u128,
-    recent: Vec<[Original; 2]>,
-    tags: Vec<Tags>,
+    ring: Vec<Original>,
+    next: u16,
+    /// The newer entry of each bucket comes first.
+    index: Vec<[Entry; 2]>,
 }
 
-/// A summary of a bucket that fits the first-level cache. A packet that is no copy rarely has to read more.
 #[derive(Clone, Copy, Default)]
-struct Tags {
-    /// The top byte of each digest.
-    digests: [u8; 2],
-    /// Whether the second entry is the older one.
-    replaces_second: bool,
+struct Entry {
+    /// The top of the digest.
+    tag: u16,
+    position: u16,
 }
 
 impl Duplicates {
     pub(super) fn new(key: HashKey) -> Self {
         Self {
             key: u128::from_le_bytes(key.0),
-            recent: vec![Default::default(); BUCKETS],
-            tags: vec![Tags::default(); BUCKETS],
+            ring: vec![Original::default(); RING],
+            next: 0,
+            index: vec![Default::default(); BUCKETS],
         }
     }
 
@@ -109,11 +115,17 @@ impl Duplicates {
             ttl: ip.ttl,
             copies: 0,
         };
-        let bucket = self.recent.get_mut(place as usize % BUCKETS)?;
-        let (tags, tag) = (self.tags.get_mut(place as usize % BUCKETS)?, (this.digest >> 56) as u8);
-        if (tags.digests[0] == tag || tags.digests[1] == tag)
-            && let Some(earlier) = bucket.iter_mut().find(|earlier| earlier.digest == this.digest)
-        {
+        let bucket = self.index.get_mut(place as usize % BUCKETS)?;
+        let new = Entry { tag: (this.digest >> 48) as u16, position: self.next };
+        let is_same = |entry: &&mut Entry| {
+            entry.tag == new.tag
+                && self
+                    .ring
+                    .get(usize::from(entry.position))
+                    .is_some_and(|earlier| earlier.digest == this.digest)
+        };
+        if let Some(entry) = bucket.iter_mut().find(is_same) {
+            let earlier = self.ring.get_mut(usize::from(entry.position))?;
             let switched_max = match detail.id {
                 // Devices repeat their announcements back to back, and answer a burst with identical resets.
                 0 if is_group(ip.destination) => 0,
@@ -124,12 +136,12 @@ impl Duplicates {
             if earlier.counts_copy(&this, switched_max) {
                 return Some(*earlier);
             }
-            *earlier = this;
+            *entry = new;
         } else {
-            let older = usize::from(tags.replaces_second);
-            (bucket[older], tags.digests[older]) = (this, tag);
-            tags.replaces_second ^= true;
+            *bucket = [new, bucket[0]];
         }
+        *self.ring.get_mut(usize::from(self.next))? = this;
+        self.next = (self.next + 1) % RING as u16;
         None
     }
 }
