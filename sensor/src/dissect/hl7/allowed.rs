@@ -99,10 +99,10 @@ fn is_mindray(message: &Message<'_>) -> bool {
 /// The universal id and its type of a hierarchic designator (HL7 2.x section 2A, HD) that has a
 /// name too: `0012211839000001^EUI-64`.
 fn universal_id(field: Field<'_>) -> String {
-    let (name, id, kind) = (field.component(1), field.component(2), field.component(3));
-    match (name.is_empty() || id.is_empty(), kind.is_empty()) {
+    let (id, kind) = (field.component(2), field.component(3));
+    match (id.is_empty() || field.component(1).is_empty(), kind.is_empty()) {
         (true, _) => String::new(),
         (false, true) => id,
-        (false, false) => format!("{id}^{kind}"),
+        (false, false) => [id, kind].join("^"),
     }
 }

@@ -67,7 +67,8 @@ pub(super) fn describe(
     let keys = VALUES.into_iter().map(|(_, own, any)| (own, any));
     let kind = (("hl7.system_type", "hl7.equipment_type"), systems);
     for ((own, any), values) in [kind].into_iter().chain(keys.zip(said)) {
-        let values = distinct(values.into_iter());
+        let is_distinct = matches!(&values[..], [only] if !only.is_empty());
+        let values = if is_distinct { values } else { distinct(values.into_iter()) };
         if sender.is_some() {
             seen.say_all(own, values.clone());
         }

@@ -8,6 +8,9 @@ use super::encoding::text;
 use super::pieces::piece;
 use crate::dissect::reader::TEXT_BYTES_MAX;
 
+/// Segments that are allocated at once for the first message of a frame.
+const SEGMENTS_USUAL: usize = 32;
+
 /// One message: its delimiters and its segments.
 #[derive(Debug)]
 pub(super) struct Message<'a> {
@@ -52,7 +55,10 @@ pub(super) fn split(frame: &[u8]) -> Vec<Message<'_>> {
         let segment = frame.get(from..to).unwrap_or_default().trim_ascii_start();
         from = to + 1;
         if segment.starts_with(b"MSH") {
-            messages.push(Message { delimiters: Delimiters::of(segment), segments: vec![segment] });
+            let mut segments =
+                Vec::with_capacity(if messages.is_empty() { SEGMENTS_USUAL } else { 1 });
+            segments.push(segment);
+            messages.push(Message { delimiters: Delimiters::of(segment), segments });
         } else if let Some(message) = messages.last_mut()
             && !segment.is_empty()
         {
