@@ -270,6 +270,7 @@ impl Track {
     }
 
     /// Counts the frame, after what was due before it.
+    #[inline(always)]
     fn begin_frame(&mut self, at: Timestamp, wire_length: u32) {
         self.advance_to(at);
         self.health.get_or_insert((at, self.now));
@@ -365,16 +366,27 @@ impl Track {
         }
         match &packet.body {
             Body::Ip(ip) => {
-                self.sightings.push(packet, None, detail.transport, self.now, events, tally);
+                let mut lookup = self.flows.look_up(packet, ip);
+                if !self.sightings.skim(lookup.sighting, packet, ip, self.now) {
+                    let slot = self.sightings.push(
+                        packet,
+                        None,
+                        detail.transport,
+                        self.now,
+                        events,
+                        tally,
+                    );
+                    lookup.sighting = slot.unwrap_or_default();
+                }
                 if let Some(recent) = &mut self.duplicates
                     && let Some(original) = recent.original(packet, ip, detail)
                 {
                     tally.note(Noted::Duplicate);
-                    self.flows.join_vlans(packet, ip, original.vlan());
+                    self.flows.join_vlans(&lookup, original.vlan());
                     return false;
                 }
                 let mut sink = Sink { events, tally, found: &mut self.found };
-                self.flows.advance(packet, ip, self.now, &mut sink);
+                self.flows.push(&lookup, (packet, ip), self.now, &mut sink);
             }
             Body::Link { ethertype, bytes } => {
                 self.push_link(packet, *ethertype, bytes);
@@ -389,6 +401,7 @@ impl Track {
 
     /// A frame without IP. If its sender says under which address it speaks (ARP), that is the
     /// address it is sighted under.
+    #[inline(never)]
     fn push_link(&mut self, packet: &Packet<'_>, ethertype: u16, bytes: &[u8]) {
         let scene = Scene {
             at: packet.at,
@@ -428,6 +441,7 @@ impl Track {
     }
 
     /// What was counted since the last report; nothing where nothing was.
+    #[cold]
     fn report_health(&mut self) {
         let counters = self.tally.report();
         if counters.is_empty() {

@@ -18,6 +18,12 @@ pub(crate) struct Slot(u32);
 /// No place: beyond the ends of the order of use, or the end of what is free.
 const NONE: Slot = Slot(u32::MAX);
 
+impl Default for Slot {
+    fn default() -> Self {
+        NONE
+    }
+}
+
 /// An entry and its neighbours in order of use; without an entry, `older` is the next free place.
 struct Node<K, V> {
     entry: Option<(K, V)>,

@@ -64,6 +64,15 @@ impl Default for Limits {
     }
 }
 
+/// The result of a packet's only lookup. It is valid until a flow begins or ends.
+pub(crate) struct Lookup {
+    tuple: FiveTuple,
+    sender: usize,
+    flow: Option<Slot>,
+    /// The sender's slot in the table of sightings. The flow keeps it for its next packet.
+    pub(crate) sighting: Slot,
+}
+
 /// Follows every conversation.
 pub struct FlowTable {
     dissectors: Registry,
@@ -149,12 +158,51 @@ impl FlowTable {
         sink: &mut Sink<'_>,
     ) {
         self.expire(now, sink);
+        let lookup = self.look_up(packet, ip);
+        self.push(&lookup, (packet, ip), now, sink);
+    }
+
+    #[inline(always)]
+    pub(crate) fn look_up(&mut self, packet: &Packet<'_>, ip: &Ip<'_>) -> Lookup {
         let (tuple, sender) = FiveTuple::of(packet, ip);
-        let slot = self.slot_of(&tuple, sender, ip, sink);
-        let Some((tuple, flow)) = self.flows.touch(slot) else { return };
-        if flow.skim((packet, ip, sender), now) {
-            return;
+        let flow = match self.flows.find(&tuple) {
+            None if self.routed.len() > 0 => self.find_routed(&tuple),
+            found => found,
+        };
+        let known = flow.and_then(|slot| self.flows.at(slot));
+        let sighting = known.map(|(_, flow)| flow.sightings[sender & 1]).unwrap_or_default();
+        Lookup { tuple, sender, flow, sighting }
+    }
+
+    /// Counts a packet, and reads it unless it is part of a bulk transfer.
+    #[inline(always)]
+    pub(crate) fn push(
+        &mut self,
+        lookup: &Lookup,
+        (packet, ip): (&Packet<'_>, &Ip<'_>),
+        now: Timestamp,
+        sink: &mut Sink<'_>,
+    ) {
+        if let Some((_, flow)) = lookup.flow.and_then(|slot| self.flows.touch(slot))
+            && flow.skim((packet, ip, lookup.sender), now)
+        {
+            flow.sightings[lookup.sender & 1] = lookup.sighting;
+        } else {
+            self.read(lookup, (packet, ip), now, sink);
         }
+    }
+
+    #[inline(never)]
+    fn read(
+        &mut self,
+        lookup: &Lookup,
+        (packet, ip): (&Packet<'_>, &Ip<'_>),
+        now: Timestamp,
+        sink: &mut Sink<'_>,
+    ) {
+        let (slot, sender) = (self.slot_of(lookup, ip, sink), lookup.sender);
+        let Some((tuple, flow)) = self.flows.at(slot) else { return };
+        flow.sightings[sender & 1] = lookup.sighting;
         let (held, is_new) = (flow.held(), flow.armed == Timestamp::EPOCH);
         let reported = sink.events.len();
         flow.advance(tuple, (packet, ip, sender), now, &self.dissectors, sink);
@@ -200,30 +248,20 @@ impl FlowTable {
     }
 
     /// Notes that a packet is a copy of one on `original`, so that replies on its VLAN join the original's flow.
-    pub(crate) fn join_vlans(&mut self, copy: &Packet<'_>, ip: &Ip<'_>, original: Option<u16>) {
-        let (tuple, _) = FiveTuple::of(copy, ip);
-        if copy.vlan != original && self.find(&tuple).is_none() {
-            self.routed.put(tuple, original, ROUTED_MAX);
+    pub(crate) fn join_vlans(&mut self, copy: &Lookup, original: Option<u16>) {
+        if copy.tuple.vlan() != original && copy.flow.is_none() {
+            self.routed.put(copy.tuple, original, ROUTED_MAX);
         }
     }
 
-    #[inline]
-    fn find(&mut self, tuple: &FiveTuple) -> Option<Slot> {
-        match self.flows.find(tuple) {
-            None if self.routed.len() > 0 => self.flows.find(&tuple.on(*self.routed.get(tuple)?)),
-            found => found,
-        }
+    fn find_routed(&mut self, tuple: &FiveTuple) -> Option<Slot> {
+        self.flows.find(&tuple.on(*self.routed.get(tuple)?))
     }
 
-    /// Where the packet's flow is, which is a new one if there was none.
-    fn slot_of(
-        &mut self,
-        tuple: &FiveTuple,
-        sender: usize,
-        ip: &Ip<'_>,
-        sink: &mut Sink<'_>,
-    ) -> Slot {
-        if let Some(slot) = self.find(tuple) {
+    /// The slot of the packet's flow, which is created if necessary.
+    fn slot_of(&mut self, lookup: &Lookup, ip: &Ip<'_>, sink: &mut Sink<'_>) -> Slot {
+        let Lookup { tuple, sender, flow, .. } = *lookup;
+        if let Some(slot) = flow {
             if !self.flows.at(slot).is_some_and(|(_, flow)| flow.is_reopened_by(sender, ip)) {
                 return slot;
             }
@@ -231,7 +269,7 @@ impl FlowTable {
         }
         self.make_room(self.limits.flows_max.saturating_sub(1), sink);
         self.begun += 1;
-        self.flows.insert(*tuple, Flow::new(sender, ip, self.begun))
+        self.flows.insert(tuple, Flow::new(sender, ip, self.begun))
     }
 
     /// Ends the least recently used flows until the limits hold.

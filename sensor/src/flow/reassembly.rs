@@ -116,6 +116,7 @@ impl Reassembly {
     }
 
     /// Counts bytes as delivered if they are the next ones of an open stream. Returns whether they were.
+    #[inline]
     pub(super) fn skip(&mut self, sequence: u32, length: u64) -> bool {
         let expected = self.initial.map(|initial| initial.wrapping_add(self.delivered as u32));
         let is_next = expected == Some(sequence) && self.waiting.is_empty() && self.end.is_none();

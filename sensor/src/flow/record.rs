@@ -8,6 +8,7 @@ use wardmesh_common::time::Timestamp;
 
 use super::connection::Connection;
 use super::datagrams::Datagrams;
+use super::lru::Slot;
 use super::names::PeerName;
 use super::reassembly::TcpSegment;
 use super::registry::Registry;
@@ -42,6 +43,8 @@ pub(crate) struct Flow {
     pub(crate) armed: Timestamp,
     /// The name of a public responder.
     pub(super) name: Option<PeerName>,
+    /// The slots that its key's ends last had in the table of sightings.
+    pub(super) sightings: [Slot; 2],
     last_used: Timestamp,
     interval: Interval,
     connection: Connection,
@@ -68,6 +71,7 @@ impl Flow {
             serial,
             armed: Timestamp::EPOCH,
             name: None,
+            sightings: Default::default(),
             last_used: Timestamp::EPOCH,
             interval: Interval::default(),
             connection: Connection::default(),

@@ -16,6 +16,9 @@ const BUCKETS: usize = 2_048;
 /// Packets in the ring. By the time one is overwritten, it has usually left its bucket.
 const RING: usize = 4 * BUCKETS;
 
+/// The least payload of a segment in a bulk transfer.
+const BULK_BYTES: u32 = 1_024;
+
 /// How long a router may hold a packet.
 const ROUTED_NANOS_MAX: u64 = 100_000_000;
 /// How long a switch may.
@@ -115,7 +118,15 @@ impl Duplicates {
             ttl: ip.ttl,
             copies: 0,
         };
-        let bucket = self.index.get_mut(place as usize % BUCKETS)?;
+        let bucket = match ip.segment {
+            // The segments of a transfer take neighbouring buckets, which share cache lines.
+            Segment::Tcp { source, destination, sequence, wire_length: BULK_BYTES.., .. } => {
+                let ports = u64::from(source) << 16 | u64::from(destination);
+                mix(ends, SPREAD ^ ports).wrapping_add((sequence / BULK_BYTES).into())
+            }
+            _ => place,
+        };
+        let bucket = self.index.get_mut(bucket as usize % BUCKETS)?;
         let new = Entry { tag: (this.digest >> 48) as u16, position: self.next };
         let is_same = |entry: &&mut Entry| {
             entry.tag == new.tag

@@ -11,10 +11,10 @@ use wardmesh_common::net::{MacAddress, is_public};
 use wardmesh_common::time::Timestamp;
 
 use super::stack;
-use crate::decode::{Body, Packet};
+use crate::decode::{Body, Ip, Packet, Segment};
 use crate::dissect::attribute;
 use crate::flow::HashKey;
-use crate::flow::lru::LruMap;
+use crate::flow::lru::{LruMap, Slot};
 pub use crate::flow::presence::{SIGHTING_INTERVAL, SIGHTINGS_MAX};
 use crate::tally::Tally;
 
@@ -89,7 +89,29 @@ impl SightingTable {
         Self { present: LruMap::new(key), addresses: LruMap::new(key) }
     }
 
-    /// Counts a frame for its sender. `claimed` is the address that a frame without IP gives as its sender's (ARP);
+    /// Counts a packet without a lookup, if `slot` is its sender's and nothing is to be reported. Returns whether it did.
+    #[inline(always)]
+    pub(super) fn skim(
+        &mut self,
+        slot: Slot,
+        packet: &Packet<'_>,
+        ip: &Ip<'_>,
+        now: Timestamp,
+    ) -> bool {
+        let Some((key, presence)) = self.present.at(slot) else { return false };
+        let is_routine = packet.source.is_some()
+            && *key == Key::of(packet.source, Some(ip.source), packet.vlan)
+            && !presence.is_due(now)
+            && !matches!(ip.segment, Segment::Tcp { flags, .. } if flags.syn)
+            && stack::fewer_hops(packet, ip, presence.hops).is_none();
+        if is_routine {
+            presence.count(packet);
+            self.present.touch(slot);
+        }
+        is_routine
+    }
+
+    /// Counts a frame and returns its sender's slot. `claimed` is the sender's address in a frame without IP (ARP);
     /// `transport` is the transport header of one with IP.
     pub(crate) fn push(
         &mut self,
@@ -99,8 +121,8 @@ impl SightingTable {
         now: Timestamp,
         out: &mut Vec<Event>,
         tally: &mut Tally,
-    ) {
-        let Some(mac) = packet.source.filter(|mac| mac.is_unicast()) else { return };
+    ) -> Option<Slot> {
+        let mac = packet.source.filter(|mac| mac.is_unicast())?;
         let header = match &packet.body {
             Body::Ip(ip) if is_station(&ip.source) => Some(ip),
             _ => None,
@@ -112,16 +134,16 @@ impl SightingTable {
             if header.is_some_and(|ip| is_public(&ip.source))
                 && !self.may_add_address((mac, packet.vlan), tally)
             {
-                return tally.dropped("sighting.behind_router");
+                tally.dropped("sighting.behind_router");
+                return None;
             }
             evict(&mut self.present, SIGHTINGS_MAX, "sighting.evicted", tally);
         }
         let slot = known.unwrap_or_else(|| self.present.insert(key, Presence::default()));
-        let Some((_, presence)) = self.present.touch(slot) else { return };
-        presence.packets += 1;
-        presence.bytes += u64::from(packet.wire_length);
+        let (_, presence) = self.present.touch(slot)?;
+        presence.count(packet);
         let nearer = header.and_then(|ip| stack::fewer_hops(packet, ip, presence.hops));
-        if known.is_none() || nearer.is_some() || presence.reported.plus(SIGHTING_INTERVAL) <= now {
+        if known.is_none() || nearer.is_some() || presence.is_due(now) {
             presence.hops = nearer.or(presence.hops);
             out.push(presence.report(ip, packet, now));
         }
@@ -135,6 +157,7 @@ impl SightingTable {
                 out.push(Event { attributes, ..event(EventKind::Observation, ip, packet) });
             }
         }
+        Some(slot)
     }
 
     /// Whether one more address may be this station's own.
@@ -153,6 +176,15 @@ impl SightingTable {
 }
 
 impl Presence {
+    fn count(&mut self, packet: &Packet<'_>) {
+        self.packets += 1;
+        self.bytes += u64::from(packet.wire_length);
+    }
+
+    fn is_due(&self, now: Timestamp) -> bool {
+        self.reported.plus(SIGHTING_INTERVAL) <= now
+    }
+
     /// The sighting for what was counted; counting starts again.
     fn report(&mut self, ip: Option<IpAddr>, packet: &Packet<'_>, now: Timestamp) -> Event {
         let count = |key, value| Counter { key: Name::Borrowed(key), value };

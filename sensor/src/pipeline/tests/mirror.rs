@@ -56,6 +56,27 @@ fn copies_count_once_and_retransmissions_again() {
 }
 
 #[test]
+fn a_bulk_window_that_a_router_forwards_later_counts_once() {
+    let window = || (0..200).map(|at| Sent::tcp("10", &[0xee; 1_024]).sequence(at * 1_024));
+    let frames = window().chain(window().map(|segment| segment.link(9, 2, 63)));
+    let events = run_with(&Settings::default(), 20, frames);
+    let counts: Vec<_> =
+        of(EventKind::Flow, &events).iter().map(|flow| flow.count("packets")).collect();
+    assert_eq!(counts, [Some(200)]);
+}
+
+#[test]
+fn a_new_sender_or_distance_is_sighted_within_a_bulk_transfer() {
+    let links = [(1, 62); 9].into_iter().chain([(1, 63), (1, 63), (7, 63), (7, 63), (1, 63)]);
+    let events = run((0..).zip(links).map(|(at, (sender, ttl))| {
+        Sent::tcp("10", &[0; 1_024]).sequence(at * 1_024).link(sender, 1, ttl)
+    }));
+    let sighted = |event: &Event| (event.device.mac.unwrap().0[5], event.count("packets").unwrap());
+    let sightings: Vec<_> = of(EventKind::Sighting, &events).into_iter().map(sighted).collect();
+    assert_eq!(sightings, [(1, 1), (1, 9), (7, 1)]);
+}
+
+#[test]
 fn an_address_that_returns_to_its_holder_is_reported() {
     let claim = |mac: u8| {
         let arp = format!("0001 0800 0604 0001 0200000000{mac:02x} 0a090007 00*10");

@@ -45,6 +45,10 @@ impl Sent {
         self.with(11, &[sender]).with(15, &[vlan]).with(26, &[ttl])
     }
 
+    pub(super) fn sequence(self, number: u32) -> Self {
+        self.with(42, &number.to_be_bytes())
+    }
+
     pub(super) fn id(self, id: u8) -> Self {
         self.with(23, &[id])
     }
