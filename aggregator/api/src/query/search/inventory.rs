@@ -35,6 +35,9 @@ const SWEEP_INTERVAL: Duration = Duration::from_millis(250);
 /// A sort uses times from the background refresh up to this age.
 const TIMES_AGE_MAX: Duration = Duration::from_secs(60);
 
+/// The least time between the starts of two background passes. Each one copies every merged or site-scoped device.
+const TIMES_INTERVAL: Duration = Duration::from_secs(20);
+
 /// The progress of the background refresh of times.
 #[derive(Default)]
 struct TimesPass {
@@ -146,6 +149,9 @@ impl Inventory {
     /// Reads the times of the next devices, so that a sort by time need not read them all.
     /// Returns whether the pass goes on.
     pub(super) fn advance_times(&mut self, api: &Api) -> bool {
+        if self.times.complete.is_some_and(|at| at.elapsed() < TIMES_INTERVAL) {
+            return false;
+        }
         self.times.started.get_or_insert_with(Instant::now);
         self.times.after = self.visit(api, self.times.after, STEP, set_times);
         if self.times.after.is_none() {
