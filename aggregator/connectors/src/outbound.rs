@@ -148,6 +148,7 @@ pub(crate) fn describe(cause: ureq::Error) -> String {
         ureq::Error::BadUri(_) | ureq::Error::Http(_) => {
             "the URL or the secret is not valid in HTTP".to_owned()
         }
+        ureq::Error::Timeout(_) => "no answer came within the timeout".to_owned(),
         ureq::Error::Protocol(_) => "the response is not valid HTTP".to_owned(),
         other => other.to_string(),
     }

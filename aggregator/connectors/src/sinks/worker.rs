@@ -45,6 +45,9 @@ const NOTICE: Duration = Duration::from_mins(10);
 pub const PARTIAL: &str = "not everything is delivered: ";
 
 const SET_ASIDE: &str = "was set aside, because";
+const REPEAT: &str = "a repeated alert or heartbeat";
+const SLOW: &str = "the receiver has been too slow to clear the backlog for five minutes";
+const SLOW_AFTER: Duration = Duration::from_mins(5);
 const AND: &str = "; also, ";
 
 pub struct Worker {
@@ -63,6 +66,8 @@ pub struct Worker {
     refusal: Option<String>,
     /// A message that was set aside, and the end of that report.
     set_aside: Option<(String, Timestamp)>,
+    /// Since when no read has reached the end of the feed.
+    behind_since: Option<Timestamp>,
     refreshed_at: Timestamp,
     /// The pending findings that Alertmanager is yet to be reminded of.
     reminders: Vec<wardmesh_common::id::FindingId>,
@@ -100,8 +105,9 @@ impl Worker {
             next: 0,
             suspects: 0,
             backoff: None,
-            refusal: reports().find(|one| !one.contains(SET_ASIDE)),
+            refusal: reports().find(|one| !one.contains(SET_ASIDE) && one != SLOW),
             set_aside: reports().find(|one| one.contains(SET_ASIDE)).map(|one| (one, until)),
+            behind_since: reports().any(|one| one == SLOW).then_some(Timestamp::EPOCH),
             refreshed_at: Timestamp::EPOCH,
             reminders: Vec::new(),
             repeats: Vec::new(),
@@ -150,6 +156,14 @@ impl Worker {
                 self.refusal = Some(cause);
                 self.accepted(now)
             }
+            Err(Failure { kind: Fault::Deferred, cause, .. }) => {
+                if !self.is_reminding {
+                    self.progress.missed += self.batches[self.next].len() as u64;
+                }
+                self.set_aside =
+                    Some((format!("a recipient's mail {SET_ASIDE} {cause}"), now.plus(NOTICE)));
+                self.accepted(now)
+            }
             Err(failure) if failure.kind == Fault::Rejected => self.rejected(failure, now),
             Err(failure) => self.failed(failure, now),
         }
@@ -166,8 +180,10 @@ impl Worker {
                 |one: &Message| self.is_digest && one.kind == Kind::Finding(Transition::Updated);
             batch.extend(self.reader.step(&state()).filter(|one| !is_noise(one)));
         }
+        let state = state();
+        self.behind_since =
+            (!self.reader.is_at_end(&state)).then(|| self.behind_since.unwrap_or(state.at()));
         if self.is_digest {
-            let state = state();
             batch.retain(|message| !is_in_incident(&state, &self.reader.tenant, message));
         }
     }
@@ -194,7 +210,9 @@ impl Worker {
                     ));
                 }
             }
-            let beats = self.reader.filter.topics.contains(&Topic::Heartbeat);
+            let has_lost =
+                self.set_aside.as_ref().is_some_and(|(cause, _)| !cause.starts_with(REPEAT));
+            let beats = self.reader.filter.topics.contains(&Topic::Heartbeat) && !has_lost;
             self.repeats.extend(beats.then(|| Message::heartbeat(&self.reader, at)));
         }
         let mut batch = self.repeats.split_off(self.repeats.len().saturating_sub(BATCH_MAX));
@@ -219,8 +237,10 @@ impl Worker {
     fn settle(&mut self, now: Timestamp) {
         self.set_aside.take_if(|(_, until)| *until <= now);
         let since = self.progress.failure.as_ref().map_or(now, |(since, _)| *since);
+        let slow = self.behind_since.filter(|since| now.since(*since) >= SLOW_AFTER).map(|_| SLOW);
+        let set_aside = self.set_aside.as_ref().map(|(cause, _)| cause.as_str());
         let reports: Vec<_> =
-            self.set_aside.iter().map(|(cause, _)| cause).chain(&self.refusal).cloned().collect();
+            [set_aside, self.refusal.as_deref(), slow].into_iter().flatten().collect();
         self.progress.failure =
             (!reports.is_empty()).then(|| (since, format!("{PARTIAL}{}", reports.join(AND))));
         self.progress.cursor = self.reader.cursor;
@@ -262,15 +282,19 @@ impl Worker {
         if self.is_reminding {
             // It is due again in a minute, and must not hold up news.
             self.take_batch();
-            let cause = format!("a repeated alert or heartbeat {SET_ASIDE} {}", failure.cause);
+            let cause = format!("{REPEAT} {SET_ASIDE} {}", failure.cause);
             let (_, until) = self.set_aside.get_or_insert((cause, now));
             *until = now.plus(2 * REFRESH).max(*until);
         } else if self.suspects > 0 {
             let batch = self.take_batch();
             let (count, key) = (batch.len(), batch.first().map_or("", |first| &first.key));
+            let finding = batch.first().filter(|first| first.id != key);
+            let about = finding.map(|one| format!(" (finding {})", one.id)).unwrap_or_default();
             self.progress.missed += count as u64;
-            self.set_aside =
-                Some((format!("message {key} {SET_ASIDE} {}", failure.cause), now.plus(NOTICE)));
+            self.set_aside = Some((
+                format!("message {key} {SET_ASIDE} {}{about}", failure.cause),
+                now.plus(NOTICE),
+            ));
             self.backoff = (!self.batches.is_empty()).then_some(Duration::ZERO);
         } else if self.is_digest && self.batches[self.next].len() > 1 {
             let half = self.batches[self.next].len() / 2;
@@ -294,11 +318,19 @@ impl Worker {
 
     fn failed(&mut self, failure: Failure, now: Timestamp) -> Duration {
         let since = self.progress.failure.as_ref().map_or(now, |(since, _)| *since);
-        self.progress.failure = Some((since, failure.cause));
         let backoff =
             self.backoff.map_or(BACKOFF_MIN, |last| (last * 2).clamp(BACKOFF_MIN, BACKOFF_MAX));
         self.backoff = Some(backoff);
-        failure.retry_after.clamp(backoff, RETRY_AFTER_MAX)
+        let (pause, mut cause) =
+            (failure.retry_after.clamp(backoff, RETRY_AFTER_MAX), failure.cause);
+        if pause > BACKOFF_MAX {
+            cause += &format!(
+                "; it asked for a pause, so attempts are {} seconds apart",
+                pause.as_secs()
+            );
+        }
+        self.progress.failure = Some((since, cause));
+        pause
     }
 }
 

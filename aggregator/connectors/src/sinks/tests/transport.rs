@@ -56,6 +56,23 @@ fn only_a_2xx_status_is_a_delivery() {
 }
 
 #[test]
+fn a_sign_in_page_is_no_delivery_to_splunk_or_alertmanager() {
+    for kind in [SinkType::Splunk, SinkType::Alertmanager, SinkType::Webhook] {
+        let sent = send(kind, "http", |mut stream| {
+            stream.peek(&mut [0]).unwrap();
+            write!(
+                stream,
+                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 7\r\n\r\n\n<html>"
+            )
+            .unwrap();
+            std::io::read_to_string(stream).unwrap();
+        });
+        let is_explained = sent.err().map(|failure| failure.cause.contains("sign-in proxy"));
+        assert_eq!(is_explained, (kind != SinkType::Webhook).then_some(true), "{kind}");
+    }
+}
+
+#[test]
 fn syslog_is_delivered_only_if_the_receiver_read_all_of_it() {
     send(SinkType::Syslog, "tcp", |stream| {
         assert!(std::io::read_to_string(stream).unwrap().ends_with("}\n"))

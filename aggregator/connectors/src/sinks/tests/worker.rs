@@ -12,6 +12,7 @@ use wardmesh_domain::state::testkit::Dice;
 use super::*;
 use crate::sinks::health;
 use crate::sinks::message::Kind;
+use crate::sinks::transport::{Failure, Fault};
 use crate::sinks::worker::Worker;
 
 fn stored(fleet: &Fleet) -> &Sink {
@@ -159,7 +160,6 @@ fn a_warning_precedes_the_loss_of_audit_entries_and_a_gap_follows_it() {
 
 /// Runs a worker against a receiver that rejects the messages for which `rejects` holds. Returns those that it accepted.
 fn offer(worker: &mut Worker, fleet: &Fleet, rejects: impl Fn(&str) -> bool) -> Vec<String> {
-    use crate::sinks::transport::{Failure, Fault};
     let mut accepted = Vec::new();
     for _ in 0..40 {
         worker.step(
@@ -226,4 +226,58 @@ fn a_heartbeat_comes_once_a_minute() {
         wait(&mut fleet, seconds);
         assert_eq!(offer(&mut worker, &fleet, |_| false).len(), beats);
     }
+}
+
+fn error(worker: &Worker) -> String {
+    worker.progress.failure.clone().unwrap_or_default().1
+}
+
+#[test]
+fn the_heartbeat_stops_while_a_lost_message_is_reported() {
+    let (mut fleet, mut add) =
+        (Fleet::at(&["north"]), sink(SinkType::Webhook, Format::Json, Topic::Findings));
+    add.settings.filter.topics.extend([Topic::Heartbeat]);
+    let mut worker = start(&mut fleet, add);
+    ["bad", "good"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));
+    assert_eq!(offer(&mut worker, &fleet, |title| title == "bad"), ["good"]);
+    let lost = fleet.findings().iter().find(|one| one.title == "bad").unwrap().id;
+    assert!(error(&worker).contains(&lost.to_string()));
+    for (seconds, beats) in [(60, 0), (540, 0), (60, 1)] {
+        wait(&mut fleet, seconds);
+        let titles = offer(&mut worker, &fleet, |_| false);
+        let heartbeat = Message::heartbeat(&reader(Topic::Heartbeat), fleet.state.at()).title;
+        assert_eq!(titles.iter().filter(|title| **title == heartbeat).count(), beats);
+    }
+}
+
+#[test]
+fn mail_that_a_deferred_recipient_lacks_stays_reported_after_the_next_delivery() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));
+    ["a", "b"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));
+    for _ in 0..2 {
+        worker.step(|| &fleet.state, |_| Err(Failure::new("oncall@".to_owned(), Fault::Deferred)));
+    }
+    raise(&mut fleet, "c", Severity::High);
+    assert_eq!(offer(&mut worker, &fleet, |_| false), ["c"]);
+    assert_eq!(worker.progress.missed, 2);
+    assert!(error(&worker).contains("oncall@"));
+}
+
+#[test]
+fn a_slow_receiver_is_reported_until_it_has_caught_up() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+    (0..20).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
+    for seconds in (0..=300).step_by(25) {
+        step(&mut worker, &fleet, true);
+        assert_eq!(error(&worker).contains("too slow"), seconds == 300);
+        wait(&mut fleet, 25);
+    }
+    checkpoint(&worker, &mut fleet);
+    let mut successor = Worker::new(stored(&fleet), String::new());
+    step(&mut successor, &fleet, true);
+    assert_eq!(error(&successor), error(&worker));
+    offer(&mut successor, &fleet, |_| false);
+    assert_eq!(error(&successor), "");
 }

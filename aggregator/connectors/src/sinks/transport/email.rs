@@ -189,7 +189,8 @@ impl Email {
         if refused.is_empty() {
             Ok(())
         } else {
-            Err(Failure::new(format!("{cause}; the other recipients got the mail"), Fault::Partial))
+            let kind = if is_deferred { Fault::Deferred } else { Fault::Partial };
+            Err(Failure::new(format!("{cause}; the other recipients got the mail"), kind))
         }
     }
 }
@@ -267,6 +268,7 @@ fn status(cause: &Error) -> String {
         "2.1" => ": the mailbox is disabled",
         "2.2" => ": the mailbox is full",
         "2.3" | "3.4" => ": the message is too large",
+        "7.1" if cause.is_transient() => ": deferred by its policy, such as greylisting",
         "7.1" => ": not allowed by its policy, such as for relaying",
         "7.3" | "7.8" => ": the credentials are invalid",
         "7.30" | "7.139" => ": passwords are turned off or invalid, so consider OAuth",

@@ -1,5 +1,6 @@
 //! Webhooks, Splunk's HTTP Event Collector and Alertmanager.
 
+use std::io::Read;
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
@@ -129,16 +130,23 @@ impl Transport for Http {
             request = request.header(name, value);
         }
         let mut response = request.send(&body).map_err(describe)?;
-        let answer = response
-            .body_mut()
-            .with_config()
-            .limit(RESPONSE_BYTES_MAX)
-            .read_to_vec()
-            .unwrap_or_default();
+        // The start of a long or broken body is enough.
+        let mut answer = Vec::new();
+        _ = response.body_mut().as_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut answer);
         let (advice, kind) = match response.status().as_u16() {
+            // Splunk and Alertmanager never answer with a page. A webhook may.
+            200..=299
+                if self.kind != SinkType::Webhook && answer.trim_ascii().starts_with(b"<") =>
+            {
+                (
+                    " with a web page; check the URL, and exempt it from any sign-in proxy",
+                    Fault::Passing,
+                )
+            }
             200..=299 => return Ok(()),
             300..=399 => ("; redirects are not followed, so give the final URL", Fault::Passing),
-            401 | 403 => ("; check the sink's secret", Fault::Passing),
+            401 => ("; check the sink's secret", Fault::Passing),
+            403 => ("; check the sink's secret, and any web firewall", Fault::Passing),
             400 | 413 | 422 => ("", Fault::Rejected),
             410 => (
                 "; the next attempt is in an hour, or after 'sinks add --replace'",

@@ -38,6 +38,8 @@ pub(crate) enum Fault {
     Rejected,
     /// Some recipients have it, and the others were refused for good.
     Partial,
+    /// Some recipients have it, and another was deferred for longer than they could wait.
+    Deferred,
     /// Another attempt within this time would do harm, as in locking an account, unless a secret changes.
     Held(Duration),
 }
