@@ -69,11 +69,14 @@ class Ward:
 
     def refused_test(self, name: str) -> str:
         """Return the error of a `sinks test` that must fail."""
+        return self.failure_of(f"sinks test {name}")
+
+    def failure_of(self, command: str) -> str:
         try:
-            answer = self.server(f"sinks test {name}")
+            answer = self.server(command)
         except ChildProcessError as error:
             return str(error)
-        raise AssertionError(f"the test of sink {name} passed: {answer}")
+        raise AssertionError(f"'{command}' passed: {answer}")
 
 
 def await_ids(what: str, received: Callable[[], object], ids: list[str]) -> None:

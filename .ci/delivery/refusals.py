@@ -28,7 +28,7 @@ def refused_recipient(ward: Ward, mailpit: Mailpit) -> Case:
     await_ids("the accepted recipient's mail", partial(mailpit.mails, "team@"), ward.ids)
     ward.expect("team", refusal, status="degraded", delivered=3, missed=0, backlog=0)
     ward.expect_finding("team", refusal)
-    assert refusal in ward.refused_test("team")
+    assert refusal in ward.refused_test("team") and refusal in ward.failure_of("doctor")
     assert ward.expect("nobody", "nobody@gone.example.org", status="failing", delivered=0, missed=0)["backlog"] >= 3
 
 

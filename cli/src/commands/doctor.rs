@@ -15,7 +15,7 @@ use crate::output::{Format, at};
 
 mod capacity;
 mod cluster;
-mod history;
+mod integrations;
 mod machine;
 mod node;
 mod sensors;
@@ -72,12 +72,12 @@ pub(crate) fn look(access: &Access, say: Say<'_>) {
                 if let Ok(capacity) = client.get("/api/v1/capacity", &[]) {
                     capacity::judge(&capacity, say);
                 }
-                for rule in history::RULES {
+                for (rule, check) in integrations::RULES {
                     let query = vec![("rule", rule.to_owned())];
                     if let Ok(page) =
                         client.pages("/api/v1/findings", query, usize::MAX).collect_items()
                     {
-                        history::judge(&page.items, say);
+                        integrations::report(check, &page.items, say);
                     }
                 }
             }
