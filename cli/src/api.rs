@@ -378,13 +378,14 @@ fn another_may_know<T>(answer: &Result<T, Failure>, ask: &Ask<'_>) -> bool {
 
 fn broken(server: &Server, cause: &ureq::Error, ask: &Ask<'_>) -> Failure {
     let (server, write) = (server.as_str().to_owned(), ask.is_write());
-    // A proxy may send its 413 and close while the body is still being written.
+    // A node may send its 503, or a proxy its 413, and close while the body is still being written.
     let was_cut = matches!(cause, ureq::Error::Io(cause)
         if matches!(cause.kind(), ErrorKind::BrokenPipe | ErrorKind::ConnectionReset));
     let cause = match ask {
         Ask::Send(_, Body { bytes, .. }) if was_cut && bytes.len() > USUAL_PROXY_LIMIT => {
             format!(
-                "{cause} while sending {} bytes; if a proxy is in the way, {RAISE_LIMIT}",
+                "{cause} while sending {} bytes; a node that is busy with other uploads does this, so try again; \
+                 if a proxy is in the way, {RAISE_LIMIT}",
                 bytes.len()
             )
         }
