@@ -23,7 +23,7 @@ pub struct Input<'a> {
     pub carrier: Carrier,
     /// Bytes of a stream that arrive at once. If it is odd, the stream is the server's.
     pub step: u8,
-    /// The sender's port.
+    /// The sender's port, and with a step of 0 also the receiver's.
     pub port: u16,
     /// The message.
     pub bytes: &'a [u8],
@@ -69,7 +69,8 @@ impl<'a> Input<'a> {
             ip: Some(IpAddr::from([192, 0, 2, last])),
             port: Some(port),
         };
-        let (source, destination) = (end(1, self.port), end(2, 50_000));
+        let peer_port = if self.step == 0 { self.port } else { 50_000 };
+        let (source, destination) = (end(1, self.port), end(2, peer_port));
         Payload { carrier: self.carrier, source, destination, bytes, ended }
     }
 }
