@@ -15,6 +15,8 @@ from nodes import TIMEOUT, Node
 START = "/console"
 LINK = re.compile(r'<a [^>]*?href="(/console[^"#]*)')
 PAUSE = 3
+# A longer download is cancelled: the export of all exposures has many gigabytes.
+BYTES_MAX = 16 << 20
 
 
 class User(threading.Thread):
@@ -35,7 +37,7 @@ class User(threading.Thread):
             connection.request(method, path, body, headers)
             response = connection.getresponse()
             cookie = response.getheader("Set-Cookie", "").split(";")[0]
-            return response.status, cookie, response.read().decode(errors="replace")
+            return response.status, cookie, response.read(BYTES_MAX).decode(errors="replace")
         except (OSError, http.client.HTTPException):
             return 0, "", ""
         finally:
