@@ -1,4 +1,4 @@
-"""Uploads files that expand the most while they are read, and checks that a node stays below 1 GiB.
+"""Uploads the files that expand the most to a node under a 1 GiB cap: one by one, then many at once during ingest.
 
 Usage: import_limits.py BINARIES
 """
@@ -6,6 +6,7 @@ Usage: import_limits.py BINARIES
 import gzip
 import io
 import json
+import os
 import re
 import sys
 import tarfile
@@ -14,14 +15,20 @@ import time
 import urllib.error
 import urllib.request
 import zipfile
+from collections import Counter
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 
+from load import Sensor
 from nodes import HTTP, TIMEOUT, Client, Node, run
 
 BUILD = Path(sys.argv[1]).resolve()
 MEMORY_MIB_MAX = 1024
 FILE_BYTES = 49 << 20
+ANSWERED = {200, 201, 400, 413, 422}
+CALLERS, UPLOADS_PER_CALLER = 4, 12
 
 RECORDS = "advisories/import?filter=none"
 SBOMS = "sboms/import?vendor=Acme&model=Box"
@@ -97,28 +104,74 @@ def upload(node: Node, token: str, route: str, file: bytes) -> tuple[int, str]:
         return error.code, json.load(error)["detail"]
 
 
-def check(folder: Path, node: Node) -> None:
-    run(BUILD / "wardmesh", "certs", "create", folder / "ca")
-    node.start(BUILD, "livez")
-    token = Client(BUILD)(node, f"cluster init --expect 1 --seeds {node.raft}")["admin_token"]
-    Client(BUILD, token)(node, "sites add a --title a")
-    assert node.process
-    process, failed = Path(f"/proc/{node.process.pid}"), []
+def start_capped(node: Node, cleanup: ExitStack) -> None:
+    """Start a node in a new control group below this script's."""
+    groups = dict(line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines())
+    hierarchy, limit = ("memory", "memory.limit_in_bytes") if "memory" in groups else ("", "memory.max")
+    own = Path(f"/sys/fs/cgroup/{hierarchy}{groups[hierarchy]}")
+    capped = own / f"import-limits-{os.getpid()}"
+    with ExitStack() as inside:
+        try:
+            capped.mkdir()
+            cleanup.callback(capped.rmdir)
+            (capped / limit).write_text(f"{MEMORY_MIB_MAX}M")
+            (capped / "cgroup.procs").write_text("0")
+            inside.callback((own / "cgroup.procs").write_text, "0")
+        except OSError as error:
+            print(f"LEFT OUT: the node runs without a cap, and only its peak is checked: {error}")
+        cleanup.callback(node.kill)
+        node.start(BUILD, "livez")
+
+
+def take_peak_mib(node: Node) -> int:
+    """Return the peak since the last call."""
+    assert node.process and node.process.poll() is None, "the node was killed"
+    process = Path(f"/proc/{node.process.pid}")
+    peak = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0]) // 1024
+    (process / "clear_refs").write_text("5")
+    return peak
+
+
+def check_each(node: Node, token: str) -> None:
+    failed = []
     for name, route, file in uploads():
-        # Resets the peak (proc(5)).
-        (process / "clear_refs").write_text("5")
         began = time.monotonic()
-        status, detail = upload(node, token, route, file)
-        peak = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0]) // 1024
+        (status, detail), peak = upload(node, token, route, file), take_peak_mib(node)
         print(f"{name}: {status} in {time.monotonic() - began:.1f} s, {peak} MiB. {detail:.150}")
-        if peak > MEMORY_MIB_MAX or status not in (200, 201, 400, 413, 422):
+        if peak > MEMORY_MIB_MAX or status not in ANSWERED:
             failed.append(name)
     assert not failed, failed
 
 
-with tempfile.TemporaryDirectory(prefix="wardmesh-limits-") as name:
-    only = Node(Path(name), 1)
-    try:
-        check(Path(name), only)
-    finally:
-        only.kill()
+def check_together(node: Node, cli: Client, sensor: Sensor) -> None:
+    """Compressed, these files are too small for the budget of request bodies to notice."""
+    files = [(route, gzip.compress(file, 1)) for name, route, file in uploads() if "the most" in name]
+    tokens = [cli(node, f"credentials create --role admin --for user-{at}")["token"] for at in range(CALLERS)]
+    sensor.start(cli(node, "token create --site a --name a")["token"])
+    with ThreadPoolExecutor(CALLERS * UPLOADS_PER_CALLER) as pool:
+        answers = [
+            pool.submit(upload, node, token, *files[at % len(files)]) for at in range(UPLOADS_PER_CALLER) for token in tokens
+        ]
+        sensor.await_progress()
+        assert not all(answer.done() for answer in answers), "no event was acknowledged during the uploads"
+    statuses, peak = Counter(answer.result()[0] for answer in answers), take_peak_mib(node)
+    print(f"{len(answers)} uploads at once: {dict(statuses)}, {peak} MiB")
+    assert peak <= MEMORY_MIB_MAX and statuses.keys() & ANSWERED and statuses.keys() <= {*ANSWERED, 503}
+    sensor.drain()
+    sensor.check_stored(node)
+
+
+def main(folder: Path, cleanup: ExitStack) -> None:
+    node = Node(folder, 1)
+    run(BUILD / "wardmesh", "certs", "create", folder / "ca")
+    start_capped(node, cleanup)
+    token = Client(BUILD)(node, f"cluster init --expect 1 --seeds {node.raft}")["admin_token"]
+    cli, sensor = Client(BUILD, token), Sensor(BUILD, folder, "a", [node])
+    cleanup.callback(sensor.kill)
+    cli(node, "sites add a --title a")
+    check_each(node, token)
+    check_together(node, cli, sensor)
+
+
+with tempfile.TemporaryDirectory(prefix="wardmesh-limits-") as name, ExitStack() as stack:
+    main(Path(name), stack)
