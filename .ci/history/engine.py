@@ -25,7 +25,7 @@ def execute(parameters: dict[str, str], body: bytes) -> bytes:
     parameters.pop("wait_end_of_query", None)
     insert = parameters.pop("query", None)
     if parameters:
-        SESSION.query("SET " + ", ".join(f"{name} = {value}" for name, value in parameters.items()))
+        SESSION.query("SET " + ", ".join(f"{name} = '{value}'" for name, value in parameters.items()))
     if insert:
         (HOME / "rows").write_bytes(body)
         SESSION.query(insert.replace(" FORMAT", f" FROM INFILE '{HOME}/rows' FORMAT"))
