@@ -23,7 +23,7 @@ enum Kind {
 }
 
 /// Paths in an event. The column of `device/ip` is `device_ip`.
-const FIELDS: [(&str, Kind); 20] = [
+const FIELDS: [(&str, Kind); 21] = [
     ("id", Kind::Text),
     ("observed_at", Kind::Time),
     ("received_at", Kind::Time),
@@ -44,7 +44,11 @@ const FIELDS: [(&str, Kind); 20] = [
     ("lane", Kind::Text),
     ("seq", Kind::Number),
     ("position", Kind::Number),
+    ("community_id", Kind::Text),
 ];
+
+/// Further fields follow the maps, so that the columns of 0.2.0 keep their positions.
+const FIELDS_BEFORE_MAPS: usize = 20;
 
 const MAPS: &str = "
     required group attributes (MAP) { repeated group key_value {
@@ -152,8 +156,9 @@ impl<W: Write + Send> EventWriter<W> {
             };
             format!("optional {physical} {} ({logical});", path.replace('/', "_"))
         });
-        let schema =
-            parse_message_type(&format!("message event {{ {} {MAPS} }}", fields.join(" ")))?;
+        let (first, last) = fields.split_at(FIELDS_BEFORE_MAPS);
+        let (first, last) = (first.join(" "), last.join(" "));
+        let schema = parse_message_type(&format!("message event {{ {first} {MAPS} {last} }}"))?;
         let properties = WriterProperties::builder().set_compression(Compression::SNAPPY).build();
         Ok(Self {
             file: SerializedFileWriter::new(out, schema.into(), properties.into())?,
@@ -175,7 +180,8 @@ impl<W: Write + Send> EventWriter<W> {
     fn flush(&mut self) -> Result<()> {
         let RowGroup { fields, attributes, counters, .. } = std::mem::take(&mut self.group);
         let mut group = self.file.next_row_group()?;
-        for column in fields.iter().chain(&attributes).chain(&counters) {
+        let (first, last) = fields.split_at(FIELDS_BEFORE_MAPS);
+        for column in first.iter().chain(&attributes).chain(&counters).chain(last) {
             let Some(mut writer) = group.next_column()? else { break };
             let (definitions, repetitions) =
                 (Some(&*column.definitions), Some(&*column.repetitions));
@@ -224,7 +230,7 @@ mod tests {
         for (attributes, counters, _) in &cases {
             writer
                 .push(
-                    &json!({"peer": {"port": 104}, "attributes": attributes, "counters": counters}),
+                    &json!({"peer": {"port": 104}, "attributes": attributes, "counters": counters, "community_id": "1:a"}),
                 )
                 .unwrap();
         }
@@ -234,6 +240,7 @@ mod tests {
         assert_eq!(rows.len(), cases.len());
         for (row, (.., maps)) in rows.iter().zip(cases) {
             assert!(row.contains(maps) && row.contains("peer_ip: null, peer_port: 104"), "{row}");
+            assert!(row.ends_with(r#"community_id: "1:a"}"#), "{row}");
         }
     }
 }
