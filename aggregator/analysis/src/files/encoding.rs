@@ -6,7 +6,7 @@ use std::io::Read;
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use flate2::read::MultiGzDecoder;
 
-use super::{FILE_BYTES_MAX, FileError, line_at};
+use super::{FILE_BYTES_MAX, FileError, Packing, line_at};
 
 const BOM: &[u8] = b"\xef\xbb\xbf";
 
@@ -20,7 +20,7 @@ pub fn text(bytes: &[u8]) -> Result<Cow<'_, str>, FileError> {
 
 /// The text, and the first line for which Windows-1252 was assumed.
 pub(super) fn decode(bytes: &[u8]) -> Result<(Cow<'_, str>, Option<usize>), FileError> {
-    if !bytes.starts_with(b"\x1f\x8b") {
+    if Packing::of(bytes) != Some(Packing::Gzip) {
         return decode_plain(bytes);
     }
     let mut expanded = Vec::new();

@@ -11,6 +11,7 @@ mod encoding;
 #[allow(missing_docs)]
 mod header;
 mod json;
+mod packing;
 mod rows;
 #[allow(missing_docs)]
 mod sheet;
@@ -24,6 +25,9 @@ pub use encoding::text;
 pub use header::Choices;
 pub(crate) use header::Headings;
 pub use json::{json, json_text};
+#[doc(hidden)]
+pub use packing::may_expand;
+pub(crate) use packing::{HEAD_BYTES, Packing};
 pub(crate) use rows::Row;
 #[doc(hidden)]
 pub use sheet::Layout;

@@ -9,7 +9,7 @@ use std::iter::repeat_n;
 use calamine::{Data, DataRef, Reader, SheetType, SheetVisible, Xlsx};
 use zip::ZipArchive;
 
-use super::{FILE_BYTES_MAX, FileError};
+use super::{FILE_BYTES_MAX, FileError, Packing};
 
 /// Bytes of all parts after decompression: about three million cells.
 const EXPANDED_BYTES_MAX: usize = 128 << 20;
@@ -27,7 +27,7 @@ const FORMAT_LENGTH_MAX: usize = 32;
 const EXACT_BELOW: f64 = 1e15;
 
 pub(super) fn is_workbook(bytes: &[u8]) -> bool {
-    bytes.starts_with(b"PK\x03\x04")
+    Packing::of(bytes) == Some(Packing::Zip)
 }
 
 /// The name and text of each visible worksheet, or of the `wanted` one.

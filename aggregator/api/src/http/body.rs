@@ -32,16 +32,16 @@ impl<T: DeserializeOwned> FromRequest<Api> for Body<T> {
 /// Bytes of a policy. The largest published MUD files have 75 KiB.
 const LARGE_BODY_LENGTH_MAX: usize = 4 * 1024 * 1024;
 
-/// A JSON body that contains a document.
-pub(crate) struct LargeBody<T>(pub(crate) T);
+/// A JSON body that contains a document, and its bytes, which hold the turn to parse a large file.
+pub(crate) struct LargeBody<T>(pub(crate) T, pub(crate) Bytes);
 
 impl<T: DeserializeOwned> FromRequest<Api> for LargeBody<T> {
     type Rejection = Problem;
 
-    async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
-        let bytes = read(request, LARGE_BODY_LENGTH_MAX, &[JSON]).await?;
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        let bytes = read_file(api, request, LARGE_BODY_LENGTH_MAX, &[JSON]).await?;
         wardmesh_analysis::files::json(&bytes)
-            .map(Self)
+            .map(|body| Self(body, bytes))
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
     }
 }
@@ -80,7 +80,7 @@ impl FromRequest<Api> for Upload {
     type Rejection = Problem;
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
-        read_file(api, request, &[&[JSON], TABLES].concat()).await.map(Self)
+        read_file(api, request, FILE_BYTES_MAX, &[&[JSON], TABLES].concat()).await.map(Self)
     }
 }
 
@@ -91,7 +91,7 @@ impl FromRequest<Api> for Table {
     type Rejection = Problem;
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
-        read_file(api, request, TABLES).await.map(Self)
+        read_file(api, request, FILE_BYTES_MAX, TABLES).await.map(Self)
     }
 }
 
@@ -120,9 +120,14 @@ const TABLES: &[&str] = &[
     "application/octet-stream",
 ];
 
-async fn read_file(api: &Api, request: Request, types: &[&str]) -> Result<Bytes, Problem> {
+async fn read_file(
+    api: &Api,
+    request: Request,
+    most: usize,
+    types: &[&str],
+) -> Result<Bytes, Problem> {
     let caller = request.extensions().get().cloned().unwrap_or_else(Principal::anyone);
-    api.unpacking.admit(&caller, read(request, FILE_BYTES_MAX, types).await?).await
+    api.unpacking.admit(&caller, read(request, most, types).await?).await
 }
 
 /// The bytes of a body that says that it is of one of these types.

@@ -6,16 +6,14 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use tokio::sync::{Mutex, OwnedMutexGuard};
+use wardmesh_analysis::files::may_expand;
 
 use super::budget::{Budget, Claim, within_wait};
 use super::problem::Problem;
 use crate::access::principal::Principal;
 
 /// Uncompressed files up to this size need no turn.
-const SMALL_BYTES_MAX: usize = 1 << 20;
-
-/// The signatures of gzip and ZIP, which includes Excel workbooks.
-const COMPRESSED: [&[u8]; 2] = [b"\x1f\x8b", b"PK"];
+pub(super) const SMALL_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Unpacking {
@@ -42,8 +40,7 @@ impl Unpacking {
 
     /// Waits for the file's turn. The returned bytes hold it, because parsing goes on if the client disconnects.
     pub(super) async fn admit(&self, caller: &Principal, file: Bytes) -> Result<Bytes, Problem> {
-        if file.len() <= SMALL_BYTES_MAX && !COMPRESSED.iter().any(|start| file.starts_with(start))
-        {
+        if file.len() <= SMALL_BYTES_MAX && !may_expand(&file) {
             return Ok(file);
         }
         let turn = async {
@@ -66,7 +63,9 @@ mod tests {
         let (unpacking, [one, other]) = (Unpacking::new(), ["one", "other"].map(Principal::admin));
         let held = unpacking.admit(&one, GZIP).await.unwrap();
         assert_eq!(held, GZIP);
-        for file in [GZIP, "PK\x03\x04".into(), vec![b' '; SMALL_BYTES_MAX + 1].into()] {
+        let tar = [&[0; 257][..], b"ustar"].concat();
+        for file in [GZIP, "PK\x03\x04".into(), tar.into(), vec![b' '; SMALL_BYTES_MAX + 1].into()]
+        {
             assert!(unpacking.admit(&other, file).await.is_err());
         }
         assert!(unpacking.admit(&other, "mac,name".into()).await.is_ok());

@@ -9,13 +9,10 @@ use wardmesh_common::time::Timestamp;
 
 use super::Layout;
 use super::list::{List, TOO_LARGE};
-use crate::files::{FILE_BYTES_MAX, text};
+use crate::files::{FILE_BYTES_MAX, HEAD_BYTES, Packing, text};
 
 /// Layers of packing. The CVE List has a zip file in a zip file.
 const DEPTH_MAX: usize = 4;
-
-/// The start of a file that shows its kind. A tar header takes 512 bytes.
-const HEAD_BYTES: u64 = 512;
 
 /// The long names and extended headers of one tar member, which are read into memory whole.
 const TAR_HEADERS_BYTES_MAX: u64 = 64 << 10;
@@ -129,12 +126,12 @@ impl<E> Walker<'_, E> {
         let mut head = Vec::new();
         from.take(HEAD_BYTES).read_to_end(&mut head)?;
         let mut all = head.as_slice().chain(from);
-        match head.as_slice() {
-            [0x1f, 0x8b, ..] => {
+        match Packing::of(&head) {
+            Some(Packing::Gzip) => {
                 let inner = MultiGzDecoder::new(BufReader::new(all));
                 self.unpack(&mut Limited { inner, left: self.budget }, name, depth + 1)
             }
-            [b'P', b'K', 3, 4, ..] => {
+            Some(Packing::Zip) => {
                 let mut archive = zip::ZipArchive::new((self.spool)(&mut all)?)?;
                 // A workbook with KEV or EPSS data is one document.
                 if archive.index_for_name("[Content_Types].xml").is_some() {
@@ -149,11 +146,11 @@ impl<E> Walker<'_, E> {
                 }
                 Ok(())
             }
-            [0xfd, b'7', b'z', b'X', b'Z', ..] => {
+            Some(Packing::Xz) => {
                 Err(WalkError::Unreadable("xz is not supported: unpack the file first".to_owned()))
             }
-            _ if head.get(257..262) == Some(b"ustar") => self.tar(&mut all, depth),
-            _ => self.document(&mut all, name),
+            Some(Packing::Tar) => self.tar(&mut all, depth),
+            None => self.document(&mut all, name),
         }
     }
 

@@ -152,7 +152,7 @@ async fn set(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
-    LargeBody(new): LargeBody<NewPolicy>,
+    LargeBody(new, _turn): LargeBody<NewPolicy>,
 ) -> Result<Response, Problem> {
     asked.write()?;
     if !(1..=NAME_LENGTH_MAX).contains(&name.len()) {
