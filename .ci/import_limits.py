@@ -34,11 +34,13 @@ RECORDS = "advisories/import?filter=none"
 SBOMS = "sboms/import?vendor=Acme&model=Box"
 PORTS = "networks/ports/import?site=a&switch=sw"
 LEASES = "networks/addresses/import?site=a"
+POLICY = "policies/pumps"
 
 CVE_LIST = '{"cveMetadata":{"cveId":"CVE-2099-0001"},"containers":{"cna":{"affected":[$]}}}'
 NVD = '{"cve":{"id":"CVE-2099-0001","configurations":[{"nodes":[$]}]}}'
 OSV = '{"id":"EX-1","modified":"2025-01-01T00:00:00Z","affected":[$]}'
 SPDX_3 = '{"@graph":[$]}'
+MUD = '{"class":"infusion-pump","mud":[$]}'
 BOM = '<bom xmlns="http://cyclonedx.org/schema/bom/1.5"><components>$</components></bom>'
 
 
@@ -56,6 +58,15 @@ def zipped(members: int, content: bytes, extension: str) -> bytes:
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED) as archive:
         for number in range(members):
             archive.writestr(f"{number}.{extension}", content)
+    return file.getvalue()
+
+
+def tarred(member: bytes) -> bytes:
+    """Return a plain tar archive with one compressed member."""
+    file, content, header = io.BytesIO(), gzip.compress(member), tarfile.TarInfo("0.json.gz")
+    header.size = len(content)
+    with tarfile.open(fileobj=file, mode="w") as archive:
+        archive.addfile(header, io.BytesIO(content))
     return file.getvalue()
 
 
@@ -88,6 +99,7 @@ def uploads() -> Iterator[tuple[str, str, bytes]]:
     package = "PackageName:a\n" + "ExternalRef:a b c\n" * 256
     yield "SPDX, the most references", SBOMS, filled("SPDXVersion: SPDX-2.3\n$", package)
     yield "SPDX 3, the most objects", SBOMS, filled(SPDX_3, '{"a":1},', 599_000)
+    yield "a policy of many objects", POLICY, gzip.compress(filled(MUD, '{"a":1},', 599_000))
     yield "only prompts", PORTS, numbered("s%#sh mac\n", 3_000_000).encode()
     yield "too many addresses", PORTS, filled("$", "1 0012.2100.0007 Gi1\n")
     yield "one lease statement", LEASES, filled("lease 10.0.0.1 {\n$\n}\n", "a ")
@@ -95,10 +107,11 @@ def uploads() -> Iterator[tuple[str, str, bytes]]:
 
 
 def upload(node: Node, token: str, route: str, file: bytes) -> tuple[int, str]:
-    kind = "text/csv" if route.startswith("networks") else "application/octet-stream"
+    kind = {PORTS: "text/csv", LEASES: "text/csv", POLICY: "application/json"}.get(route, "application/octet-stream")
     headers = {"Authorization": f"Bearer {token}", "Content-Type": kind}
+    request = urllib.request.Request(f"http://{node.http}/api/v1/{route}", file, headers, method="PUT" if route == POLICY else "POST")
     try:
-        with HTTP.open(urllib.request.Request(f"http://{node.http}/api/v1/{route}", file, headers), None, TIMEOUT) as answer:
+        with HTTP.open(request, None, TIMEOUT) as answer:
             return answer.status, ""
     except urllib.error.HTTPError as error:
         return error.code, json.load(error)["detail"]
@@ -143,20 +156,27 @@ def check_each(node: Node, token: str) -> None:
     assert not failed, failed
 
 
+def small_uploads() -> Iterator[tuple[str, list[tuple[str, bytes]]]]:
+    """Yield groups of routes and files that take far more memory than their length suggests."""
+    yield "gzip", [(route, gzip.compress(file, 1)) for name, route, file in uploads() if "the most" in name]
+    yield "gzip in tar", [(RECORDS, tarred(filled(CVE_LIST, "{},", 599_000).ljust(FILE_BYTES)))]
+    yield "policies", [(route, file) for _, route, file in uploads() if route == POLICY]
+    yield "plain, under 1 MiB", [(SBOMS, filled(SPDX_3, '{"a":1},', 130_000)), (POLICY, filled(MUD, '{"a":1},', 130_000))]
+
+
 def check_together(node: Node, cli: Client, sensor: Sensor) -> None:
-    """Compressed, these files are too small for the budget of request bodies to notice."""
-    files = [(route, gzip.compress(file, 1)) for name, route, file in uploads() if "the most" in name]
     tokens = [cli(node, f"credentials create --role admin --for user-{at}")["token"] for at in range(CALLERS)]
     sensor.start(cli(node, "token create --site a --name a")["token"])
-    with ThreadPoolExecutor(CALLERS * UPLOADS_PER_CALLER) as pool:
-        answers = [
-            pool.submit(upload, node, token, *files[at % len(files)]) for at in range(UPLOADS_PER_CALLER) for token in tokens
-        ]
-        sensor.await_progress()
-        assert not all(answer.done() for answer in answers), "no event was acknowledged during the uploads"
-    statuses, peak = Counter(answer.result()[0] for answer in answers), take_peak_mib(node)
-    print(f"{len(answers)} uploads at once: {dict(statuses)}, {peak} MiB")
-    assert peak <= MEMORY_MIB_MAX and statuses.keys() & ANSWERED and statuses.keys() <= {*ANSWERED, 503}
+    for name, files in small_uploads():
+        with ThreadPoolExecutor(CALLERS * UPLOADS_PER_CALLER) as pool:
+            answers = [
+                pool.submit(upload, node, token, *files[at % len(files)]) for at in range(UPLOADS_PER_CALLER) for token in tokens
+            ]
+            sensor.await_progress()
+            assert name != "gzip" or not all(answer.done() for answer in answers), "no event was acknowledged during the uploads"
+        statuses, peak = Counter(answer.result()[0] for answer in answers), take_peak_mib(node)
+        print(f"{len(answers)} uploads at once, {name}: {dict(statuses)}, {peak} MiB")
+        assert peak <= MEMORY_MIB_MAX and statuses.keys() & ANSWERED and statuses.keys() <= {*ANSWERED, 503}
     sensor.drain()
     sensor.check_stored(node)
 

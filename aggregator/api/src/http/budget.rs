@@ -12,10 +12,14 @@ use super::body::BODY_LENGTH_MAX;
 use super::consistency::RETRY;
 use super::memory_limit;
 use super::problem::{Problem, kinds};
+use super::unpacking::SMALL_BYTES_MAX;
 use crate::access::principal::Principal;
 
 /// The memory that a byte of an upload takes while it is parsed and compared.
 const BYTES_PER_UPLOADED_BYTE: u64 = 8;
+
+/// The same for a small upload, which waits for no turn and so pays for the worst case: JSON of tiny objects.
+const BYTES_PER_SMALL_UPLOAD_BYTE: u64 = 64;
 
 /// Assumed for an upload without a stated length.
 const UNKNOWN_UPLOAD_BYTES: u64 = 50 << 20;
@@ -80,8 +84,10 @@ impl Budget {
         let path = request.uri().path();
         let amount = if request.extensions().get::<Paid>().is_some() {
             0
-        } else if length > BODY_LENGTH_MAX as u64 {
+        } else if length > SMALL_BYTES_MAX as u64 {
             length.saturating_mul(BYTES_PER_UPLOADED_BYTE)
+        } else if length > BODY_LENGTH_MAX as u64 {
+            length * BYTES_PER_SMALL_UPLOAD_BYTE
         } else {
             QUERY_BYTES
                 * u64::from(
@@ -135,4 +141,13 @@ fn a_caller_gets_its_share_and_leaves_the_rest() {
     assert!(budget.claim(&third, 3).is_none() && budget.claim(&third, 2).is_some());
     drop(held);
     assert!(budget.used.lock().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn small_uploads_pay_for_their_worst_case() {
+    let (budget, caller) = (Budget::new(256 << 20, 128 << 20), Principal::admin("one"));
+    let upload = Request::new(vec![b' '; SMALL_BYTES_MAX].into());
+    let held = [budget.admit(&caller, &upload).await, budget.admit(&caller, &upload).await];
+    assert!(held.iter().all(Result::is_ok));
+    assert!(budget.admit(&caller, &upload).await.is_err());
 }
