@@ -126,9 +126,7 @@ impl SinkView {
     fn of(view: &View<'_>, sink: &Sink) -> Self {
         let Sink { settings, progress, .. } = sink.clone();
         let status = match (&progress.failure, progress.delivered) {
-            (Some((_, cause)), _)
-                if cause.starts_with(wardmesh_connectors::sinks::worker::PARTIAL) =>
-            {
+            (Some((_, cause)), _) if cause.starts_with(wardmesh_connectors::sinks::PARTIAL) => {
                 "degraded"
             }
             (Some(_), _) => "failing",

@@ -14,12 +14,15 @@ pub mod health;
 pub mod message;
 mod secrets;
 pub mod settings;
+mod shortfall;
 #[cfg(test)]
 pub(crate) mod tests;
 #[allow(missing_docs)]
 pub mod transport;
 #[allow(missing_docs)]
 pub mod worker;
+
+pub use shortfall::PARTIAL;
 
 /// A node's own settings for delivery.
 #[derive(Clone, Debug, Default)]

@@ -16,6 +16,7 @@ use super::exposures::Current;
 use super::feed::Reader;
 use super::message::{Kind, Message};
 use super::settings::is_digest;
+use super::shortfall::Shortfall;
 use super::transport::{Failure, Fault};
 
 /// The pause when there is nothing to send.
@@ -38,18 +39,6 @@ const REFRESH: Duration = Duration::from_mins(1);
 /// The later batches that are offered to a receiver that rejects the first.
 const PROBES_MAX: usize = 64;
 
-/// How long a message that was set aside is reported.
-const NOTICE: Duration = Duration::from_mins(10);
-
-/// Starts the cause of a sink that delivers, but not everything.
-pub const PARTIAL: &str = "not everything is delivered: ";
-
-const SET_ASIDE: &str = "was set aside, because";
-const REPEAT: &str = "a repeated alert or heartbeat";
-const SLOW: &str = "the receiver has been too slow to clear the backlog for five minutes";
-const SLOW_AFTER: Duration = Duration::from_mins(5);
-const AND: &str = "; also, ";
-
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
@@ -62,12 +51,7 @@ pub struct Worker {
     suspects: usize,
     /// `None` until sending has failed.
     backoff: Option<Duration>,
-    /// A refused recipient, until the next complete delivery.
-    refusal: Option<String>,
-    /// A message that was set aside, and the end of that report.
-    set_aside: Option<(String, Timestamp)>,
-    /// Since when no read has reached the end of the feed.
-    behind_since: Option<Timestamp>,
+    shortfall: Shortfall,
     refreshed_at: Timestamp,
     /// The pending findings that Alertmanager is yet to be reminded of.
     reminders: Vec<wardmesh_common::id::FindingId>,
@@ -82,15 +66,6 @@ pub struct Worker {
 impl Worker {
     pub fn new(sink: &Sink, link_url: String) -> Self {
         let Sink { tenant, settings, progress, .. } = sink.clone();
-        let (since, cause) = progress.failure.clone().unwrap_or_default();
-        let reports = || {
-            cause
-                .strip_prefix(PARTIAL)
-                .into_iter()
-                .flat_map(|all| all.split(AND))
-                .map(str::to_owned)
-        };
-        let until = progress.delivered_at.unwrap_or(since).max(since).plus(NOTICE);
         Self {
             reader: Reader {
                 tenant,
@@ -105,9 +80,7 @@ impl Worker {
             next: 0,
             suspects: 0,
             backoff: None,
-            refusal: reports().find(|one| !one.contains(SET_ASIDE) && one != SLOW),
-            set_aside: reports().find(|one| one.contains(SET_ASIDE)).map(|one| (one, until)),
-            behind_since: reports().any(|one| one == SLOW).then_some(Timestamp::EPOCH),
+            shortfall: Shortfall::restore(&progress),
             refreshed_at: Timestamp::EPOCH,
             reminders: Vec::new(),
             repeats: Vec::new(),
@@ -149,19 +122,18 @@ impl Worker {
         }
         match send(&self.batches[self.next]) {
             Ok(()) => {
-                self.refusal = None;
+                self.shortfall.refusal = None;
                 self.accepted(now)
             }
             Err(Failure { kind: Fault::Partial, cause, .. }) => {
-                self.refusal = Some(cause);
+                self.shortfall.refusal = Some(cause);
                 self.accepted(now)
             }
             Err(Failure { kind: Fault::Deferred, cause, .. }) => {
                 if !self.is_reminding {
                     self.progress.missed += self.batches[self.next].len() as u64;
                 }
-                self.set_aside =
-                    Some((format!("a recipient's mail {SET_ASIDE} {cause}"), now.plus(NOTICE)));
+                self.shortfall.lose("a recipient's mail", &cause, now);
                 self.accepted(now)
             }
             Err(failure) if failure.kind == Fault::Rejected => self.rejected(failure, now),
@@ -181,8 +153,7 @@ impl Worker {
             batch.extend(self.reader.step(&state()).filter(|one| !is_noise(one)));
         }
         let state = state();
-        self.behind_since =
-            (!self.reader.is_at_end(&state)).then(|| self.behind_since.unwrap_or(state.at()));
+        self.shortfall.set_behind(!self.reader.is_at_end(&state), state.at());
         if self.is_digest {
             batch.retain(|message| !is_in_incident(&state, &self.reader.tenant, message));
         }
@@ -210,9 +181,8 @@ impl Worker {
                     ));
                 }
             }
-            let has_lost =
-                self.set_aside.as_ref().is_some_and(|(cause, _)| !cause.starts_with(REPEAT));
-            let beats = self.reader.filter.topics.contains(&Topic::Heartbeat) && !has_lost;
+            let beats =
+                self.reader.filter.topics.contains(&Topic::Heartbeat) && !self.shortfall.has_loss();
             self.repeats.extend(beats.then(|| Message::heartbeat(&self.reader, at)));
         }
         let mut batch = self.repeats.split_off(self.repeats.len().saturating_sub(BATCH_MAX));
@@ -235,14 +205,8 @@ impl Worker {
 
     /// Nothing waits to be sent.
     fn settle(&mut self, now: Timestamp) {
-        self.set_aside.take_if(|(_, until)| *until <= now);
         let since = self.progress.failure.as_ref().map_or(now, |(since, _)| *since);
-        let slow = self.behind_since.filter(|since| now.since(*since) >= SLOW_AFTER).map(|_| SLOW);
-        let set_aside = self.set_aside.as_ref().map(|(cause, _)| cause.as_str());
-        let reports: Vec<_> =
-            [set_aside, self.refusal.as_deref(), slow].into_iter().flatten().collect();
-        self.progress.failure =
-            (!reports.is_empty()).then(|| (since, format!("{PARTIAL}{}", reports.join(AND))));
+        self.progress.failure = self.shortfall.report(now).map(|cause| (since, cause));
         self.progress.cursor = self.reader.cursor;
     }
 
@@ -254,6 +218,7 @@ impl Worker {
     }
 
     fn accepted(&mut self, now: Timestamp) -> Duration {
+        self.shortfall.end_outage(now);
         if self.next == 0 && self.is_digest {
             // The receiver now takes what it rejected, so the other suspects go in one digest too.
             self.suspects = 0;
@@ -280,21 +245,17 @@ impl Worker {
 
     fn rejected(&mut self, failure: Failure, now: Timestamp) -> Duration {
         if self.is_reminding {
-            // It is due again in a minute, and must not hold up news.
+            // It is due again in a minute, and must not hold up new messages.
+            self.shortfall.end_outage(now);
             self.take_batch();
-            let cause = format!("{REPEAT} {SET_ASIDE} {}", failure.cause);
-            let (_, until) = self.set_aside.get_or_insert((cause, now));
-            *until = now.plus(2 * REFRESH).max(*until);
+            self.shortfall.skip_repeat(&failure.cause, now);
         } else if self.suspects > 0 {
             let batch = self.take_batch();
             let (count, key) = (batch.len(), batch.first().map_or("", |first| &first.key));
             let finding = batch.first().filter(|first| first.id != key);
             let about = finding.map(|one| format!(" (finding {})", one.id)).unwrap_or_default();
             self.progress.missed += count as u64;
-            self.set_aside = Some((
-                format!("message {key} {SET_ASIDE} {}{about}", failure.cause),
-                now.plus(NOTICE),
-            ));
+            self.shortfall.lose(&format!("message {key}"), &(failure.cause + &about), now);
             self.backoff = (!self.batches.is_empty()).then_some(Duration::ZERO);
         } else if self.is_digest && self.batches[self.next].len() > 1 {
             let half = self.batches[self.next].len() / 2;
@@ -317,6 +278,7 @@ impl Worker {
     }
 
     fn failed(&mut self, failure: Failure, now: Timestamp) -> Duration {
+        self.shortfall.begin_outage(now);
         let since = self.progress.failure.as_ref().map_or(now, |(since, _)| *since);
         let backoff =
             self.backoff.map_or(BACKOFF_MIN, |last| (last * 2).clamp(BACKOFF_MIN, BACKOFF_MAX));

@@ -281,3 +281,16 @@ fn a_slow_receiver_is_reported_until_it_has_caught_up() {
     offer(&mut successor, &fleet, |_| false);
     assert_eq!(error(&successor), "");
 }
+
+#[test]
+fn an_outage_does_not_count_as_slowness() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+    (0..20).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
+    step(&mut worker, &fleet, false);
+    for (seconds, is_slow) in [(3_600, false), (299, false), (1, true)] {
+        wait(&mut fleet, seconds);
+        step(&mut worker, &fleet, true);
+        assert_eq!(error(&worker).contains("too slow"), is_slow);
+    }
+}

@@ -1,0 +1,101 @@
+//! The ways in which a working sink fails to deliver everything. They are replicated as one text, from which a new
+//! leader continues.
+
+use std::time::Duration;
+
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::sinks::Progress;
+
+/// Starts the cause of a sink that delivers, but not everything.
+pub const PARTIAL: &str = "not everything is delivered: ";
+
+const SET_ASIDE: &str = "was set aside, because";
+const REPEAT: &str = "a repeated alert or heartbeat";
+const SLOW: &str = "the receiver has been too slow to clear the backlog for five minutes";
+const AND: &str = "; also, ";
+
+const SLOW_AFTER: Duration = Duration::from_mins(5);
+
+/// How long a lost message is reported.
+const LOSS_NOTICE: Duration = Duration::from_mins(10);
+
+/// How long a rejected repeat is reported: until the next has had its turn.
+const REPEAT_NOTICE: Duration = Duration::from_mins(2);
+
+/// Something that was set aside.
+struct Notice {
+    text: String,
+    until: Timestamp,
+    /// False for a repeat, which is due again anyway.
+    is_loss: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Shortfall {
+    /// A refused recipient, until the next complete delivery.
+    pub(super) refusal: Option<String>,
+    notice: Option<Notice>,
+    /// Since when no read has reached the end of the feed, moved on by the length of each outage.
+    behind_since: Option<Timestamp>,
+    failing_since: Option<Timestamp>,
+}
+
+impl Shortfall {
+    pub(super) fn restore(progress: &Progress) -> Self {
+        let mut restored = Self::default();
+        let Some((since, cause)) = &progress.failure else { return restored };
+        let until = progress.delivered_at.unwrap_or(*since).max(*since).plus(LOSS_NOTICE);
+        for part in cause.strip_prefix(PARTIAL).into_iter().flat_map(|all| all.split(AND)) {
+            if part == SLOW {
+                restored.behind_since = Some(Timestamp::EPOCH);
+            } else if part.contains(SET_ASIDE) {
+                let is_loss = !part.starts_with(REPEAT);
+                restored.notice = Some(Notice { text: part.to_owned(), until, is_loss });
+            } else {
+                restored.refusal = Some(part.to_owned());
+            }
+        }
+        restored
+    }
+
+    pub(super) fn lose(&mut self, what: &str, cause: &str, now: Timestamp) {
+        let text = format!("{what} {SET_ASIDE} {cause}");
+        self.notice = Some(Notice { text, until: now.plus(LOSS_NOTICE), is_loss: true });
+    }
+
+    /// Keeps the text of a loss that is still reported.
+    pub(super) fn skip_repeat(&mut self, cause: &str, now: Timestamp) {
+        let text = format!("{REPEAT} {SET_ASIDE} {cause}");
+        let notice = self.notice.get_or_insert(Notice { text, until: now, is_loss: false });
+        notice.until = notice.until.max(now.plus(REPEAT_NOTICE));
+    }
+
+    pub(super) fn has_loss(&self) -> bool {
+        self.notice.as_ref().is_some_and(|notice| notice.is_loss)
+    }
+
+    pub(super) fn set_behind(&mut self, is_behind: bool, now: Timestamp) {
+        self.behind_since = is_behind.then(|| self.behind_since.unwrap_or(now));
+    }
+
+    pub(super) fn begin_outage(&mut self, now: Timestamp) {
+        self.failing_since.get_or_insert(now);
+    }
+
+    /// An outage does not count as slowness.
+    pub(super) fn end_outage(&mut self, now: Timestamp) {
+        if let Some(began) = self.failing_since.take() {
+            self.behind_since =
+                self.behind_since.map(|since| since.plus(now.since(began.max(since))));
+        }
+    }
+
+    /// The cause to report now, if any.
+    pub(super) fn report(&mut self, now: Timestamp) -> Option<String> {
+        self.notice.take_if(|notice| notice.until <= now);
+        let slow = self.behind_since.filter(|since| now.since(*since) >= SLOW_AFTER).map(|_| SLOW);
+        let notice = self.notice.as_ref().map(|notice| notice.text.as_str());
+        let parts: Vec<_> = [notice, self.refusal.as_deref(), slow].into_iter().flatten().collect();
+        (!parts.is_empty()).then(|| format!("{PARTIAL}{}", parts.join(AND)))
+    }
+}
