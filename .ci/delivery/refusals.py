@@ -87,7 +87,7 @@ def everything_rejected(ward: Ward) -> Case:
     ward.hooks.answers["/closed"] = accept
     yield
     ward.expect("closed", status="ok", delivered=3, missed=0, backlog=0)
-    assert sorted(accepted) == sorted(ward.ids), accepted
+    assert accepted == ward.ids, accepted
 
 
 def asked_to_stay_away(ward: Ward) -> Case:

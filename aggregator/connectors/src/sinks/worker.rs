@@ -1,6 +1,6 @@
 //! Serves one sink in order. Its cursor passes a message only after the receiver has accepted it, or it was set aside.
 //!
-//! A message is set aside only if the receiver rejects it, accepts a later one, and then rejects it again.
+//! A message is set aside only if the receiver rejects it, accepts a later one, and then rejects it three more times.
 
 use std::collections::VecDeque;
 use std::ops::Deref;
@@ -39,6 +39,9 @@ const REFRESH: Duration = Duration::from_mins(1);
 /// The later batches that are offered to a receiver that rejects the first.
 const PROBES_MAX: usize = 64;
 
+/// The rejections in a row that set a suspect aside. One could come from a single faulty server behind a load balancer.
+const REJECTIONS_MAX: u32 = 3;
+
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
@@ -47,8 +50,12 @@ pub struct Worker {
     batches: VecDeque<Vec<Message>>,
     /// The position of the batch to send next.
     next: usize,
+    /// The position of the last later batch that was rejected, or 0.
+    probed: usize,
     /// The first batches, which were rejected before a later one was accepted.
     suspects: usize,
+    /// How often the first suspect was rejected since.
+    rejections: u32,
     /// `None` until sending has failed.
     backoff: Option<Duration>,
     shortfall: Shortfall,
@@ -78,7 +85,9 @@ impl Worker {
             is_digest: is_digest(settings.format),
             batches: VecDeque::new(),
             next: 0,
+            probed: 0,
             suspects: 0,
+            rejections: 0,
             backoff: None,
             shortfall: Shortfall::restore(&progress),
             refreshed_at: Timestamp::EPOCH,
@@ -118,7 +127,11 @@ impl Worker {
             if self.next < PROBES_MAX {
                 self.read(&state, &mut batch);
             }
-            if batch.is_empty() { self.next = 0 } else { self.batches.push_back(batch) }
+            if batch.is_empty() {
+                (self.next, self.probed) = (0, 0);
+                return self.backoff.unwrap_or_default().clamp(BACKOFF_MIN, BACKOFF_MAX / 2);
+            }
+            self.batches.push_back(batch);
         }
         match send(&self.batches[self.next]) {
             Ok(()) => {
@@ -213,7 +226,7 @@ impl Worker {
     fn take_batch(&mut self) -> Vec<Message> {
         let batch = self.batches.remove(self.next).unwrap_or_default();
         self.suspects = self.next.max(self.suspects.saturating_sub(1));
-        (self.next, self.backoff) = (0, None);
+        (self.next, self.probed, self.rejections, self.backoff) = (0, 0, 0, None);
         batch
     }
 
@@ -250,6 +263,10 @@ impl Worker {
             self.take_batch();
             self.shortfall.skip_repeat(&failure.cause, now);
         } else if self.suspects > 0 {
+            self.rejections += 1;
+            if self.rejections < REJECTIONS_MAX {
+                return BACKOFF_MIN;
+            }
             let batch = self.take_batch();
             let (count, key) = (batch.len(), batch.first().map_or("", |first| &first.key));
             let finding = batch.first().filter(|first| first.id != key);
@@ -267,8 +284,13 @@ impl Worker {
                 .flatten()
                 .map(|message| vec![message])
                 .collect();
+        } else if self.next == 0 {
+            // The first batch precedes every probe, so a receiver that recovers gets its backlog in order.
+            self.next = self.probed + 1;
+            self.failed(failure, now);
         } else {
-            self.next = if self.is_digest && self.next >= PROBES_MAX { 0 } else { self.next + 1 };
+            self.probed = if self.is_digest && self.next >= PROBES_MAX { 0 } else { self.next };
+            self.next = 0;
             return self.failed(failure, now).min(BACKOFF_MAX / 2);
         }
         if self.batches.is_empty() {

@@ -161,7 +161,7 @@ fn a_warning_precedes_the_loss_of_audit_entries_and_a_gap_follows_it() {
 /// Runs a worker against a receiver that rejects the messages for which `rejects` holds. Returns those that it accepted.
 fn offer(worker: &mut Worker, fleet: &Fleet, rejects: impl Fn(&str) -> bool) -> Vec<String> {
     let mut accepted = Vec::new();
-    for _ in 0..40 {
+    for _ in 0..60 {
         worker.step(
             || &fleet.state,
             |batch| {
@@ -292,5 +292,45 @@ fn an_outage_does_not_count_as_slowness() {
         wait(&mut fleet, seconds);
         step(&mut worker, &fleet, true);
         assert_eq!(error(&worker).contains("too slow"), is_slow);
+    }
+}
+
+/// Steps until the worker pauses, and returns the titles that `accepts` took.
+fn burst(worker: &mut Worker, fleet: &Fleet, mut accepts: impl FnMut() -> bool) -> Vec<String> {
+    let mut accepted = Vec::new();
+    let mut send = |batch: &[Message]| {
+        if !accepts() {
+            return Err(Failure::new("HTTP 403".to_owned(), Fault::Rejected));
+        }
+        accepted.extend(batch.iter().map(|one| one.title.clone()));
+        Ok(())
+    };
+    assert!((0..100).any(|_| !worker.step(|| &fleet.state, &mut send).is_zero()), "no pause");
+    accepted
+}
+
+#[test]
+fn a_receiver_that_rejected_everything_gets_its_backlog_in_order() {
+    for bursts in 0..12 {
+        let mut fleet = Fleet::at(&["north"]);
+        let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+        let titles = ["a", "b", "c", "d"];
+        titles.iter().for_each(|title| raise(&mut fleet, title, Severity::High));
+        (0..bursts).for_each(|_| drop(burst(&mut worker, &fleet, || false)));
+        assert_eq!(burst(&mut worker, &fleet, || true), titles);
+    }
+}
+
+#[test]
+fn faulty_servers_behind_a_load_balancer_lose_nothing() {
+    for servers in [2, 3] {
+        let mut fleet = Fleet::at(&["north"]);
+        let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+        (0..10).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
+        let mut only_the_last_works = (1..).map(|request| request % servers == 0);
+        let accepted: usize = (0..40)
+            .map(|_| burst(&mut worker, &fleet, || only_the_last_works.next().unwrap()).len())
+            .sum();
+        assert_eq!((accepted, worker.progress.missed), (10, 0));
     }
 }
