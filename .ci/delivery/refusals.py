@@ -227,7 +227,7 @@ def refusals(server: Server, hooks: Hooks, real: Receivers) -> None:
         refused_recipient(ward, mailpit),
         rejected_mail(ward, mailpit),
         rejected_alert(ward),
-        *(rejected_webhook(ward, status) for status in (400, 413, 422)),
+        *(rejected_webhook(ward, status) for status in (400, 403, 406, 413, 422)),
         everything_rejected(ward),
         asked_to_stay_away(ward),
         oauth(ward, mailpit),

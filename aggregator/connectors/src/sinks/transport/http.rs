@@ -133,6 +133,10 @@ impl Transport for Http {
         // The start of a long or broken body is enough.
         let mut answer = Vec::new();
         _ = response.body_mut().as_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut answer);
+        let splunk_code = serde_json::from_slice::<serde_json::Value>(&answer)
+            .ok()
+            .filter(|_| self.kind == SinkType::Splunk)
+            .and_then(|answer| answer["code"].as_u64());
         let (advice, kind) = match response.status().as_u16() {
             // Splunk and Alertmanager never answer with a page. A webhook may.
             200..=299
@@ -146,7 +150,9 @@ impl Transport for Http {
             200..=299 => return Ok(()),
             300..=399 => ("; redirects are not followed, so give the final URL", Fault::Passing),
             401 => ("; check the sink's secret", Fault::Passing),
-            403 => ("; check the sink's secret, and any web firewall", Fault::Passing),
+            403 if splunk_code.is_some() => ("; check the sink's secret", Fault::Passing),
+            // A web firewall refuses single messages that quote an attack.
+            403 | 406 => ("; check the sink's secret, and any web firewall", Fault::Rejected),
             400 | 413 | 422 => ("", Fault::Rejected),
             410 => (
                 "; the next attempt is in an hour, or after 'sinks add --replace'",
@@ -154,12 +160,7 @@ impl Transport for Http {
             ),
             _ => ("", Fault::Passing),
         };
-        let code = serde_json::from_slice::<serde_json::Value>(&answer)
-            .ok()
-            .and_then(|answer| answer["code"].as_u64());
-        let reason = code
-            .filter(|_| self.kind == SinkType::Splunk)
-            .map(|code| format!(", Splunk code {code}{}", splunk_reason(code)));
+        let reason = splunk_code.map(|code| format!(", Splunk code {code}{}", splunk_reason(code)));
         let cause = format!(
             "the receiver answered HTTP {}{}{advice}",
             response.status(),
