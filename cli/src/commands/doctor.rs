@@ -10,7 +10,7 @@ use wardmesh_sensor::doctor::{self, Finding, Say};
 use crate::access::{Access, Consistency, Server};
 use crate::api::Client;
 use crate::commands::networks;
-use crate::failure::Failure;
+use crate::failure::{Exit, Failure};
 use crate::output::{Format, at};
 
 mod capacity;
@@ -19,6 +19,8 @@ mod integrations;
 mod machine;
 mod node;
 mod sensors;
+#[cfg(test)]
+mod tests;
 
 /// What `doctor --help` ends with.
 pub(crate) const EXAMPLES: &str = "Examples:\n  wardmesh doctor\n  \
@@ -51,35 +53,19 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     healthy.then_some(()).ok_or_else(wrong)
 }
 
-/// Tells all that is found.
+/// Runs every check, and reports those that could not run.
 pub(crate) fn look(access: &Access, say: Say<'_>) {
-    // What one node knows by itself is what is left where the others are gone.
+    // Local reads work without a quorum.
     let access = Access { consistency: Some(Consistency::Local), ..access.clone() };
     let client = access.client();
-    let known = client.get("/api/v1/cluster", &[]);
-    match known {
+    match client.get("/api/v1/cluster", &[]) {
         Ok(known) => {
-            let members = client.whole("/api/v1/cluster/members").map(|page| page.items);
-            let members = members.unwrap_or_default();
-            cluster::judge(&known, &members, say);
-            members.iter().for_each(|member| ask(&access, member, say));
-            let sensors = client.whole("/api/v1/sensors").map(|page| page.items);
-            sensors::judge(&sensors.unwrap_or_default(), say);
+            if let Some(members) = list(&client, "cluster", "/api/v1/cluster/members", say) {
+                cluster::judge(&known, &members, say);
+                members.iter().for_each(|member| ask(&access, member, say));
+            }
             if !known["cluster"].is_null() {
-                coverage(&client, say);
-                switches(&client, say);
-                // Older nodes lack the route, and site-scoped tokens may not read it.
-                if let Ok(capacity) = client.get("/api/v1/capacity", &[]) {
-                    capacity::judge(&capacity, say);
-                }
-                for (rule, check) in integrations::RULES {
-                    let query = vec![("rule", rule.to_owned())];
-                    if let Ok(page) =
-                        client.pages("/api/v1/findings", query, usize::MAX).collect_items()
-                    {
-                        integrations::report(check, &page.items, say);
-                    }
-                }
+                check_tenant(&client, say);
             }
         }
         Err(cause) => say(Finding::bad(
@@ -93,9 +79,38 @@ pub(crate) fn look(access: &Access, say: Say<'_>) {
     }
 }
 
-/// Names each switch whose latest poll failed. An older server has none.
+fn check_tenant(client: &Client, say: Say<'_>) {
+    if let Some(sensors) = list(client, "sensors", "/api/v1/sensors", say) {
+        sensors::judge(&sensors, say);
+    }
+    coverage(client, say);
+    switches(client, say);
+    if let Some(capacity) = checked("capacity", client.get("/api/v1/capacity", &[]), say) {
+        capacity::judge(&capacity, say);
+    }
+    integrations::check(client, say);
+}
+
+/// The answer to a check's request. A failure is reported, so that silence means that the check passed.
+fn checked<T>(check: &'static str, answer: Result<T, Failure>, say: Say<'_>) -> Option<T> {
+    let unchecked = |failure: Failure| {
+        let fix = match failure.exit() {
+            Exit::Auth => "use an operator's token for all sites",
+            Exit::NotFound | Exit::Usage => "upgrade the node",
+            _ => "run 'wardmesh doctor' again",
+        };
+        say(Finding::doubtful(check, format!("not checked: {failure}"), fix));
+    };
+    answer.map_err(unchecked).ok()
+}
+
+fn list(client: &Client, check: &'static str, path: &str, say: Say<'_>) -> Option<Vec<Value>> {
+    checked(check, client.whole(path), say).map(|page| page.items)
+}
+
+/// Names each switch whose latest poll failed.
 fn switches(client: &Client, say: Say<'_>) {
-    let all = client.whole(networks::SWITCHES_PATH).map(|page| page.items).unwrap_or_default();
+    let all = list(client, "switches", networks::SWITCHES_PATH, say).unwrap_or_default();
     for switch in all.iter().filter(|switch| switch["fault"].is_string()) {
         let [name, address, site, fault] = ["/name", "/address", "/site", "/fault"]
             .map(|member| crate::output::at(switch, member));
@@ -109,18 +124,11 @@ fn switches(client: &Client, say: Say<'_>) {
 
 /// Warns of configured networks that no sensor sees.
 fn coverage(client: &Client, say: Say<'_>) {
-    match networks::blind_spots(client) {
-        Ok(blind) if blind.is_empty() => {}
-        Ok(blind) => {
-            let says = format!("no sensor sees {}", networks::summary(&blind));
-            let fix = "add them to a mirror session; see 'wardmesh networks list --blind-spots'";
-            say(Finding::doubtful("networks", says, fix).measured("blind_spots", blind.len()));
-        }
-        Err(cause) => say(Finding::doubtful(
-            "networks",
-            cause.to_string(),
-            "check with 'wardmesh networks list'",
-        )),
+    let blind = checked("networks", networks::blind_spots(client), say).unwrap_or_default();
+    if !blind.is_empty() {
+        let says = format!("no sensor sees {}", networks::summary(&blind));
+        let fix = "add them to a mirror session; see 'wardmesh networks list --blind-spots'";
+        say(Finding::doubtful("networks", says, fix).measured("blind_spots", blind.len()));
     }
 }
 

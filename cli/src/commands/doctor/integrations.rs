@@ -1,27 +1,55 @@
-//! Problems with ClickHouse, sinks and connectors, which the leader reports as findings.
+//! Checks of the systems that a cluster works with: sinks, connectors and ClickHouse.
 
 use serde_json::Value;
 use wardmesh_sensor::doctor::{Finding, Say};
 
+use super::{checked, list};
+use crate::api::Client;
 use crate::output::at;
 
-/// The rules of such findings, each with the name of its check.
-pub(super) const RULES: [(&str, &str); 4] = [
-    ("history-lagging", "history"),
-    ("history-incomplete", "history"),
-    ("sink-failing", "sinks"),
-    ("connector-failing", "connectors"),
-];
+/// The rules by which the leader reports problems with ClickHouse.
+const HISTORY_RULES: [&str; 2] = ["history-lagging", "history-incomplete"];
 
-/// Reports the findings that are open or acknowledged.
-pub(super) fn report(check: &'static str, findings: &[Value], say: Say<'_>) {
-    for finding in findings.iter().filter(|one| one["status"] == "open" || one["status"] == "ack") {
-        let error = finding["detail"]["error"].as_str().map(|error| format!(" ({error})"));
-        let says = at(finding, "/title") + &error.unwrap_or_default();
-        say(Finding::bad(
-            check,
-            says,
-            format!("see 'wardmesh findings explain {}'", at(finding, "/id")),
-        ));
+pub(super) fn check(client: &Client, say: Say<'_>) {
+    for (check, path) in [("sinks", "/api/v1/sinks"), ("connectors", "/api/v1/connectors")] {
+        for one in list(client, check, path, say).unwrap_or_default() {
+            say(judge(check, &one).of(at(&one, "/name")));
+        }
+    }
+    history(client, say);
+}
+
+/// Judges a sink or a connector by its own status, which does not change when its finding is closed or suppressed.
+fn judge(check: &'static str, one: &Value) -> Finding {
+    let latest = one["delivered_at"].as_str().or(one["synced_at"].as_str());
+    match (one["error"].as_str(), latest) {
+        (Some(error), _) => Finding::bad(check, error, format!("see 'wardmesh {check} list'")),
+        (None, Some(latest)) => Finding::good(check, format!("last succeeded at {latest}")),
+        (None, None) if check == "sinks" => {
+            let fix = format!("try it with 'wardmesh sinks test {}'", at(one, "/name"));
+            Finding::doubtful(check, "no notification has been delivered yet", fix)
+        }
+        (None, None) => {
+            Finding::doubtful(check, "no sync has finished yet", "see 'wardmesh connectors list'")
+        }
+    }
+}
+
+fn history(client: &Client, say: Say<'_>) {
+    let Some(caller) = checked("history", client.get("/api/v1/whoami", &[]), say) else { return };
+    if caller["sites"].is_array() {
+        let says = "not checked: its findings belong to no site";
+        return say(Finding::doubtful("history", says, "use a token for all sites"));
+    }
+    for rule in HISTORY_RULES {
+        let mut findings =
+            client.pages("/api/v1/findings", vec![("rule", rule.to_owned())], usize::MAX);
+        let Some(findings) = checked("history", findings.collect_items(), say) else { return };
+        let is_pending = |one: &&Value| one["status"] == "open" || one["status"] == "ack";
+        for finding in findings.items.iter().filter(is_pending) {
+            let error = finding["detail"]["error"].as_str().map(|error| format!(" ({error})"));
+            let fix = format!("see 'wardmesh findings explain {}'", at(finding, "/id"));
+            say(Finding::bad("history", at(finding, "/title") + &error.unwrap_or_default(), fix));
+        }
     }
 }

@@ -1,0 +1,66 @@
+//! The checks of a tenant, against prepared answers.
+
+#![allow(clippy::unwrap_used)]
+
+use clap::Parser;
+use serde_json::{Value, json};
+
+use crate::access::Access;
+use crate::testing::{Answer, Fake};
+
+#[derive(Parser)]
+struct Line {
+    #[command(flatten)]
+    access: Access,
+}
+
+fn report(answer: impl Fn(&str) -> Answer + Send + 'static) -> Vec<String> {
+    let server = Fake::serve(move |line, _| answer(line));
+    let line = Line::try_parse_from(["doctor", "--server", &server.url]).unwrap();
+    let mut lines = Vec::new();
+    super::check_tenant(&line.access.client(), &mut |finding| lines.push(finding.to_string()));
+    lines
+}
+
+fn list(items: &Value) -> Answer {
+    (200, json!({"data": items, "page": {"next": null}}).to_string())
+}
+
+#[test]
+fn every_check_that_cannot_run_is_named() {
+    for status in [403, 500] {
+        let lines = report(move |_| (status, json!({"title": "Refused"}).to_string()));
+        let checks =
+            ["sensors", "networks", "switches", "capacity", "sinks", "connectors", "history"];
+        assert_eq!(lines.len(), checks.len(), "{lines:?}");
+        for (line, check) in lines.iter().zip(checks) {
+            assert!(line.starts_with(&format!("! {check}: not checked: Refused")), "{line}");
+        }
+    }
+}
+
+#[test]
+fn a_token_for_one_site_cannot_check_history() {
+    let lines = report(|line| match line.contains("/whoami") {
+        true => (200, json!({"sites": ["north"]}).to_string()),
+        false => list(&json!([])),
+    });
+    assert!(lines.iter().any(|line| line.starts_with("! history: not checked")), "{lines:?}");
+}
+
+#[test]
+fn a_sink_is_judged_without_its_finding() {
+    let lines = report(|line| match line.contains("/sinks") {
+        true => list(&json!([
+            {"name": "mail", "delivered_at": "08:00", "error": "code 550"},
+            {"name": "siem", "delivered_at": "08:05"},
+            {"name": "soar"}])),
+        false => list(&json!([])),
+    });
+    let expected = [
+        "✗ sinks mail: code 550; see 'wardmesh sinks list'",
+        "✓ sinks siem: last succeeded at 08:05",
+        "! sinks soar: no notification has been delivered yet; try it with 'wardmesh sinks test soar'",
+    ];
+    assert!(lines.ends_with(&expected.map(str::to_owned)), "{lines:?}");
+}
