@@ -162,6 +162,11 @@ fn gather(client: &Client) -> Gathered {
         Err(failure) if failure.exit() == Exit::NotFound => {}
         feeds => gathered.add("feeds", feeds),
     }
+    match client.whole("/api/v1/sinks") {
+        // An older server has no sinks, and most roles may not list them.
+        Err(failure) if matches!(failure.exit(), Exit::NotFound | Exit::Auth) => {}
+        sinks => gathered.add("sinks", sinks.map(|page| Tally::json_of(&page.items, "status"))),
+    }
     gathered.add("blind_spots", networks::blind_spots(client).map(Value::Array));
     gathered
 }
@@ -179,6 +184,13 @@ impl Tally {
         let by: BTreeMap<String, usize> =
             serde_json::from_value(counts.clone()).unwrap_or_default();
         Self { total: by.values().sum(), by }
+    }
+
+    /// Counts items by a member, as `by_MEMBER`.
+    fn json_of(items: &[Value], member: &str) -> Value {
+        let mut tally = Self::default();
+        tally.add(items, &format!("/{member}"));
+        tally.json(&format!("by_{member}"))
     }
 
     /// Counts items by the text at a pointer.

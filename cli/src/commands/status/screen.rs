@@ -21,6 +21,9 @@ pub(super) fn write(status: &Value, out: &mut dyn Write) -> io::Result<()> {
     head.row(["devices", &summary(&status["devices"], "by_class")]);
     head.row(["findings open", &summary(&status["findings_open"], "by_severity")]);
     head.row(["sensors", &states(&status["sensors"])]);
+    if let Some(sinks) = status.get("sinks").filter(|sinks| sinks["total"] != 0) {
+        head.row(["sinks", &summary(sinks, "by_status")]);
+    }
     if let Some(blind) = status["blind_spots"].as_array().filter(|blind| !blind.is_empty()) {
         head.row(["blind spots", &format!("{}: {}", blind.len(), networks::summary(blind))]);
     }
@@ -74,9 +77,7 @@ fn summary(counted: &Value, name: &str) -> String {
 /// How many sensors are in each state.
 fn states(sensors: &Value) -> String {
     let Some(sensors) = sensors.as_array() else { return "unknown".to_owned() };
-    let mut tally = Tally::default();
-    tally.add(sensors, "/state");
-    summary(&tally.json("by_state"), "by_state")
+    summary(&Tally::json_of(sensors, "state"), "by_state")
 }
 
 /// A list under an empty line, without the columns that only the list's own command shows.

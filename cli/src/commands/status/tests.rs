@@ -94,6 +94,17 @@ fn what_is_not_known_is_named_and_the_rest_is_shown() {
 }
 
 #[test]
+fn sinks_are_counted_by_status() {
+    let server = Fake::serve(|line, body| match line.contains("/sinks") {
+        true => list(json!([{"status": "ok"}, {"status": "failing"}, {"status": "ok"}])),
+        false => cluster(line, body),
+    });
+    let (done, screen) = run(&server, "status");
+    done.unwrap();
+    assert!(screen.contains("sinks          3: 2 ok, 1 failing\n"), "{screen}");
+}
+
+#[test]
 fn the_exit_code_says_who_is_missing() {
     let members = |silent: bool| {
         let contact = if silent { Value::Null } else { json!(0) };
