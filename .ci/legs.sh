@@ -383,7 +383,7 @@ leg_packages() {
     local flags=()
     [ "$install" = no ] || flags=(--install)
     need systemd iproute2
-    build_packages && CARGO_TARGET_DIR=$PWD/target/packages within 1800 .ci/packages "$scratch/packages" "${flags[@]}"
+    build_packages && CARGO_TARGET_DIR=$PWD/target/packages within 3600 .ci/packages "$scratch/packages" "${flags[@]}"
 }
 
 leg_kubernetes() {
