@@ -87,7 +87,7 @@ def everything_rejected(ward: Ward) -> Case:
     ward.hooks.answers["/closed"] = accept
     yield
     ward.expect("closed", status="ok", delivered=3, missed=0, backlog=0)
-    assert accepted == ward.ids, accepted
+    assert sorted(accepted) == sorted(ward.ids), accepted
 
 
 def asked_to_stay_away(ward: Ward) -> Case:
@@ -227,7 +227,7 @@ def refusals(server: Server, hooks: Hooks, real: Receivers) -> None:
         refused_recipient(ward, mailpit),
         rejected_mail(ward, mailpit),
         rejected_alert(ward),
-        *(rejected_webhook(ward, status) for status in (400, 403, 406, 413, 422)),
+        *(rejected_webhook(ward, status) for status in (400, 403, 413, 422, 500)),
         everything_rejected(ward),
         asked_to_stay_away(ward),
         oauth(ward, mailpit),

@@ -1,6 +1,6 @@
 //! Serves one sink in order. Its cursor passes a message only after the receiver has accepted it, or it was set aside.
 //!
-//! A message is set aside only if the receiver rejects it, accepts a later one, and then rejects it three more times.
+//! A message is set aside only if the receiver rejects it, accepts a later one, and then rejects it several times in a row.
 
 use std::collections::VecDeque;
 use std::ops::Deref;
@@ -41,6 +41,9 @@ const PROBES_MAX: usize = 64;
 
 /// The rejections in a row that set a suspect aside. One could come from a single faulty server behind a load balancer.
 const REJECTIONS_MAX: u32 = 3;
+
+/// The same if the receiver's answer may have nothing to do with the message.
+const DOUBTFUL_REJECTIONS_MAX: u32 = 60;
 
 pub struct Worker {
     reader: Reader,
@@ -149,9 +152,15 @@ impl Worker {
                 self.shortfall.lose("a recipient's mail", &cause, now);
                 self.accepted(now)
             }
-            Err(failure) if failure.kind == Fault::Rejected => self.rejected(failure, now),
+            Err(failure) if self.is_rejection(failure.kind) => self.rejected(failure, now),
             Err(failure) => self.failed(failure, now),
         }
+    }
+
+    /// A doubtful answer is first retried as an outage, which keeps the order.
+    fn is_rejection(&self, fault: Fault) -> bool {
+        let is_lasting = self.backoff == Some(BACKOFF_MAX) || self.next > 0 || self.suspects > 0;
+        fault == Fault::Rejected || fault == Fault::Doubtful && is_lasting
     }
 
     fn read<S: Deref<Target = State>>(&mut self, state: impl Fn() -> S, batch: &mut Vec<Message>) {
@@ -264,7 +273,9 @@ impl Worker {
             self.shortfall.skip_repeat(&failure.cause, now);
         } else if self.suspects > 0 {
             self.rejections += 1;
-            if self.rejections < REJECTIONS_MAX {
+            let is_doubtful = failure.kind == Fault::Doubtful;
+            if self.rejections < if is_doubtful { DOUBTFUL_REJECTIONS_MAX } else { REJECTIONS_MAX }
+            {
                 return BACKOFF_MIN;
             }
             let batch = self.take_batch();

@@ -334,3 +334,23 @@ fn faulty_servers_behind_a_load_balancer_lose_nothing() {
         assert_eq!((accepted, worker.progress.missed), (10, 0));
     }
 }
+
+#[test]
+fn a_doubtful_answer_sets_a_message_aside_only_if_it_never_varies() {
+    for (percent_refused, seed) in [(0, 1), (50, 2), (80, 3)] {
+        let (mut fleet, mut dice) = (Fleet::at(&["north"]), Dice::new(seed));
+        let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+        raise(&mut fleet, "bad", Severity::High);
+        (0..40).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
+        for _ in 0..1_000 {
+            worker.step(
+                || &fleet.state,
+                |batch| match batch[0].title == "bad" || dice.roll(100) < percent_refused {
+                    true => Err(Failure::new("HTTP 500".to_owned(), Fault::Doubtful)),
+                    false => Ok(()),
+                },
+            );
+        }
+        assert_eq!((worker.progress.delivered, worker.progress.missed), (40, 1));
+    }
+}

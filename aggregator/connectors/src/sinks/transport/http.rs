@@ -152,7 +152,8 @@ impl Transport for Http {
             401 => ("; check the sink's secret", Fault::Passing),
             403 if splunk_code.is_some() => ("; check the sink's secret", Fault::Passing),
             // A web firewall refuses single messages that quote an attack.
-            403 | 406 => ("; check the sink's secret, and any web firewall", Fault::Rejected),
+            403 | 406 => ("; check the sink's secret, and any web firewall", Fault::Doubtful),
+            500 => ("", Fault::Doubtful),
             400 | 413 | 422 => ("", Fault::Rejected),
             410 => (
                 "; the next attempt is in an hour, or after 'sinks add --replace'",

@@ -36,6 +36,8 @@ pub(crate) enum Fault {
     Passing,
     /// The receiver refuses this content, and may accept other.
     Rejected,
+    /// The receiver may refuse this content, or be unwell for a while.
+    Doubtful,
     /// Some recipients have it, and the others were refused for good.
     Partial,
     /// Some recipients have it, and another was deferred for longer than they could wait.
