@@ -26,15 +26,15 @@ const REPEAT_NOTICE: Duration = Duration::from_mins(2);
 struct Notice {
     text: String,
     until: Timestamp,
-    /// False for a repeat, which is due again anyway.
-    is_loss: bool,
 }
 
 #[derive(Default)]
 pub(super) struct Shortfall {
     /// A refused recipient, until the next complete delivery.
     pub(super) refusal: Option<String>,
-    notice: Option<Notice>,
+    loss: Option<Notice>,
+    /// No loss, since a repeat is due again anyway.
+    skipped_repeat: Option<Notice>,
     /// Since when no read has reached the end of the feed, moved on by the length of each outage.
     behind_since: Option<Timestamp>,
     failing_since: Option<Timestamp>,
@@ -48,9 +48,10 @@ impl Shortfall {
         for part in cause.strip_prefix(PARTIAL).into_iter().flat_map(|all| all.split(AND)) {
             if part == SLOW {
                 restored.behind_since = Some(Timestamp::EPOCH);
+            } else if part.starts_with(REPEAT) {
+                restored.skipped_repeat = Some(Notice { text: part.to_owned(), until });
             } else if part.contains(SET_ASIDE) {
-                let is_loss = !part.starts_with(REPEAT);
-                restored.notice = Some(Notice { text: part.to_owned(), until, is_loss });
+                restored.loss = Some(Notice { text: part.to_owned(), until });
             } else {
                 restored.refusal = Some(part.to_owned());
             }
@@ -60,18 +61,16 @@ impl Shortfall {
 
     pub(super) fn lose(&mut self, what: &str, cause: &str, now: Timestamp) {
         let text = format!("{what} {SET_ASIDE} {cause}");
-        self.notice = Some(Notice { text, until: now.plus(LOSS_NOTICE), is_loss: true });
+        self.loss = Some(Notice { text, until: now.plus(LOSS_NOTICE) });
     }
 
-    /// Keeps the text of a loss that is still reported.
     pub(super) fn skip_repeat(&mut self, cause: &str, now: Timestamp) {
         let text = format!("{REPEAT} {SET_ASIDE} {cause}");
-        let notice = self.notice.get_or_insert(Notice { text, until: now, is_loss: false });
-        notice.until = notice.until.max(now.plus(REPEAT_NOTICE));
+        self.skipped_repeat = Some(Notice { text, until: now.plus(REPEAT_NOTICE) });
     }
 
     pub(super) fn has_loss(&self) -> bool {
-        self.notice.as_ref().is_some_and(|notice| notice.is_loss)
+        self.loss.is_some()
     }
 
     pub(super) fn set_behind(&mut self, is_behind: bool, now: Timestamp) {
@@ -92,10 +91,13 @@ impl Shortfall {
 
     /// The cause to report now, if any.
     pub(super) fn report(&mut self, now: Timestamp) -> Option<String> {
-        self.notice.take_if(|notice| notice.until <= now);
+        let [loss, repeat] = [&mut self.loss, &mut self.skipped_repeat].map(|notice| {
+            notice.take_if(|notice| notice.until <= now);
+            notice.as_ref().map(|notice| notice.text.as_str())
+        });
         let slow = self.behind_since.filter(|since| now.since(*since) >= SLOW_AFTER).map(|_| SLOW);
-        let notice = self.notice.as_ref().map(|notice| notice.text.as_str());
-        let parts: Vec<_> = [notice, self.refusal.as_deref(), slow].into_iter().flatten().collect();
+        let parts: Vec<_> =
+            [loss, repeat, self.refusal.as_deref(), slow].into_iter().flatten().collect();
         (!parts.is_empty()).then(|| format!("{PARTIAL}{}", parts.join(AND)))
     }
 }

@@ -45,6 +45,9 @@ const REJECTIONS_MAX: u32 = 3;
 /// The same if the receiver's answer may have nothing to do with the message.
 const DOUBTFUL_REJECTIONS_MAX: u32 = 60;
 
+/// The rejections in a row after which the rest of a batch of repeats is left for the next minute.
+const REPEAT_REJECTIONS_MAX: u32 = 32;
+
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
@@ -57,7 +60,7 @@ pub struct Worker {
     probed: usize,
     /// The first batches, which were rejected before a later one was accepted.
     suspects: usize,
-    /// How often the first suspect was rejected since.
+    /// The rejections in a row of the first suspect, or of repeats.
     rejections: u32,
     /// `None` until sending has failed.
     backoff: Option<Duration>,
@@ -160,7 +163,7 @@ impl Worker {
     /// A doubtful answer is first retried as an outage, which keeps the order.
     fn is_rejection(&self, fault: Fault) -> bool {
         let is_lasting = self.backoff == Some(BACKOFF_MAX) || self.next > 0 || self.suspects > 0;
-        fault == Fault::Rejected || fault == Fault::Doubtful && is_lasting
+        fault == Fault::Rejected || fault == Fault::Doubtful && (is_lasting || self.is_reminding)
     }
 
     fn read<S: Deref<Target = State>>(&mut self, state: impl Fn() -> S, batch: &mut Vec<Message>) {
@@ -267,11 +270,9 @@ impl Worker {
 
     fn rejected(&mut self, failure: Failure, now: Timestamp) -> Duration {
         if self.is_reminding {
-            // It is due again in a minute, and must not hold up new messages.
-            self.shortfall.end_outage(now);
-            self.take_batch();
-            self.shortfall.skip_repeat(&failure.cause, now);
-        } else if self.suspects > 0 {
+            return self.repeat_rejected(&failure.cause, now);
+        }
+        if self.suspects > 0 {
             self.rejections += 1;
             let is_doubtful = failure.kind == Fault::Doubtful;
             if self.rejections < if is_doubtful { DOUBTFUL_REJECTIONS_MAX } else { REJECTIONS_MAX }
@@ -286,9 +287,7 @@ impl Worker {
             self.shortfall.lose(&format!("message {key}"), &(failure.cause + &about), now);
             self.backoff = (!self.batches.is_empty()).then_some(Duration::ZERO);
         } else if self.is_digest && self.batches[self.next].len() > 1 {
-            let half = self.batches[self.next].len() / 2;
-            let second = self.batches[self.next].split_off(half);
-            self.batches.insert(self.next + 1, second);
+            self.halve();
         } else if self.batches[self.next].len() > 1 {
             self.batches = std::mem::take(&mut self.batches)
                 .into_iter()
@@ -308,6 +307,34 @@ impl Worker {
             self.settle(now);
         }
         Duration::ZERO
+    }
+
+    /// Narrows a batch down to the rejected alerts, and skips those: they are due again in a minute.
+    fn repeat_rejected(&mut self, cause: &str, now: Timestamp) -> Duration {
+        self.shortfall.end_outage(now);
+        self.rejections += 1;
+        if self.rejections >= REPEAT_REJECTIONS_MAX {
+            self.batches.clear();
+        }
+        if self.batches.front().is_some_and(|batch| batch.len() > 1) {
+            self.halve();
+        } else {
+            self.batches.pop_front();
+            self.shortfall.skip_repeat(cause, now);
+        }
+        if !self.batches.is_empty() {
+            self.backoff = Some(Duration::ZERO);
+            return Duration::ZERO;
+        }
+        (self.rejections, self.backoff) = (0, None);
+        self.settle(now);
+        BACKOFF_MIN
+    }
+
+    fn halve(&mut self) {
+        let half = self.batches[self.next].len() / 2;
+        let second = self.batches[self.next].split_off(half);
+        self.batches.insert(self.next + 1, second);
     }
 
     fn failed(&mut self, failure: Failure, now: Timestamp) -> Duration {

@@ -354,3 +354,18 @@ fn a_doubtful_answer_sets_a_message_aside_only_if_it_never_varies() {
         assert_eq!((worker.progress.delivered, worker.progress.missed), (40, 1));
     }
 }
+
+#[test]
+fn a_rejected_repeat_does_not_take_the_other_alerts_with_it() {
+    let mut fleet = Fleet::at(&["north"]);
+    (0..19).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
+    let mut worker = start(&mut fleet, sink(SinkType::Alertmanager, Format::Json, Topic::Findings));
+    let repeated = offer(&mut worker, &fleet, |title| title == "7");
+    assert_eq!((repeated.len(), worker.progress.delivered, worker.progress.missed), (18, 0, 0));
+    assert!(error(&worker).contains("a repeated alert"));
+
+    wait(&mut fleet, 60);
+    assert!(offer(&mut worker, &fleet, |_| true).is_empty());
+    raise(&mut fleet, "new", Severity::High);
+    assert_eq!(offer(&mut worker, &fleet, |_| false), ["new"]);
+}
