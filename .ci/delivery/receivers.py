@@ -54,7 +54,9 @@ class Hooks:
 
     def __init__(self) -> None:
         self.requests: dict[str, list[tuple[dict[str, str], str]]] = defaultdict(list)
-        self.answers: dict[str, Callable[[str], Answer]] = {}
+        self.answers: dict[str, Callable[[str], Answer]] = {
+            "/services/collector/event": lambda _: (200, {}, '{"text":"Success","code":0}')
+        }
         self.limit = float("inf")
         hooks = self
 

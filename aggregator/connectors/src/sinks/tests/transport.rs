@@ -56,19 +56,28 @@ fn only_a_2xx_status_is_a_delivery() {
 }
 
 #[test]
-fn a_sign_in_page_is_no_delivery_to_splunk_or_alertmanager() {
-    for kind in [SinkType::Splunk, SinkType::Alertmanager, SinkType::Webhook] {
+fn a_200_from_something_else_than_the_receiver_is_no_delivery() {
+    use SinkType::{Alertmanager, Splunk, Webhook};
+    for (kind, body, explanation) in [
+        (Splunk, "\n<html>", Some("sign-in proxy")),
+        (Alertmanager, "\n<html>", Some("sign-in proxy")),
+        (Webhook, "\n<html>", None),
+        (Webhook, "<html><head><title>Request Rejected</title>", Some("web firewall")),
+        (Splunk, "", Some("confirmation")),
+        (Splunk, "OK", Some("confirmation")),
+        (Splunk, r#"{"text":"HEC is healthy","code":17}"#, Some("confirmation")),
+        (Splunk, r#"{"text":"Success","code":0}"#, None),
+        (Alertmanager, "", None),
+    ] {
         let sent = send(kind, "http", |mut stream| {
             stream.peek(&mut [0]).unwrap();
-            write!(
-                stream,
-                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 7\r\n\r\n\n<html>"
-            )
-            .unwrap();
+            let head = "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length";
+            write!(stream, "{head}: {}\r\n\r\n{body}", body.len()).unwrap();
             std::io::read_to_string(stream).unwrap();
         });
-        let is_explained = sent.err().map(|failure| failure.cause.contains("sign-in proxy"));
-        assert_eq!(is_explained, (kind != SinkType::Webhook).then_some(true), "{kind}");
+        let cause = sent.err().map(|failure| failure.cause);
+        assert_eq!(cause.is_some(), explanation.is_some(), "{kind}: {body}");
+        assert!(cause.unwrap_or_default().contains(explanation.unwrap_or_default()), "{body}");
     }
 }
 

@@ -24,6 +24,12 @@ const GONE: Duration = Duration::from_hours(1);
 /// Splunk requires a channel, any GUID, if the token has indexer acknowledgement.
 const SPLUNK_CHANNEL: &str = "x-splunk-request-channel: 77617264-6d65-4368-8000-000000000001";
 
+/// Success, and the warnings that a queue is nearly full.
+const SPLUNK_ACCEPTED: [u64; 3] = [0, 24, 25];
+
+/// The title of the default blocking page of F5's web firewall, which has status 200.
+const FIREWALL_PAGE: &str = "<title>Request Rejected</title>";
+
 pub(super) struct Http {
     agent: ureq::Agent,
     url: Url,
@@ -93,6 +99,33 @@ impl Http {
         })
     }
 
+    /// The advice and fault for a 2xx answer that did not come from the receiver itself.
+    fn false_success(
+        &self,
+        answer: &[u8],
+        splunk_code: Option<u64>,
+    ) -> Option<(&'static str, Fault)> {
+        let is_page = answer.trim_ascii().starts_with(b"<");
+        if is_page && String::from_utf8_lossy(answer).contains(FIREWALL_PAGE) {
+            Some((" with a web firewall's page; exempt the nodes from it", Fault::Doubtful))
+        } else if is_page && self.kind != SinkType::Webhook {
+            // Splunk and Alertmanager never answer with a page. A webhook may.
+            Some((
+                " with a web page; check the URL, and exempt it from any sign-in proxy",
+                Fault::Passing,
+            ))
+        } else if self.kind == SinkType::Splunk
+            && !splunk_code.is_some_and(|code| SPLUNK_ACCEPTED.contains(&code))
+        {
+            Some((
+                " without Splunk's confirmation; check the URL, and any load balancer",
+                Fault::Passing,
+            ))
+        } else {
+            None
+        }
+    }
+
     fn body(&self, batch: &[Message], now: Timestamp) -> (&'static str, String) {
         const JSON: &str = "application/json";
         match (self.kind, self.format) {
@@ -138,16 +171,10 @@ impl Transport for Http {
             .filter(|_| self.kind == SinkType::Splunk)
             .and_then(|answer| answer["code"].as_u64());
         let (advice, kind) = match response.status().as_u16() {
-            // Splunk and Alertmanager never answer with a page. A webhook may.
-            200..=299
-                if self.kind != SinkType::Webhook && answer.trim_ascii().starts_with(b"<") =>
-            {
-                (
-                    " with a web page; check the URL, and exempt it from any sign-in proxy",
-                    Fault::Passing,
-                )
-            }
-            200..=299 => return Ok(()),
+            200..=299 => match self.false_success(&answer, splunk_code) {
+                Some(failure) => failure,
+                None => return Ok(()),
+            },
             300..=399 => ("; redirects are not followed, so give the final URL", Fault::Passing),
             401 => ("; check the sink's secret", Fault::Passing),
             403 if splunk_code.is_some() => ("; check the sink's secret", Fault::Passing),
