@@ -347,7 +347,7 @@ impl Worker {
             (failure.retry_after.clamp(backoff, RETRY_AFTER_MAX), failure.cause);
         if pause > BACKOFF_MAX {
             cause += &format!(
-                "; it asked for a pause, so attempts are {} seconds apart",
+                "; it asked for a pause, so attempts are {} seconds apart until 'sinks add --replace'",
                 pause.as_secs()
             );
         }

@@ -269,7 +269,7 @@ fn status(cause: &Error) -> String {
         "2.2" => ": the mailbox is full",
         "2.3" | "3.4" => ": the message is too large",
         "7.1" if cause.is_transient() => ": deferred by its policy, such as greylisting",
-        "7.1" => ": not allowed by its policy, such as for relaying",
+        "7.1" => ": not allowed by its policy, such as on relaying or content",
         "7.3" | "7.8" => ": the credentials are invalid",
         "7.30" | "7.139" => ": passwords are turned off or invalid, so consider OAuth",
         "7.57" | "7.0" => ": it may require a login or TLS",
