@@ -33,6 +33,12 @@ const ANSWER_MAX: u64 = 64 << 20;
 /// Bytes of a request body that nginx accepts by default.
 const USUAL_PROXY_LIMIT: usize = 1 << 20;
 
+/// A longer body is sent only when the server asks for it, so that a refusal is read before the connection closes.
+const UNASKED_BYTES_MAX: usize = 256 << 10;
+
+/// A busy node decides on an upload within ten seconds.
+const CONTINUE_WITHIN: Duration = Duration::from_secs(12);
+
 const RAISE_LIMIT: &str = "raise its body size limit (nginx: client_max_body_size; ingress-nginx: \
     the proxy-body-size annotation), or name a node with --server";
 
@@ -320,6 +326,10 @@ impl Client {
                 if let Some(version) = body.version {
                     request = request.header("If-Match", version);
                 }
+                if body.bytes.len() > UNASKED_BYTES_MAX {
+                    let config = request.header("Expect", "100-continue").config();
+                    request = config.timeout_await_100(Some(CONTINUE_WITHIN)).build();
+                }
                 request.content_type(body.kind).send(&body.bytes)
             }
         };
@@ -378,14 +388,13 @@ fn another_may_know<T>(answer: &Result<T, Failure>, ask: &Ask<'_>) -> bool {
 
 fn broken(server: &Server, cause: &ureq::Error, ask: &Ask<'_>) -> Failure {
     let (server, write) = (server.as_str().to_owned(), ask.is_write());
-    // A node may send its 503, or a proxy its 413, and close while the body is still being written.
+    // A proxy may send its 413 and close while the body is still being written.
     let was_cut = matches!(cause, ureq::Error::Io(cause)
         if matches!(cause.kind(), ErrorKind::BrokenPipe | ErrorKind::ConnectionReset));
     let cause = match ask {
         Ask::Send(_, Body { bytes, .. }) if was_cut && bytes.len() > USUAL_PROXY_LIMIT => {
             format!(
-                "{cause} while sending {} bytes; a node that is busy with other uploads does this, so try again; \
-                 if a proxy is in the way, {RAISE_LIMIT}",
+                "{cause} while sending {} bytes; if a proxy is in the way, {RAISE_LIMIT}",
                 bytes.len()
             )
         }

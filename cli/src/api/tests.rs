@@ -175,6 +175,23 @@ fn a_proxys_413_names_the_size_and_the_setting() {
 }
 
 #[test]
+fn a_large_upload_learns_why_it_is_refused_unread() {
+    use std::io::{BufRead, BufReader, Write};
+
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let node = std::thread::spawn(move || {
+        let (stream, body) = (listener.accept().unwrap().0, r#"{"title":"Forbidden"}"#);
+        BufReader::new(&stream).lines().find(|line| line.as_ref().unwrap().is_empty());
+        let answer = format!("HTTP/1.1 403 X\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        (&stream).write_all(answer.as_bytes()).unwrap();
+    });
+    let failure = client(&[&url]).post_csv("/x", "a".repeat(16 << 20)).unwrap_err();
+    assert_eq!(failure.to_string(), "Forbidden");
+    node.join().unwrap();
+}
+
+#[test]
 fn an_unencrypted_token_for_this_host_bypasses_the_proxy() {
     let (server, proxy) = (paged(), Fake::serve(|_, _| (403, String::new())));
     let proxying = Proxying::Always(Proxy::new(&proxy.url).unwrap());
