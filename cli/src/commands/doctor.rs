@@ -62,7 +62,7 @@ pub(crate) fn look(access: &Access, say: Say<'_>) {
         Ok(known) => {
             if let Some(members) = list(&client, "cluster", "/api/v1/cluster/members", say) {
                 cluster::judge(&known, &members, say);
-                members.iter().for_each(|member| ask(&access, member, say));
+                members.iter().for_each(|member| check_node(&access, member, say));
             }
             if !known["cluster"].is_null() {
                 check_tenant(&client, say);
@@ -99,7 +99,8 @@ fn checked<T>(check: &'static str, answer: Result<T, Failure>, say: Say<'_>) -> 
             Exit::NotFound | Exit::Usage => "upgrade the node",
             _ => "run 'wardmesh doctor' again",
         };
-        say(Finding::doubtful(check, format!("not checked: {failure}"), fix));
+        let says = format!("not checked: {failure}");
+        say(Finding::doubtful(check, says.trim_end_matches('.'), fix));
     };
     answer.map_err(unchecked).ok()
 }
@@ -132,20 +133,22 @@ fn coverage(client: &Client, say: Say<'_>) {
     }
 }
 
-/// Asks a node for what only it knows, where its API can be reached from here.
-fn ask(access: &Access, member: &Value, say: Say<'_>) {
+/// Checks a node's disk, certificates and digest by its own metrics.
+fn check_node(access: &Access, member: &Value, say: Say<'_>) {
     if member["last_contact_ms"].is_null() {
         return;
     }
     let (name, address) = (at(member, "/name"), at(member, "/http_address"));
-    match way_to(access, member).and_then(|client| metrics(&client)) {
-        Some(text) => node::judge(&name, &text, say),
-        None => say(Finding::doubtful(
-            "api",
-            format!("{address} does not lead to it from here: nobody knows of its disk"),
-            "run 'wardmesh doctor' on its machine, or set http.listen and http.advertise",
-        )
-        .of(name)),
+    let Some(client) = way_to(access, member) else {
+        let says = format!(
+            "{address} does not lead to this node from here, so its disk, certificates and digest were not checked"
+        );
+        let fix = "run 'wardmesh doctor' on its machine, or set http.listen and http.advertise";
+        return say(Finding::doubtful("api", says, fix).of(name));
+    };
+    let of = format!("{name} (disk, certificates and digest)");
+    if let Some(text) = checked("node", metrics(&client), &mut |finding| say(finding.of(&of))) {
+        node::judge(&name, &text, say);
     }
 }
 
@@ -162,8 +165,8 @@ pub(crate) fn way_to(access: &Access, member: &Value) -> Option<Client> {
 }
 
 /// A node's metrics as Prometheus reads them.
-pub(crate) fn metrics(client: &Client) -> Option<String> {
+pub(crate) fn metrics(client: &Client) -> Result<String, Failure> {
     let mut text = Vec::new();
-    client.download("/metrics", &[], &mut text).ok()?;
-    String::from_utf8(text).ok()
+    client.download("/metrics", &[], &mut text)?;
+    Ok(String::from_utf8_lossy(&text).into_owned())
 }

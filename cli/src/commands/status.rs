@@ -163,8 +163,10 @@ fn gather(client: &Client) -> Gathered {
         feeds => gathered.add("feeds", feeds),
     }
     match client.whole("/api/v1/sinks") {
-        // An older server has no sinks, and most roles may not list them.
-        Err(failure) if matches!(failure.exit(), Exit::NotFound | Exit::Auth) => {}
+        // An older server has no sinks.
+        Err(failure) if failure.exit() == Exit::NotFound => {}
+        // Most roles may not list them, which does not make the status incomplete.
+        Err(failure) if failure.exit() == Exit::Auth => gathered.add("sinks", Ok(Value::Null)),
         sinks => gathered.add("sinks", sinks.map(|page| Tally::json_of(&page.items, "status"))),
     }
     gathered.add("blind_spots", networks::blind_spots(client).map(Value::Array));

@@ -111,7 +111,7 @@ fn look(client: &Client) -> Result<Look, Failure> {
     let members = client.whole("/api/v1/cluster/members")?.items;
     let mut sites = client.pages("/api/v1/sites", Vec::new(), SITES_MAX);
     let sites = sites.collect_items()?.items;
-    let open = metrics(client).and_then(|text| {
+    let open = metrics(client).ok().and_then(|text| {
         let line = text.lines().find_map(|line| line.strip_prefix("wardmesh_findings_open "));
         line.and_then(|count| count.trim().parse().ok())
     });

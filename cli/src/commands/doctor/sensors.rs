@@ -1,4 +1,4 @@
-//! Traffic that sensors received but could not read.
+//! Sensors that deliver nothing, and traffic that sensors received but could not read.
 
 use serde_json::Value;
 use wardmesh_sensor::doctor::{Finding, Say, unread_frames};
@@ -41,7 +41,19 @@ fn unread_exports(count: impl Fn(&str) -> u64) -> impl Iterator<Item = Finding> 
     })
 }
 
-/// Judges the health counters of each sensor that is not revoked.
+fn absence(sensor: &Value) -> Option<Finding> {
+    let on_host = "run 'wardmesh-sensor doctor' on its host";
+    let (says, fix) = match sensor["state"].as_str()? {
+        "silent" => ("no data for five minutes", on_host),
+        "enrolled" => ("no data since it enrolled", on_host),
+        "quarantined" => ("quarantined, so its data is refused", "see 'wardmesh sensors list'"),
+        "unknown" => ("not checked: this node has no contact with a leader", "ask another node"),
+        _ => return None,
+    };
+    Some(Finding::doubtful("sensor", says, fix))
+}
+
+/// Judges the state and the health counters of each sensor that is not revoked.
 pub(super) fn judge(sensors: &[Value], say: Say<'_>) {
     for sensor in sensors.iter().filter(|sensor| sensor["revoked_at"].is_null()) {
         let count = |key: &str| sensor["health"][key].as_u64().unwrap_or(0);
@@ -49,8 +61,11 @@ pub(super) fn judge(sensors: &[Value], say: Say<'_>) {
             let what = format!("{logs} logs were rotated away while the sensor was stopped, so their last lines may be missing");
             Finding::doubtful("logs", what, "keep rotated logs uncompressed in their folder for a day").measured("unfinished", logs)
         });
-        for finding in
-            unread_frames(count).into_iter().chain(unread_exports(count)).chain(unfinished)
+        for finding in absence(sensor)
+            .into_iter()
+            .chain(unread_frames(count))
+            .chain(unread_exports(count))
+            .chain(unfinished)
         {
             say(finding.of(format!("{}/{}", at(sensor, "/site"), at(sensor, "/name"))));
         }

@@ -64,3 +64,13 @@ fn a_sink_is_judged_without_its_finding() {
     ];
     assert!(lines.ends_with(&expected.map(str::to_owned)), "{lines:?}");
 }
+
+#[test]
+fn a_sensor_that_delivers_nothing_is_named() {
+    let sensors = ["online", "silent", "enrolled", "quarantined"]
+        .map(|state| json!({"site": "a", "name": state, "state": state}));
+    let lines =
+        report(move |line| list(&json!(sensors[..4 * usize::from(line.contains("/sensors"))])));
+    let named = lines.iter().filter_map(|line| line.strip_prefix("! sensor a/")?.split(':').next());
+    assert_eq!(Vec::from_iter(named), ["silent", "enrolled", "quarantined"]);
+}
