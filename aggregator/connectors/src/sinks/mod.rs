@@ -12,6 +12,7 @@ pub mod formats;
 pub mod health;
 #[allow(missing_docs)]
 pub mod message;
+mod queue;
 mod secrets;
 pub mod settings;
 mod shortfall;

@@ -1,8 +1,5 @@
 //! Serves one sink in order. Its cursor passes a message only after the receiver has accepted it, or it was set aside.
-//!
-//! A message is set aside only if the receiver rejects it, accepts a later one, and then rejects it several times in a row.
 
-use std::collections::VecDeque;
 use std::ops::Deref;
 use std::time::Duration;
 
@@ -15,6 +12,7 @@ use wardmesh_domain::state::sinks::{Progress, Sink, SinkType, Topic};
 use super::exposures::Current;
 use super::feed::Reader;
 use super::message::{Kind, Message};
+use super::queue::{Queue, Then};
 use super::settings::is_digest;
 use super::shortfall::Shortfall;
 use super::transport::{Failure, Fault};
@@ -36,32 +34,11 @@ const BATCH_MAX: usize = 64;
 /// Alertmanager keeps alerts only in memory, and expects its clients to repeat them.
 const REFRESH: Duration = Duration::from_mins(1);
 
-/// The later batches that are offered to a receiver that rejects the first.
-const PROBES_MAX: usize = 64;
-
-/// The rejections in a row that set a suspect aside. One could come from a single faulty server behind a load balancer.
-const REJECTIONS_MAX: u32 = 3;
-
-/// The same if the receiver's answer may have nothing to do with the message.
-const DOUBTFUL_REJECTIONS_MAX: u32 = 60;
-
-/// The rejections in a row after which the rest of a batch of repeats is left for the next minute.
-const REPEAT_REJECTIONS_MAX: u32 = 32;
-
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
     is_digest: bool,
-    /// Batches that were read but not accepted. There are several only after a rejection.
-    batches: VecDeque<Vec<Message>>,
-    /// The position of the batch to send next.
-    next: usize,
-    /// The position of the last later batch that was rejected, or 0.
-    probed: usize,
-    /// The first batches, which were rejected before a later one was accepted.
-    suspects: usize,
-    /// The rejections in a row of the first suspect, or of repeats.
-    rejections: u32,
+    queue: Queue,
     /// `None` until sending has failed.
     backoff: Option<Duration>,
     shortfall: Shortfall,
@@ -89,11 +66,7 @@ impl Worker {
             },
             kind: settings.kind,
             is_digest: is_digest(settings.format),
-            batches: VecDeque::new(),
-            next: 0,
-            probed: 0,
-            suspects: 0,
-            rejections: 0,
+            queue: Queue::new(is_digest(settings.format)),
             backoff: None,
             shortfall: Shortfall::restore(&progress),
             refreshed_at: Timestamp::EPOCH,
@@ -112,8 +85,9 @@ impl Worker {
         send: impl FnOnce(&[Message]) -> Result<(), Failure>,
     ) -> Duration {
         let now = state().at();
-        if self.backoff.is_none() && self.batches.len() <= 1 && self.suspects == 0 {
-            let mut batch = self.batches.pop_front().unwrap_or_default();
+        if self.backoff.is_none()
+            && let Some(mut batch) = self.queue.reopen()
+        {
             let is_new = batch.is_empty();
             self.read(&state, &mut batch);
             self.is_reminding = batch.is_empty();
@@ -124,22 +98,23 @@ impl Worker {
                 self.settle(now);
                 return IDLE;
             }
-            self.batches.push_back(batch);
+            self.queue.push(batch);
             if is_new && self.is_digest {
                 return GROUP_WAIT;
             }
-        } else if self.next == self.batches.len() {
-            let mut batch = Vec::new();
-            if self.next < PROBES_MAX {
-                self.read(&state, &mut batch);
+        } else if self.queue.current().is_none() && self.queue.has_room_for_probe() {
+            let mut probe = Vec::new();
+            self.read(&state, &mut probe);
+            if !probe.is_empty() {
+                self.queue.push(probe);
             }
-            if batch.is_empty() {
-                (self.next, self.probed) = (0, 0);
-                return self.backoff.unwrap_or_default().clamp(BACKOFF_MIN, BACKOFF_MAX / 2);
-            }
-            self.batches.push_back(batch);
         }
-        match send(&self.batches[self.next]) {
+        let Some(batch) = self.queue.current() else {
+            self.queue.rewind();
+            return self.backoff.unwrap_or_default().clamp(BACKOFF_MIN, BACKOFF_MAX / 2);
+        };
+        let count = batch.len() as u64;
+        match send(batch) {
             Ok(()) => {
                 self.shortfall.refusal = None;
                 self.accepted(now)
@@ -150,7 +125,7 @@ impl Worker {
             }
             Err(Failure { kind: Fault::Deferred, cause, .. }) => {
                 if !self.is_reminding {
-                    self.progress.missed += self.batches[self.next].len() as u64;
+                    self.progress.missed += count;
                 }
                 self.shortfall.lose("a recipient's mail", &cause, now);
                 self.accepted(now)
@@ -162,14 +137,14 @@ impl Worker {
 
     /// A doubtful answer is first retried as an outage, which keeps the order.
     fn is_rejection(&self, fault: Fault) -> bool {
-        let is_lasting = self.backoff == Some(BACKOFF_MAX) || self.next > 0 || self.suspects > 0;
+        let is_lasting = self.backoff == Some(BACKOFF_MAX) || self.queue.is_searching();
         fault == Fault::Rejected || fault == Fault::Doubtful && (is_lasting || self.is_reminding)
     }
 
     fn read<S: Deref<Target = State>>(&mut self, state: impl Fn() -> S, batch: &mut Vec<Message>) {
         let limit = match self.kind {
             _ if self.is_digest => DIGEST_MAX,
-            _ if self.kind == SinkType::Webhook || self.next > 0 => 1,
+            _ if self.kind == SinkType::Webhook || self.queue.is_searching() => 1,
             _ => BATCH_MAX,
         };
         while batch.len() < limit && !self.reader.is_at_end(&state()) {
@@ -235,106 +210,53 @@ impl Worker {
         self.progress.cursor = self.reader.cursor;
     }
 
-    fn take_batch(&mut self) -> Vec<Message> {
-        let batch = self.batches.remove(self.next).unwrap_or_default();
-        self.suspects = self.next.max(self.suspects.saturating_sub(1));
-        (self.next, self.probed, self.rejections, self.backoff) = (0, 0, 0, None);
-        batch
-    }
-
     fn accepted(&mut self, now: Timestamp) -> Duration {
         self.shortfall.end_outage(now);
-        if self.next == 0 && self.is_digest {
-            // The receiver now takes what it rejected, so the other suspects go in one digest too.
-            self.suspects = 0;
-        }
-        for message in self.take_batch().into_iter().filter(|_| !self.is_reminding) {
+        for message in self.queue.accept().into_iter().filter(|_| !self.is_reminding) {
             self.progress.delivered += 1;
             self.progress.delivered_at = Some(now);
             if let Kind::Gap(missed) = message.kind {
                 self.progress.missed += missed;
             }
         }
-        if !self.batches.is_empty() {
-            // The rest is sent as it is, without later messages.
-            if self.is_digest && self.batches.len() > self.suspects {
-                let rest = self.batches.split_off(self.suspects);
-                self.batches.push_back(rest.into_iter().flatten().collect());
-            }
-            self.backoff = Some(Duration::ZERO);
-            return Duration::ZERO;
+        let is_done = self.proceed(now);
+        if is_done && self.is_digest { GROUP_INTERVAL } else { Duration::ZERO }
+    }
+
+    /// Goes on after a batch has left the queue. Returns whether it was the last.
+    fn proceed(&mut self, now: Timestamp) -> bool {
+        let is_done = self.queue.is_empty();
+        // The rest is sent as it is, without later messages.
+        self.backoff = (!is_done).then_some(Duration::ZERO);
+        if is_done {
+            self.settle(now);
         }
-        self.settle(now);
-        if self.is_digest { GROUP_INTERVAL } else { Duration::ZERO }
+        is_done
     }
 
     fn rejected(&mut self, failure: Failure, now: Timestamp) -> Duration {
         if self.is_reminding {
-            return self.repeat_rejected(&failure.cause, now);
-        }
-        if self.suspects > 0 {
-            self.rejections += 1;
-            let is_doubtful = failure.kind == Fault::Doubtful;
-            if self.rejections < if is_doubtful { DOUBTFUL_REJECTIONS_MAX } else { REJECTIONS_MAX }
-            {
-                return BACKOFF_MIN;
+            self.shortfall.end_outage(now);
+            if self.queue.reject_repeats() {
+                self.shortfall.skip_repeat(&failure.cause, now);
             }
-            let batch = self.take_batch();
-            let (count, key) = (batch.len(), batch.first().map_or("", |first| &first.key));
-            let finding = batch.first().filter(|first| first.id != key);
-            let about = finding.map(|one| format!(" (finding {})", one.id)).unwrap_or_default();
-            self.progress.missed += count as u64;
-            self.shortfall.lose(&format!("message {key}"), &(failure.cause + &about), now);
-            self.backoff = (!self.batches.is_empty()).then_some(Duration::ZERO);
-        } else if self.is_digest && self.batches[self.next].len() > 1 {
-            self.halve();
-        } else if self.batches[self.next].len() > 1 {
-            self.batches = std::mem::take(&mut self.batches)
-                .into_iter()
-                .flatten()
-                .map(|message| vec![message])
-                .collect();
-        } else if self.next == 0 {
-            // The first batch precedes every probe, so a receiver that recovers gets its backlog in order.
-            self.next = self.probed + 1;
-            self.failed(failure, now);
-        } else {
-            self.probed = if self.is_digest && self.next >= PROBES_MAX { 0 } else { self.next };
-            self.next = 0;
-            return self.failed(failure, now).min(BACKOFF_MAX / 2);
+            return if self.proceed(now) { BACKOFF_MIN } else { Duration::ZERO };
         }
-        if self.batches.is_empty() {
-            self.settle(now);
+        match self.queue.reject(failure.kind == Fault::Doubtful) {
+            Then::SendPart => {}
+            Then::Probe => _ = self.failed(failure, now),
+            Then::Wait => return self.failed(failure, now).min(BACKOFF_MAX / 2),
+            Then::RetrySuspect => return BACKOFF_MIN,
+            Then::SetAside(batch) => {
+                let key = batch.first().map_or("", |first| &first.key);
+                let finding = batch.first().filter(|first| first.id != key);
+                let about = finding.map(|one| format!(" (finding {})", one.id)).unwrap_or_default();
+                self.progress.missed += batch.len() as u64;
+                self.shortfall.lose(&format!("message {key}"), &(failure.cause + &about), now);
+                self.proceed(now);
+            }
         }
         Duration::ZERO
-    }
-
-    /// Narrows a batch down to the rejected alerts, and skips those: they are due again in a minute.
-    fn repeat_rejected(&mut self, cause: &str, now: Timestamp) -> Duration {
-        self.shortfall.end_outage(now);
-        self.rejections += 1;
-        if self.rejections >= REPEAT_REJECTIONS_MAX {
-            self.batches.clear();
-        }
-        if self.batches.front().is_some_and(|batch| batch.len() > 1) {
-            self.halve();
-        } else {
-            self.batches.pop_front();
-            self.shortfall.skip_repeat(cause, now);
-        }
-        if !self.batches.is_empty() {
-            self.backoff = Some(Duration::ZERO);
-            return Duration::ZERO;
-        }
-        (self.rejections, self.backoff) = (0, None);
-        self.settle(now);
-        BACKOFF_MIN
-    }
-
-    fn halve(&mut self) {
-        let half = self.batches[self.next].len() / 2;
-        let second = self.batches[self.next].split_off(half);
-        self.batches.insert(self.next + 1, second);
     }
 
     fn failed(&mut self, failure: Failure, now: Timestamp) -> Duration {

@@ -337,12 +337,12 @@ fn faulty_servers_behind_a_load_balancer_lose_nothing() {
 
 #[test]
 fn a_doubtful_answer_sets_a_message_aside_only_if_it_never_varies() {
-    for (percent_refused, seed) in [(0, 1), (50, 2), (80, 3)] {
+    for (percent_refused, seed) in [(0, 1), (50, 2), (80, 3), (99, 4)] {
         let (mut fleet, mut dice) = (Fleet::at(&["north"]), Dice::new(seed));
         let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
         raise(&mut fleet, "bad", Severity::High);
         (0..40).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
-        for _ in 0..1_000 {
+        for _ in 0..30_000 {
             worker.step(
                 || &fleet.state,
                 |batch| match batch[0].title == "bad" || dice.roll(100) < percent_refused {
@@ -351,7 +351,9 @@ fn a_doubtful_answer_sets_a_message_aside_only_if_it_never_varies() {
                 },
             );
         }
-        assert_eq!((worker.progress.delivered, worker.progress.missed), (40, 1));
+        assert_eq!(worker.progress.delivered, 40, "{percent_refused}%");
+        // A receiver that hardly works proves nothing about a message.
+        assert_eq!(worker.progress.missed, u64::from(percent_refused < 99), "{percent_refused}%");
     }
 }
 
