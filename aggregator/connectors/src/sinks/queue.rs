@@ -22,7 +22,7 @@ const HEALTHY_STREAK: u32 = 2;
 /// The rejections in a row after which the rest of a batch of repeats is left for the next minute.
 const REPEAT_REJECTIONS_MAX: u32 = 32;
 
-/// What follows a rejection.
+/// The next step after a rejection.
 pub(super) enum Then {
     /// The batch was split.
     SendPart,
@@ -56,6 +56,11 @@ pub(super) struct Queue {
 impl Queue {
     pub(super) fn new(is_digest: bool) -> Self {
         Self { is_digest, ..Self::default() }
+    }
+
+    /// Whether a batch is one mail or chat message.
+    pub(super) const fn is_digest(&self) -> bool {
+        self.is_digest
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -37,7 +37,6 @@ const REFRESH: Duration = Duration::from_mins(1);
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
-    is_digest: bool,
     queue: Queue,
     /// `None` until sending has failed.
     backoff: Option<Duration>,
@@ -65,7 +64,6 @@ impl Worker {
                 sink: Some(settings.name.clone()),
             },
             kind: settings.kind,
-            is_digest: is_digest(settings.format),
             queue: Queue::new(is_digest(settings.format)),
             backoff: None,
             shortfall: Shortfall::restore(&progress),
@@ -99,7 +97,7 @@ impl Worker {
                 return IDLE;
             }
             self.queue.push(batch);
-            if is_new && self.is_digest {
+            if is_new && self.queue.is_digest() {
                 return GROUP_WAIT;
             }
         } else if self.queue.current().is_none() && self.queue.has_room_for_probe() {
@@ -143,18 +141,19 @@ impl Worker {
 
     fn read<S: Deref<Target = State>>(&mut self, state: impl Fn() -> S, batch: &mut Vec<Message>) {
         let limit = match self.kind {
-            _ if self.is_digest => DIGEST_MAX,
+            _ if self.queue.is_digest() => DIGEST_MAX,
             _ if self.kind == SinkType::Webhook || self.queue.is_searching() => 1,
             _ => BATCH_MAX,
         };
         while batch.len() < limit && !self.reader.is_at_end(&state()) {
-            let is_noise =
-                |one: &Message| self.is_digest && one.kind == Kind::Finding(Transition::Updated);
+            let is_noise = |one: &Message| {
+                self.queue.is_digest() && one.kind == Kind::Finding(Transition::Updated)
+            };
             batch.extend(self.reader.step(&state()).filter(|one| !is_noise(one)));
         }
         let state = state();
         self.shortfall.set_behind(!self.reader.is_at_end(&state), state.at());
-        if self.is_digest {
+        if self.queue.is_digest() {
             batch.retain(|message| !is_in_incident(&state, &self.reader.tenant, message));
         }
     }
@@ -220,7 +219,7 @@ impl Worker {
             }
         }
         let is_done = self.proceed(now);
-        if is_done && self.is_digest { GROUP_INTERVAL } else { Duration::ZERO }
+        if is_done && self.queue.is_digest() { GROUP_INTERVAL } else { Duration::ZERO }
     }
 
     /// Goes on after a batch has left the queue. Returns whether it was the last.

@@ -166,10 +166,7 @@ impl Transport for Http {
         // The start of a long or broken body is enough.
         let mut answer = Vec::new();
         _ = response.body_mut().as_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut answer);
-        let splunk_code = serde_json::from_slice::<serde_json::Value>(&answer)
-            .ok()
-            .filter(|_| self.kind == SinkType::Splunk)
-            .and_then(|answer| answer["code"].as_u64());
+        let splunk_code = if self.kind == SinkType::Splunk { splunk_code(&answer) } else { None };
         let (advice, kind) = match response.status().as_u16() {
             200..=299 => match self.false_success(&answer, splunk_code) {
                 Some(failure) => failure,
@@ -196,6 +193,10 @@ impl Transport for Http {
         );
         Err(Failure { cause, kind, retry_after: retry_after(response.headers()) })
     }
+}
+
+fn splunk_code(answer: &[u8]) -> Option<u64> {
+    serde_json::from_slice::<serde_json::Value>(answer).ok()?["code"].as_u64()
 }
 
 /// The status codes of Splunk's HTTP Event Collector, from its manual "Troubleshoot HTTP Event Collector".

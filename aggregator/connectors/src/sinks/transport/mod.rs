@@ -36,7 +36,7 @@ pub(crate) enum Fault {
     Passing,
     /// The receiver refuses this content, and may accept other.
     Rejected,
-    /// The receiver may refuse this content, or be unwell for a while.
+    /// The receiver may refuse this content, or have a temporary fault.
     Doubtful,
     /// Some recipients have it, and the others were refused for good.
     Partial,
