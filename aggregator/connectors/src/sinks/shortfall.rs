@@ -38,20 +38,25 @@ pub(super) struct Shortfall {
     /// Since when no read has reached the end of the feed, moved on by the length of each outage.
     behind_since: Option<Timestamp>,
     failing_since: Option<Timestamp>,
+    /// When the receiver last took anything, repeats included.
+    accepted_at: Option<Timestamp>,
 }
 
 impl Shortfall {
     pub(super) fn restore(progress: &Progress) -> Self {
-        let mut restored = Self::default();
+        let mut restored = Self { accepted_at: progress.delivered_at, ..Self::default() };
         let Some((since, cause)) = &progress.failure else { return restored };
-        let until = progress.delivered_at.unwrap_or(*since).max(*since).plus(LOSS_NOTICE);
-        for part in cause.strip_prefix(PARTIAL).into_iter().flat_map(|all| all.split(AND)) {
+        let latest = progress.delivered_at.unwrap_or(*since).max(*since);
+        let notice =
+            |text: &str, length| Some(Notice { text: text.to_owned(), until: latest.plus(length) });
+        let parts = cause.strip_prefix(PARTIAL).or(cause.contains(REPEAT).then_some(cause));
+        for part in parts.into_iter().flat_map(|all| all.split(AND)) {
             if part == SLOW {
                 restored.behind_since = Some(Timestamp::EPOCH);
             } else if part.starts_with(REPEAT) {
-                restored.skipped_repeat = Some(Notice { text: part.to_owned(), until });
+                restored.skipped_repeat = notice(part, REPEAT_NOTICE);
             } else if part.contains(SET_ASIDE) {
-                restored.loss = Some(Notice { text: part.to_owned(), until });
+                restored.loss = notice(part, LOSS_NOTICE);
             } else {
                 restored.refusal = Some(part.to_owned());
             }
@@ -81,6 +86,11 @@ impl Shortfall {
         self.failing_since.get_or_insert(now);
     }
 
+    pub(super) fn accept(&mut self, now: Timestamp) {
+        self.accepted_at = Some(now);
+        self.end_outage(now);
+    }
+
     /// An outage does not count as slowness.
     pub(super) fn end_outage(&mut self, now: Timestamp) {
         if let Some(began) = self.failing_since.take() {
@@ -89,7 +99,7 @@ impl Shortfall {
         }
     }
 
-    /// The cause to report now, if any.
+    /// The cause to report now, if any. A receiver that rejects repeats and takes nothing else is failing outright.
     pub(super) fn report(&mut self, now: Timestamp) -> Option<String> {
         let [loss, repeat] = [&mut self.loss, &mut self.skipped_repeat].map(|notice| {
             notice.take_if(|notice| notice.until <= now);
@@ -98,6 +108,9 @@ impl Shortfall {
         let slow = self.behind_since.filter(|since| now.since(*since) >= SLOW_AFTER).map(|_| SLOW);
         let parts: Vec<_> =
             [loss, repeat, self.refusal.as_deref(), slow].into_iter().flatten().collect();
-        (!parts.is_empty()).then(|| format!("{PARTIAL}{}", parts.join(AND)))
+        let works =
+            repeat.is_none() || self.accepted_at.is_some_and(|at| now.since(at) < REPEAT_NOTICE);
+        let prefix = if works { PARTIAL } else { "" };
+        (!parts.is_empty()).then(|| format!("{prefix}{}", parts.join(AND)))
     }
 }

@@ -210,10 +210,12 @@ impl Worker {
     }
 
     fn accepted(&mut self, now: Timestamp) -> Duration {
-        self.shortfall.end_outage(now);
-        for message in self.queue.accept().into_iter().filter(|_| !self.is_reminding) {
-            self.progress.delivered += 1;
-            self.progress.delivered_at = Some(now);
+        self.shortfall.accept(now);
+        for message in self.queue.accept() {
+            self.progress.delivered += u64::from(!self.is_reminding);
+            if !self.is_reminding || message.kind == Kind::Heartbeat {
+                self.progress.delivered_at = Some(now);
+            }
             if let Kind::Gap(missed) = message.kind {
                 self.progress.missed += missed;
             }

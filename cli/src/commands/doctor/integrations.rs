@@ -25,9 +25,6 @@ fn judge(check: &'static str, one: &Value) -> Finding {
     match (one["error"].as_str(), latest) {
         (Some(error), _) => Finding::bad(check, error, format!("see 'wardmesh {check} list'")),
         (None, Some(latest)) => Finding::good(check, format!("last succeeded at {latest}")),
-        (None, None) if at(one, "/topics").contains("heartbeat") => {
-            Finding::good(check, "no heartbeat has failed; no notification has been delivered yet")
-        }
         (None, None) if check == "sinks" => {
             let fix = format!("try it with 'wardmesh sinks test {}'", at(one, "/name"));
             Finding::doubtful(check, "no notification has been delivered yet", fix)

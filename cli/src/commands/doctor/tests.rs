@@ -54,7 +54,7 @@ fn a_sink_is_judged_without_its_finding() {
         true => list(&json!([
             {"name": "mail", "delivered_at": "08:00", "error": "code 550"},
             {"name": "siem", "delivered_at": "08:05"},
-            {"name": "soar"}])),
+            {"name": "soar", "topics": ["heartbeat"]}])),
         false => list(&json!([])),
     });
     let expected = [

@@ -10,10 +10,10 @@ use wardmesh_domain::state::sinks::{Checkpoint, Sink};
 use wardmesh_domain::state::testkit::Dice;
 
 use super::*;
-use crate::sinks::health;
 use crate::sinks::message::Kind;
 use crate::sinks::transport::{Failure, Fault};
 use crate::sinks::worker::Worker;
+use crate::sinks::{PARTIAL, health};
 
 fn stored(fleet: &Fleet) -> &Sink {
     Sink::all(&fleet.state).next().unwrap()
@@ -226,6 +226,30 @@ fn a_heartbeat_comes_once_a_minute() {
         wait(&mut fleet, seconds);
         assert_eq!(offer(&mut worker, &fleet, |_| false).len(), beats);
     }
+    assert_eq!(
+        (worker.progress.delivered, worker.progress.delivered_at),
+        (0, Some(fleet.state.at()))
+    );
+}
+
+#[test]
+fn a_receiver_that_takes_no_heartbeat_is_failing() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Heartbeat));
+    offer(&mut worker, &fleet, |_| false);
+    for is_partial in [true, false] {
+        wait(&mut fleet, 60);
+        offer(&mut worker, &fleet, |_| true);
+        assert!(error(&worker).contains("HTTP 400"));
+        assert_eq!(error(&worker).starts_with(PARTIAL), is_partial);
+    }
+    checkpoint(&worker, &mut fleet);
+    let mut successor = Worker::new(stored(&fleet), String::new());
+    for (seconds, is_reported) in [(0, true), (120, false)] {
+        wait(&mut fleet, seconds);
+        offer(&mut successor, &fleet, |_| false);
+        assert_eq!(successor.progress.failure.is_some(), is_reported);
+    }
 }
 
 fn error(worker: &Worker) -> String {
@@ -364,7 +388,7 @@ fn a_rejected_repeat_does_not_take_the_other_alerts_with_it() {
     let mut worker = start(&mut fleet, sink(SinkType::Alertmanager, Format::Json, Topic::Findings));
     let repeated = offer(&mut worker, &fleet, |title| title == "7");
     assert_eq!((repeated.len(), worker.progress.delivered, worker.progress.missed), (18, 0, 0));
-    assert!(error(&worker).contains("a repeated alert"));
+    assert!(error(&worker).starts_with(&format!("{PARTIAL}a repeated alert")));
 
     wait(&mut fleet, 60);
     assert!(offer(&mut worker, &fleet, |_| true).is_empty());
