@@ -106,32 +106,35 @@ struct SinkView {
     secret_file: Option<String>,
     /// Mail recipients.
     to: Vec<String>,
-    /// `new` before the first delivery, then `ok`, `degraded` if a recipient or a message is refused, or `failing`.
+    /// `new` before the first delivery, then `ok`, `degraded` if a recipient or a message is refused or the backlog is too long, or `failing`.
     status: &'static str,
     /// Changes not yet handled, including those that the filters will skip.
     backlog: u64,
     /// Number of delivered messages.
     delivered: u64,
-    /// Time of the latest delivery.
+    /// Time of the latest delivery, which may be a heartbeat.
     delivered_at: Option<String>,
     /// Changes that left the feed before they were handled, or that the receiver rejected.
     missed: u64,
     /// Start of the current outage.
     failing_since: Option<String>,
-    /// Latest error of the current outage.
+    /// Why the sink is `failing` or `degraded`.
     error: Option<String>,
 }
 
 impl SinkView {
     fn of(view: &View<'_>, sink: &Sink) -> Self {
         let Sink { settings, progress, .. } = sink.clone();
-        let status = match (&progress.failure, progress.delivered) {
+        let backlog = view.backlog(sink);
+        let overflow = wardmesh_connectors::sinks::health::overflow_warning(backlog);
+        let status = match (&progress.failure, progress.delivered_at) {
             (Some((_, cause)), _) if cause.starts_with(wardmesh_connectors::sinks::PARTIAL) => {
                 "degraded"
             }
             (Some(_), _) => "failing",
-            (None, 0) => "new",
-            (None, _) => "ok",
+            (None, _) if overflow.is_some() => "degraded",
+            (None, None) => "new",
+            (None, Some(_)) => "ok",
         };
         let (failing_since, error) =
             progress.failure.map(|(since, cause)| (time(since), cause)).unzip();
@@ -146,12 +149,12 @@ impl SinkView {
             secret_file: settings.secret_file,
             to: settings.to,
             status,
-            backlog: view.backlog(sink),
+            backlog,
             delivered: progress.delivered,
             delivered_at: time_of(progress.delivered_at),
             missed: progress.missed,
             failing_since,
-            error,
+            error: error.or(overflow),
         }
     }
 }

@@ -3,8 +3,9 @@
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
+use wardmesh_domain::state::testkit::Fleet;
 
-use super::fake::{Client, client};
+use super::fake::{Client, client, fake};
 
 async fn events(client: &Client, query: &str) -> Vec<Value> {
     let answer = client.fetch(&format!("/api/v1/stream?{query}")).await;
@@ -129,4 +130,20 @@ async fn sinks_are_validated_and_answers_hold_no_secret() {
         assert!(!stranger.fetch(path).await.text.contains("chat"));
     }
     stranger.post("/api/v1/sinks/chat/test", "{}").await.is_problem(404, "not-found");
+}
+
+#[tokio::test]
+async fn a_sink_whose_backlog_may_overflow_is_degraded() {
+    let (client, node) = Client::of(fake());
+    let sink = json!({"name": "siem", "type": "webhook", "url": "http://127.0.0.1:1"});
+    assert_eq!(client.post("/api/v1/sinks", &sink.to_string()).await.status, 201);
+    for (changes, status) in [(32_000, "new"), (768, "degraded")] {
+        let mut fleet = Fleet::at(&[]);
+        fleet.state = node.state.lock().clone();
+        fleet.fill_audit_log(changes);
+        *node.state.lock() = fleet.state;
+        let sink = client.fetch("/api/v1/sinks").await.json()["data"][0].take();
+        assert_eq!(sink["status"], status);
+        assert_eq!(sink["error"].to_string().contains("changes behind"), status == "degraded");
+    }
 }

@@ -75,10 +75,13 @@ fn fault(state: &State, sink: &Sink) -> Option<String> {
         Some((since, cause)) if state.at().since(*since) >= FAILING_AFTER => {
             Some(format!("Notifications to sink {name} are failing: {cause}"))
         }
-        _ => (backlog >= SINK_BACKLOG_MAX).then(|| {
-            format!(
-                "Sink {name} is {backlog} changes behind, and the change feed keeps {CHANGES_MAX}"
-            )
-        }),
+        _ => overflow_warning(backlog).map(|warning| format!("Sink {name} is {warning}")),
     }
+}
+
+/// The warning for a backlog that may leave the change feed before it is delivered.
+#[doc(hidden)]
+pub fn overflow_warning(backlog: u64) -> Option<String> {
+    (backlog >= SINK_BACKLOG_MAX)
+        .then(|| format!("{backlog} changes behind, and the change feed keeps {CHANGES_MAX}"))
 }
