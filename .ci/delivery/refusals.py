@@ -181,6 +181,10 @@ def check_credentials(ward: Ward) -> None:
     for name, header in (("elastic", "ApiKey abc="), ("basic", "Basic " + base64.b64encode(b"me:p@ss=").decode())):
         ward.server(f"sinks test {name}")
         assert hooks.requests[f"/{name}"][0][0]["authorization"] == header
+    Path(f"{ward.server.name}/sink-secrets/headers").unlink()
+    ward.expect("elastic", "cannot read the secret", status="failing")
+    ward.secret("headers", "Authorization: ApiKey abc=")
+    until("the restored secret to be noticed", lambda: not ward.sink("elastic")["error"])
 
     collector = "/services/collector/event"
     hooks.answers[collector] = lambda _: (400, {}, json.dumps({"text": "Incorrect index", "code": 7}))

@@ -282,7 +282,7 @@ async fn add(
         api.check_version(&asked, Intent::RemoveConnector(String::new()))?;
     }
     let name = add.settings.name.clone();
-    let sender =
+    let mut sender =
         Sender::new(api.backend.delivery(), asked.principal.tenant.clone(), add.settings.clone());
     aside(move || sender.check()).await?.map_err(invalid)?;
     let (receipt, index) =

@@ -32,6 +32,8 @@ struct Notice {
 pub(super) struct Shortfall {
     /// A refused recipient, until the next complete delivery.
     pub(super) refusal: Option<String>,
+    /// Why nothing could be sent from this node, such as a missing secret file.
+    pub(super) setup_error: Option<String>,
     loss: Option<Notice>,
     /// No loss, since a repeat is due again anyway.
     skipped_repeat: Option<Notice>,
@@ -87,7 +89,7 @@ impl Shortfall {
     }
 
     pub(super) fn accept(&mut self, now: Timestamp) {
-        self.accepted_at = Some(now);
+        (self.accepted_at, self.setup_error) = (Some(now), None);
         self.end_outage(now);
     }
 
@@ -101,6 +103,9 @@ impl Shortfall {
 
     /// The cause to report now, if any. A receiver that rejects repeats and takes nothing else is failing outright.
     pub(super) fn report(&mut self, now: Timestamp) -> Option<String> {
+        if self.setup_error.is_some() {
+            return self.setup_error.clone();
+        }
         let [loss, repeat] = [&mut self.loss, &mut self.skipped_repeat].map(|notice| {
             notice.take_if(|notice| notice.until <= now);
             notice.as_ref().map(|notice| notice.text.as_str())

@@ -133,6 +133,11 @@ impl Worker {
         }
     }
 
+    /// Takes the result of checking the sink's files, so that a sink with nothing to send can fail too.
+    pub fn set_checked(&mut self, checked: Result<(), String>) {
+        self.shortfall.setup_error = checked.err();
+    }
+
     /// A doubtful answer is first retried as an outage, which keeps the order.
     fn is_rejection(&self, fault: Fault) -> bool {
         let is_lasting = self.backoff == Some(BACKOFF_MAX) || self.queue.is_searching();

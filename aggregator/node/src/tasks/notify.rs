@@ -25,6 +25,9 @@ use super::{LeaderTask, Node, decision};
 /// The time between checkpoints.
 const PERIOD: Duration = Duration::from_millis(200);
 
+/// The time between checks of a sink's secret files.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
 /// The least pause between two exposure assessments.
 const ASSESSMENT_PAUSE: Duration = Duration::from_secs(3);
 
@@ -127,8 +130,12 @@ impl Deliver {
         );
         let (stop, stopped) = mpsc::channel();
         let thread = std::thread::Builder::new().name("sink".to_owned()).spawn(move || {
-            let mut pause = Duration::ZERO;
+            let (mut pause, mut check_at) = (Duration::ZERO, Instant::now());
             while stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+                if Instant::now() >= check_at {
+                    worker.set_checked(sender.check());
+                    check_at = Instant::now() + CHECK_INTERVAL;
+                }
                 pause = worker.step(|| replica.state(), |batch| sender.send(batch));
                 let before = std::mem::replace(&mut *shared.lock(), worker.progress.clone());
                 if let (None, Some((_, cause))) = (before.failure, &worker.progress.failure) {

@@ -95,6 +95,17 @@ fn a_dead_sink_is_a_finding_until_it_recovers_or_is_removed() {
 }
 
 #[test]
+fn a_sink_with_nothing_to_send_fails_while_its_secret_is_missing() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+    for (checked, expected) in [(Err("no secret".to_owned()), "no secret"), (Ok(()), "")] {
+        worker.set_checked(checked);
+        assert!(step(&mut worker, &fleet, true).0.is_empty());
+        assert_eq!(error(&worker), expected);
+    }
+}
+
+#[test]
 fn mail_is_grouped_and_rate_limited() {
     let mut fleet = Fleet::at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));

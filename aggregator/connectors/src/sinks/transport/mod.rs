@@ -85,7 +85,7 @@ impl Sender {
     }
 
     /// Checks the files and options without connecting.
-    pub fn check(mut self) -> Result<(), String> {
+    pub fn check(&mut self) -> Result<(), String> {
         self.transport().map(drop)
     }
 
