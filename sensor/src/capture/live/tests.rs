@@ -61,9 +61,9 @@ fn a_block_that_lies_ends_early() {
     }
 }
 
-/// How loopback is listened to.
+/// The kernel hands over a block every 50 ms, full or not, so this ring outlasts a three-second stall of the test.
 fn loopback(fanout: Option<u16>) -> Settings {
-    let (interface, ring_bytes, filter) = ("lo".to_owned(), 0, Filter::default());
+    let (interface, ring_bytes, filter) = ("lo".to_owned(), 64 * BLOCK_BYTES, Filter::default());
     Settings { interface, ring_bytes, filter, fanout }
 }
 
