@@ -288,6 +288,7 @@ leg_bench() {
         grep -v '^{' "$scratch/bench.out"
         python3 .ci/bench.py "$name" "$fields" "$scratch/bench.out"
     }
+    # At the default --rate, three unoptimised nodes fill two cores with ingest alone, and the console's pages starve.
     short apply events_per_s --devices 2000 \
         && short ingest events_per_s,ceiling_events_per_s,ratio,verified --runs 1 --events 200000 \
         && short import ratio,rows_per_s --rows 20000 \
@@ -301,7 +302,7 @@ leg_bench() {
         && short query slowest_list_per_s,longest_list_p99_ms --devices 2000 --seconds 1 \
         && short query longest_search_p99_ms --devices 2000 --seconds 1 --advisories 50 \
         && short query filter_ratio,longest_search_p99_ms --devices 2000 --seconds 1 --cves 500 \
-        && short query slowest_page_p95_ms,first_visit_kib --devices 6000 --advisories 50 --console 3 \
+        && short query slowest_page_p95_ms,first_visit_kib --devices 6000 --advisories 50 --console 3 --rate 500 \
         && short fleet resident_mib,growth_mib,storm_longest_ms --sensors 60 --seconds 4 \
         && short drain drained_per_s,ingest_per_s,live_p99_ms --spooled 100000
 }
