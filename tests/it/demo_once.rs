@@ -112,26 +112,29 @@ fn a_demo_that_fails_quotes_the_log_and_says_how_to_keep_it() {
 /// A demo that is stopped as a terminal stops it: the signal goes to the whole process group.
 struct Interruption {
     arguments: &'static [&'static str],
-    /// The moment: a line with this text was printed; without one, a second after the start.
-    after: Option<&'static str>,
+    /// The signal follows the first line with this text.
+    after: &'static str,
     signal: &'static str,
     code: i32,
 }
 
+/// The first step, before any node is started.
+const GENERATING: &str = "making the traffic";
+
 /// `demo` ends by being stopped; `demo --once` then has nothing to print, and says so.
 const INTERRUPTIONS: &[Interruption] = &[
-    Interruption { arguments: &["demo"], after: None, signal: "INT", code: 0 },
-    Interruption { arguments: &["demo"], after: Some("initialising"), signal: "INT", code: 0 },
-    Interruption { arguments: &["demo"], after: Some("Stop with Ctrl-C"), signal: "HUP", code: 0 },
+    Interruption { arguments: &["demo"], after: GENERATING, signal: "INT", code: 0 },
+    Interruption { arguments: &["demo"], after: "initialising", signal: "INT", code: 0 },
+    Interruption { arguments: &["demo"], after: "Stop with Ctrl-C", signal: "HUP", code: 0 },
     Interruption {
         arguments: &["demo", "--once"],
-        after: Some("initialising"),
+        after: "initialising",
         signal: "INT",
         code: 130,
     },
     Interruption {
         arguments: &["demo", "--once"],
-        after: Some("starting one sensor"),
+        after: "starting one sensor",
         signal: "TERM",
         code: 130,
     },
@@ -170,17 +173,12 @@ fn interrupt(case: &Interruption) {
         })
     });
     drop(found);
-    match after {
-        None => std::thread::sleep(Duration::from_secs(1)),
-        Some(text) => {
-            let mut printed = Vec::new();
-            let found = lines
-                .iter()
-                .inspect(|line| printed.push(line.clone()))
-                .any(|line| line.contains(text));
-            assert!(found, "{what}: never printed in {printed:#?}");
-            wait_until("the demo starts its nodes", || !children(demo.id()).is_empty());
-        }
+    let mut printed = Vec::new();
+    let found =
+        lines.iter().inspect(|line| printed.push(line.clone())).any(|line| line.contains(after));
+    assert!(found, "{what}: never printed in {printed:#?}");
+    if after != GENERATING {
+        wait_until("the demo starts its nodes", || !children(demo.id()).is_empty());
     }
     // The pids are taken before the end, when they are still its children.
     let started = children(demo.id());
@@ -196,8 +194,9 @@ fn interrupt(case: &Interruption) {
         assert!(!Path::new(&format!("/proc/{child}")).exists(), "{what}: {child} is left behind");
     }
     readers.into_iter().for_each(|reader| reader.join().unwrap());
-    let said = lines.iter().any(|line| line.contains("stopped before it was done"));
-    assert_eq!(said, code != 0, "{what}");
+    let rest: String = lines.iter().collect();
+    assert_eq!(rest.contains("stopped before it was done"), code != 0, "{what}");
+    assert!(!rest.contains("initialising"), "{what}: it went on to start its nodes");
     assert_eq!(entries(temporary.path()), 0, "{what}: a folder was left behind");
 }
 

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use serde_json::Value;
+use wardmesh_common::time::Timestamp;
 use wardmesh_common::{clock, shutdown, telemetry};
 
 use crate::access::note;
@@ -112,7 +113,7 @@ fn show(args: &Args, folder: &Path, stopped: &Arc<AtomicBool>) -> anyhow::Result
         sign_in::configure(&mut mesh, path)?;
     }
     note("making the traffic of three sites, their certificates and configurations");
-    let captures = captures(folder, if args.once { 0 } else { HISTORY_DAYS })?;
+    let captures = captures(folder, if args.once { 0 } else { HISTORY_DAYS }, stopped)?;
     note("starting three aggregator nodes and initialising the cluster");
     mesh.found()?;
     if !args.once {
@@ -153,21 +154,30 @@ fn new_folder(folder: &Path) -> anyhow::Result<PathBuf> {
 }
 
 /// The captures end about now, so that the inventory looks as a live one does.
-fn captures(folder: &Path, days: u32) -> anyhow::Result<Vec<PathBuf>> {
+fn captures(folder: &Path, days: u32, stopped: &AtomicBool) -> anyhow::Result<Vec<PathBuf>> {
     let now = clock::now();
     let write = |(name, _, site, comes): &(&str, &str, &str, u32)| {
         let path = folder.join(format!("{name}.pcap"));
         let usual = simulate::Scenario::of_site(site, SEED);
         let start = now.minus(Duration::from_secs(60 * u64::from(usual.minutes)));
         let scenario = simulate::Scenario { start, ..usual };
-        let history = scenario.history(simulate::View::Routed, days).into_iter();
-        simulate::save_as(
-            &path,
-            history.chain(scenario.view_with_intruder(simulate::View::Routed, *comes)),
-        )?;
+        let history = scenario.history(simulate::View::Routed, days);
+        let recent = scenario.view_with_intruder(simulate::View::Routed, *comes);
+        save_capture(&path, history.chain(recent), stopped)?;
         Ok(path)
     };
     SITES.iter().map(write).collect()
+}
+
+/// Generating traffic takes seconds, so a stop request ends it early, with an error.
+fn save_capture(
+    path: &Path,
+    frames: impl Iterator<Item = (Timestamp, Vec<u8>)>,
+    stopped: &AtomicBool,
+) -> anyhow::Result<()> {
+    simulate::save_as(path, frames.take_while(|_| !stopped.load(Ordering::Acquire)))?;
+    anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
+    Ok(())
 }
 
 fn start_sensors(
@@ -233,6 +243,7 @@ fn go_live(
     mesh: &Mesh,
     files: &SensorFiles,
     (name, _, site, _): (&str, &str, &str, u32),
+    stopped: &AtomicBool,
 ) -> anyhow::Result<Child> {
     let scenario = simulate::Scenario {
         start: clock::now(),
@@ -266,7 +277,7 @@ fn go_live(
         !frame.windows(4).any(|part| travellers.iter().any(|ip| ip == part))
     };
     let path = mesh.folder().join(format!("{name}-live.pcap"));
-    simulate::save_as(&path, scenario.view(simulate::View::Routed).filter(stays).map(updated))?;
+    save_capture(&path, scenario.view(simulate::View::Routed).filter(stays).map(updated), stopped)?;
     mesh.start_sensor(files, &["replay".into(), path.into(), "--speed".into(), "1x".into()])
 }
 
@@ -277,7 +288,7 @@ fn watch(
     report: &Report,
     stopped: &AtomicBool,
 ) -> anyhow::Result<()> {
-    let sensors = files.iter().zip(SITES).map(|(files, site)| go_live(mesh, files, site));
+    let sensors = files.iter().zip(SITES).map(|(files, site)| go_live(mesh, files, site, stopped));
     let mut sensors: Vec<_> = sensors.collect::<anyhow::Result<_>>()?;
     report.print(mesh, &mut io::stdout().lock())?;
     while !stopped.load(Ordering::Acquire) {
@@ -286,7 +297,7 @@ fn watch(
             if sensor.end()?.is_some_and(|status| status.success())
                 && !stopped.load(Ordering::Acquire)
             {
-                *sensor = go_live(mesh, files, site)?;
+                *sensor = go_live(mesh, files, site, stopped)?;
             }
         }
     }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
 
+use super::intruder::merged;
 use super::rng::Rng;
 use super::role::Role;
 use super::wire::Script;
@@ -13,7 +14,11 @@ const HOUR: Duration = Duration::from_hours(1);
 
 impl Scenario {
     /// The frames of some days before the start, in the order of time.
-    pub(crate) fn history(&self, view: View, days: u32) -> Vec<(Timestamp, Vec<u8>)> {
+    pub(crate) fn history(
+        &self,
+        view: View,
+        days: u32,
+    ) -> impl Iterator<Item = (Timestamp, Vec<u8>)> {
         let hospital = self.hospital(view.layout());
         let (mut ports, mut reports) = (vec![0; hospital.devices.len()], Vec::new());
         for at in (1..=days * 24).rev().map(|age| self.start.minus(HOUR * age)) {
@@ -43,11 +48,19 @@ impl Scenario {
             start: self.start.minus(HOUR * 24 * age + HOUR / 2),
             ..self.clone()
         });
-        let mut frames: Vec<_> = weeks
-            .flat_map(|week| week.view(view))
-            .chain(view.capture(&hospital, reports.into_iter()))
-            .collect();
-        frames.sort_by_key(|(at, _)| *at);
-        frames
+        let reports = view.capture(&hospital, reports.into_iter());
+        merged(weeks.flat_map(move |week| week.view(view)), reports)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weeks_and_reports_are_in_time_order() {
+        let scenario = Scenario { minutes: 1, ..Scenario::of_site("a", 1) };
+        let times: Vec<_> = scenario.history(View::Routed, 8).map(|(at, _)| at).collect();
+        assert!(times.is_sorted() && times[0] < scenario.start.minus(HOUR * 24 * 8));
     }
 }
