@@ -406,3 +406,28 @@ fn a_rejected_repeat_does_not_take_the_other_alerts_with_it() {
     raise(&mut fleet, "new", Severity::High);
     assert_eq!(offer(&mut worker, &fleet, |_| false), ["new"]);
 }
+
+#[test]
+fn a_replaced_sink_keeps_its_latest_success_only_for_the_same_working_receiver() {
+    let (same, other) = (None, Some("https://other.example.org"));
+    for (version, url, has_failed, is_kept) in [
+        (3, same, false, true),
+        (3, other, false, false),
+        (3, same, true, false),
+        (2, other, true, true),
+    ] {
+        let mut fleet = Fleet::of_version(version, &["north"]);
+        let mut add = sink(SinkType::Webhook, Format::Json, Topic::Findings);
+        let mut worker = start(&mut fleet, add.clone());
+        for (title, accepts) in [("a", true), ("b", !has_failed)] {
+            raise(&mut fleet, title, Severity::High);
+            step(&mut worker, &fleet, accepts);
+        }
+        checkpoint(&worker, &mut fleet);
+        add.settings.url = url.map(str::to_owned).or(add.settings.url);
+        (add.replace, add.settings.filter.min_severity) = (true, Severity::Critical);
+        let progress = start(&mut fleet, add).progress;
+        assert_eq!(progress.delivered_at.is_some(), is_kept, "{version} {url:?} {has_failed}");
+        assert_eq!(progress.cursor, worker.progress.cursor);
+    }
+}

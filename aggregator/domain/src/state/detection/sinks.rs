@@ -175,6 +175,12 @@ impl Sink {
         state.last_change().saturating_sub(self.progress.cursor.change)
     }
 
+    /// Whether the latest delivery still holds for new settings: only the filter differs, and nothing has failed since.
+    fn works_with(&self, settings: &Settings) -> bool {
+        let same_filter = Settings { filter: settings.filter.clone(), ..self.settings.clone() };
+        self.progress.failure.is_none() && same_filter == *settings
+    }
+
     pub fn alert_key(name: &str) -> AlertKey {
         AlertKey::new("sink-failing", None, name)
     }
@@ -255,7 +261,11 @@ impl State {
         let (name, sinks) = (&settings.name, &self.tables.sinks);
         let own = sinks.in_row_order().filter(|sink| sink.tenant == tenant).count();
         let mut progress = match sinks.get(&(tenant.clone(), name.clone())) {
-            Some(known) if add.replace => Progress { failure: None, ..known.progress.clone() },
+            Some(known) if add.replace => {
+                let keeps_success = !self.is_v3_or_later() || known.works_with(&settings);
+                let delivered_at = known.progress.delivered_at.filter(|_| keeps_success);
+                Progress { failure: None, delivered_at, ..known.progress.clone() }
+            }
             Some(_) => {
                 return Receipt::Refused(format!(
                     "sink '{name}' already exists: use --replace to change it"
