@@ -174,6 +174,8 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
     killed.start()
     await_findings(first, len(sinks), "sink-failing")
     real.start()
+    # A recovery between a dropped message and the probe that follows it at once would swap the two.
+    until("a pause between attempts", lambda: 1 < time.monotonic() - hooks.last_request < 3)
     hooks.limit = float("inf")
     until("the catch-up", lambda: len(hooks.requests["/json"]) > FINDINGS // 5)
     kill_leader(servers).start()

@@ -4,6 +4,7 @@ import json
 import socket
 import ssl
 import threading
+import time
 import urllib.request
 from collections import defaultdict
 from collections.abc import Callable
@@ -19,6 +20,8 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # An HTTP status, headers and a body.
 Answer = tuple[int, dict[str, str], str]
 ACCEPTED: Answer = (204, {}, "")
+# In place of a status, drops the connection.
+DROP = 0
 
 
 def get(port: int, path: str) -> Any:
@@ -58,18 +61,22 @@ class Hooks:
             "/services/collector/event": lambda _: (200, {}, '{"text":"Success","code":0}')
         }
         self.limit = float("inf")
+        self.last_request = 0.0
         hooks = self
 
         class Handler(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self) -> None:
+                hooks.last_request = time.monotonic()
                 length = int(self.headers["content-length"])
                 body = self.rfile.read(length)
                 self.close_connection = len(body) < length or len(hooks.requests[self.path]) >= hooks.limit
                 if not self.close_connection:
                     hooks.requests[self.path].append((dict(self.headers), body.decode()))
                     status, headers, text = hooks.answers.get(self.path, lambda _: ACCEPTED)(body.decode())
+                    self.close_connection = status == DROP
+                if not self.close_connection:
                     self.send_response_only(status)
                     for name, value in {**headers, "content-length": str(len(text.encode()))}.items():
                         self.send_header(name, value)

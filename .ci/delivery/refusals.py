@@ -11,7 +11,7 @@ from pathlib import Path
 from cases import LOGIN, Case, Ward, advance, await_ids, frozen
 from gateways import MailGateway, relay_alerts
 from product import Server, run, until
-from receivers import ACCEPTED, Alertmanager, Answer, Hooks, Mailpit, Receivers
+from receivers import ACCEPTED, DROP, Alertmanager, Answer, Hooks, Mailpit, Receivers
 
 # Slow, but within the 30 seconds that a sink waits.
 SLOW_SECONDS = 12
@@ -69,7 +69,7 @@ def rejected_webhook(ward: Ward, status: int) -> Case:
     ward.expect(name, f"{key} was set aside", status="degraded", delivered=2, missed=1, backlog=0)
     assert [one for one in ward.offered(name) if one != ward.ids[0]] == ward.ids[1:]
     yield
-    ward.expect_finding(name, f"HTTP {status}")
+    ward.expect_finding(name, "the connection was dropped" if status == DROP else f"HTTP {status}")
 
 
 def everything_rejected(ward: Ward) -> Case:
@@ -231,7 +231,7 @@ def refusals(server: Server, hooks: Hooks, real: Receivers) -> None:
         refused_recipient(ward, mailpit),
         rejected_mail(ward, mailpit),
         rejected_alert(ward),
-        *(rejected_webhook(ward, status) for status in (400, 403, 413, 422, 500)),
+        *(rejected_webhook(ward, status) for status in (400, 403, 413, 422, 500, DROP)),
         everything_rejected(ward),
         asked_to_stay_away(ward),
         oauth(ward, mailpit),

@@ -80,6 +80,10 @@ impl Shortfall {
         self.loss.is_some()
     }
 
+    pub(super) fn has_skipped_repeat(&self) -> bool {
+        self.skipped_repeat.is_some()
+    }
+
     pub(super) fn set_behind(&mut self, is_behind: bool, now: Timestamp) {
         self.behind_since = is_behind.then(|| self.behind_since.unwrap_or(now));
     }

@@ -141,7 +141,10 @@ impl Worker {
     /// A doubtful answer is first retried as an outage, which keeps the order.
     fn is_rejection(&self, fault: Fault) -> bool {
         let is_lasting = self.backoff == Some(BACKOFF_MAX) || self.queue.is_searching();
-        fault == Fault::Rejected || fault == Fault::Doubtful && (is_lasting || self.is_reminding)
+        // Repeats are due every minute, so only the first refusal of one holds up the rest.
+        let is_known = self.is_reminding
+            && (self.backoff == Some(Duration::ZERO) || self.shortfall.has_skipped_repeat());
+        fault == Fault::Rejected || fault == Fault::Doubtful && (is_lasting || is_known)
     }
 
     fn read<S: Deref<Target = State>>(&mut self, state: impl Fn() -> S, batch: &mut Vec<Message>) {

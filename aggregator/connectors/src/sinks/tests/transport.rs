@@ -8,7 +8,7 @@ use wardmesh_domain::state::testkit::at;
 use super::*;
 use crate::sinks::Environment;
 use crate::sinks::settings::formats;
-use crate::sinks::transport::{Failure, Sender};
+use crate::sinks::transport::{Failure, Fault, Sender};
 
 /// Sends a message to a receiver that serves one connection.
 fn send(
@@ -18,7 +18,8 @@ fn send(
 ) -> Result<(), Failure> {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = Some(format!("{scheme}://{}", listener.local_addr().unwrap()));
-    let settings = Settings { url, ..sink(kind, Format::Json, Topic::Findings).settings };
+    let to = vec!["soc@example.org".to_owned()];
+    let settings = Settings { url, to, ..sink(kind, Format::Json, Topic::Findings).settings };
     std::thread::scope(|scope| {
         scope.spawn(|| receive(listener.accept().unwrap().0));
         Sender::new(Environment::default(), tenant(), settings).send(&[Message::test(
@@ -243,4 +244,30 @@ fn a_refused_recipient_is_named_and_the_others_get_the_mail() {
         "the mail server refused left@example.org (code 550 5.1.1: no such mailbox); the other recipients got the mail"
     );
     assert_eq!(server.join().unwrap(), 1);
+}
+
+#[test]
+fn a_dropped_connection_may_be_the_rejection_of_one_message() {
+    use std::io::BufRead;
+    let reset = |mut stream: TcpStream| stream.read_exact(&mut [0; 10]).unwrap();
+    let close_after_data = |stream: TcpStream| {
+        write!(&stream, "220 ready\r\n").unwrap();
+        let mut lines = std::io::BufReader::new(&stream).lines().map(Result::unwrap);
+        while lines.next().unwrap() != "DATA" {
+            write!(&stream, "250 ok\r\n").unwrap();
+        }
+        write!(&stream, "354 go on\r\n").unwrap();
+        lines.find(|line| line == ".").unwrap();
+    };
+    for sent in [
+        send(SinkType::Webhook, "http", reset),
+        send(SinkType::Syslog, "tcp", reset),
+        send(SinkType::Email, "smtp", close_after_data),
+    ] {
+        let failure = sent.unwrap_err();
+        assert!(
+            failure.kind == Fault::Doubtful && failure.cause.contains("dropped"),
+            "{failure:?}"
+        );
+    }
 }

@@ -431,3 +431,23 @@ fn a_replaced_sink_keeps_its_latest_success_only_for_the_same_working_receiver()
         assert_eq!(progress.cursor, worker.progress.cursor);
     }
 }
+
+#[test]
+fn a_doubtful_answer_to_a_heartbeat_is_first_retried_as_an_outage() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Heartbeat));
+    let drop_connection = |worker: &mut Worker, fleet: &Fleet, times| {
+        for _ in 0..times {
+            let failure = Failure::new("reset".to_owned(), Fault::Doubtful);
+            worker.step(|| &fleet.state, |_| Err(failure));
+        }
+        error(worker)
+    };
+    assert_eq!(drop_connection(&mut worker, &fleet, 3), "reset");
+    assert_eq!((offer(&mut worker, &fleet, |_| false).len(), error(&worker)), (1, String::new()));
+    for tries in [8, 1] {
+        wait(&mut fleet, 60);
+        assert!(drop_connection(&mut worker, &fleet, tries).contains("set aside"));
+        assert!(offer(&mut worker, &fleet, |_| false).is_empty(), "{tries}");
+    }
+}

@@ -13,7 +13,7 @@ use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter,
 use wardmesh_domain::state::sinks::Settings;
 
 use super::oauth::{AFTER_REFUSED_LOGIN, OAuth};
-use super::{Failure, Fault, TIMEOUT, Target, Transport};
+use super::{DROPPED, Failure, Fault, TIMEOUT, Target, Transport};
 use crate::outbound::{Trust, with_advice};
 use crate::sinks::formats::{batch_key, text};
 use crate::sinks::message::Message;
@@ -182,9 +182,10 @@ impl Email {
             return Err(cause.into());
         }
         connection.command(Data).map_err(describe)?;
-        connection.message(&bytes).map_err(|cause| {
-            let kind = if cause.is_permanent() { Fault::Rejected } else { Fault::Passing };
-            Failure::new(describe(cause), kind)
+        connection.message(&bytes).map_err(|cause| match cause.status() {
+            Some(_) if cause.is_permanent() => Failure::new(describe(cause), Fault::Rejected),
+            None if !is_timeout(&cause) => Failure::new(DROPPED.to_owned(), Fault::Doubtful),
+            _ => describe(cause).into(),
         })?;
         if refused.is_empty() {
             Ok(())

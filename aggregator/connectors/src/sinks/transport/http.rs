@@ -162,7 +162,10 @@ impl Transport for Http {
         for (name, value) in &self.headers {
             request = request.header(name, value);
         }
-        let mut response = request.send(&body).map_err(describe)?;
+        let mut response = request.send(&body).map_err(|cause| match cause {
+            ureq::Error::Io(cause) => Failure::of_io(&cause),
+            other => describe(other).into(),
+        })?;
         // The start of a long or broken body is enough.
         let mut answer = Vec::new();
         _ = response.body_mut().as_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut answer);

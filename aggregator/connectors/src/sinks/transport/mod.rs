@@ -4,6 +4,7 @@
 //! batch of messages ─► Sender ─► http, syslog or email
 //! ```
 
+use std::io;
 use std::time::{Duration, Instant};
 
 use url::Url;
@@ -13,7 +14,7 @@ use wardmesh_domain::state::sinks::{Settings, SinkType};
 use super::Environment;
 use super::message::Message;
 use super::settings::{parse_url, unsupported};
-use crate::outbound::Trust;
+use crate::outbound::{Trust, with_advice};
 
 mod email;
 mod http;
@@ -21,6 +22,8 @@ mod oauth;
 mod syslog;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
+
+const DROPPED: &str = "the connection was dropped; check the scheme, the receiver's log and any intrusion prevention system";
 
 /// A delivery that did not reach everyone.
 #[derive(Clone, Debug)]
@@ -49,6 +52,19 @@ pub(crate) enum Fault {
 impl Failure {
     pub(crate) const fn new(cause: String, kind: Fault) -> Self {
         Self { cause, kind, retry_after: Duration::ZERO }
+    }
+
+    /// An intrusion prevention system resets the connection of a single message that quotes an attack.
+    fn of_io(cause: &io::Error) -> Self {
+        use io::ErrorKind::{
+            BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, UnexpectedEof,
+        };
+        match cause.kind() {
+            BrokenPipe | ConnectionAborted | ConnectionReset | NotConnected | UnexpectedEof => {
+                Self::new(DROPPED.to_owned(), Fault::Doubtful)
+            }
+            _ => with_advice(cause).into(),
+        }
     }
 }
 

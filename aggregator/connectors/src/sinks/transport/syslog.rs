@@ -86,7 +86,7 @@ impl Transport for Syslog {
             batch.iter().map(|message| record(self.format, message, &self.node)).collect();
         let addresses =
             (self.host.as_str(), self.port).to_socket_addrs().map_err(|cause| cause.to_string())?;
-        let mut last = "the host has no address".to_owned();
+        let mut last = Failure::from("the host has no address".to_owned());
         for address in addresses {
             let sent = if self.is_udp {
                 datagrams(address, &records)
@@ -96,12 +96,12 @@ impl Transport for Syslog {
             last = match sent {
                 Ok(()) => return Ok(()),
                 Err(cause) if cause.kind() == ErrorKind::WouldBlock => {
-                    "timed out waiting for the receiver to read the messages and close the connection".to_owned()
+                    "timed out waiting for the receiver to read the messages and close the connection".to_owned().into()
                 }
-                Err(cause) => crate::outbound::with_advice(&cause),
+                Err(cause) => Failure::of_io(&cause),
             };
         }
-        Err(last.into())
+        Err(last)
     }
 }
 
