@@ -73,7 +73,8 @@ before(async () => {
   writeFileSync(process.env.WARDMESH_CONSOLE_READS, "");
   await demo.start(`${process.env.WARDMESH_BIN ?? "target/debug"}/wardmesh`, directory, ACCOUNTS);
   browser = await launch(demo.url);
-  devices = await demo.list("/devices?limit=500");
+  // The API lists devices by ID, which is random.
+  devices = (await demo.list("/devices?limit=500")).sort((a, b) => String(a.macs).localeCompare(String(b.macs)));
   pump = devices.find((device) => device.class === "infusion-pump" && String(device.sites) === SITE);
   for (const [index, { id }] of devices.entries()) {
     await demo.api("PATCH", `/devices/${id}`, { name: `${MARKUP}${index}.`, location: null }, { "if-match": "*" });
@@ -133,11 +134,16 @@ scenario("the campaign is triaged, and another tab's queue follows", async () =>
 scenario("a spreadsheet is previewed, and imported after the leader is lost", async () => {
   await follow(page, "link", "Devices");
   await follow(page, "link", "Upload CMMS export");
-  const rows = [["Asset tag", "Serial number", "Kept at"], ["CE-4100", pump.serial, "Bay 7"], [MARKUP, "SN0", "Store"]];
+  const rows = [
+    ["Asset tag", "Serial number", "Kept at", "MAC address"],
+    ["CE-4100", pump.serial, "Bay 7", ""],
+    [MARKUP, "SN0", "Store", "see label"],
+  ];
   await page.locator("[type=file]").setInputFiles(workbook(rows));
   await follow(page, "button", "Preview");
   await choose("Location", "Kept at");
   await follow(page, "button", "Update preview");
+  await shows(page, "'see label' ignored: not a MAC address");
   await inspect(page);
   assert.deepEqual(await demo.list("/devices?q=CE-4100"), [], "a preview changes nothing");
 
