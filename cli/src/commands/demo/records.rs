@@ -1,6 +1,7 @@
 //! What a hospital would have entered by hand: wards, ports, a CMMS export, published flaws, decisions and work.
 
 use std::fmt::Write;
+use std::net::IpAddr;
 
 use anyhow::Context;
 use serde_json::{Value, json};
@@ -101,10 +102,14 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
 }
 
 pub(super) fn enter(client: &Client) -> anyhow::Result<()> {
-    let devices = client
+    let mut devices = client
         .pages("/api/v1/devices", vec![("expand", "detail".to_owned())], usize::MAX)
         .collect_items()?
         .items;
+    // Device IDs are random. This order gives each device the same room, port and asset tag in every run.
+    devices.sort_by_cached_key(|device| {
+        (at(device, "/ips/0").parse::<IpAddr>().ok(), at(device, "/macs/0"))
+    });
     SITES.iter().try_for_each(|(site, ..)| describe_site(client, site, &devices))?;
     let post = |path: &str, body: Value| {
         client.post(&format!("/api/v1/{path}"), &body).with_context(|| format!("the demo's {path}"))
