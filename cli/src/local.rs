@@ -144,9 +144,9 @@ impl Mesh {
         self.stopped = stopped;
     }
 
-    /// Sleeps a moment between two looks at something.
+    /// Waits for one polling interval, or fails after a stop request.
     fn pause(&self) -> anyhow::Result<()> {
-        anyhow::ensure!(!self.stopped.load(Ordering::Acquire), "stopped");
+        ensure_running(&self.stopped)?;
         std::thread::sleep(POLL);
         Ok(())
     }
@@ -391,6 +391,12 @@ impl Mesh {
             self.nodes.iter_mut().filter_map(|node| node.child.take()).collect();
         Child::stop_all(children)
     }
+}
+
+/// Fails once a stop has been requested.
+pub(crate) fn ensure_running(stopped: &AtomicBool) -> anyhow::Result<()> {
+    anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
+    Ok(())
 }
 
 fn rand_bytes() -> anyhow::Result<[u8; 16]> {

@@ -15,7 +15,7 @@ use wardmesh_common::{clock, shutdown, telemetry};
 
 use crate::access::note;
 use crate::failure::Failure;
-use crate::local::{Child, Mesh, Plan, SensorFiles};
+use crate::local::{Child, Mesh, Plan, SensorFiles, ensure_running};
 use crate::simulate;
 
 mod contacts;
@@ -176,8 +176,7 @@ fn save_capture(
     stopped: &AtomicBool,
 ) -> anyhow::Result<()> {
     simulate::save_as(path, frames.take_while(|_| !stopped.load(Ordering::Acquire)))?;
-    anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
-    Ok(())
+    ensure_running(stopped)
 }
 
 fn start_sensors(
@@ -201,7 +200,7 @@ fn finish(mesh: &Mesh, sensors: Vec<Child>, stopped: &AtomicBool) -> anyhow::Res
     for mut sensor in sensors {
         let begun = Instant::now();
         while sensor.is_running()? {
-            anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
+            ensure_running(stopped)?;
             anyhow::ensure!(begun.elapsed() < PATIENCE, "a sensor does not drain in time");
             std::thread::sleep(POLL);
         }
@@ -231,7 +230,7 @@ fn await_classification(mesh: &Mesh, stopped: &AtomicBool) -> anyhow::Result<()>
         if devices == last && SITES.iter().all(|(site, ..)| has_pump(site)) {
             return Ok(());
         }
-        anyhow::ensure!(!stopped.load(Ordering::Acquire), "stopped");
+        ensure_running(stopped)?;
         anyhow::ensure!(begun.elapsed() < PATIENCE, "the devices were not classified in time");
         last = devices;
         std::thread::sleep(2 * POLL);
