@@ -246,23 +246,25 @@ fn a_refused_recipient_is_named_and_the_others_get_the_mail() {
     assert_eq!(server.join().unwrap(), 1);
 }
 
+/// Plays a mail server until the end of the message, which it does not answer.
+fn read_mail(mut stream: &TcpStream) {
+    use std::io::BufRead;
+    write!(stream, "220 ready\r\n").unwrap();
+    let mut lines = std::io::BufReader::new(stream).lines().map(Result::unwrap);
+    while lines.next().unwrap() != "DATA" {
+        write!(stream, "250 ok\r\n").unwrap();
+    }
+    write!(stream, "354 go on\r\n").unwrap();
+    lines.find(|line| line == ".").unwrap();
+}
+
 #[test]
 fn a_dropped_connection_may_be_the_rejection_of_one_message() {
-    use std::io::BufRead;
     let reset = |mut stream: TcpStream| stream.read_exact(&mut [0; 10]).unwrap();
-    let close_after_data = |stream: TcpStream| {
-        write!(&stream, "220 ready\r\n").unwrap();
-        let mut lines = std::io::BufReader::new(&stream).lines().map(Result::unwrap);
-        while lines.next().unwrap() != "DATA" {
-            write!(&stream, "250 ok\r\n").unwrap();
-        }
-        write!(&stream, "354 go on\r\n").unwrap();
-        lines.find(|line| line == ".").unwrap();
-    };
     for sent in [
         send(SinkType::Webhook, "http", reset),
         send(SinkType::Syslog, "tcp", reset),
-        send(SinkType::Email, "smtp", close_after_data),
+        send(SinkType::Email, "smtp", |stream| read_mail(&stream)),
     ] {
         let failure = sent.unwrap_err();
         assert!(
@@ -270,4 +272,19 @@ fn a_dropped_connection_may_be_the_rejection_of_one_message() {
             "{failure:?}"
         );
     }
+}
+
+#[test]
+fn an_invalid_smtp_reply_and_a_closed_connection_are_told_apart() {
+    let invalid = send(SinkType::Email, "smtp", |mut stream| {
+        read_mail(&stream);
+        stream.write_all(b"HTTP/1.1 403 Forbidden\r\n").unwrap();
+    })
+    .unwrap_err();
+    assert!(
+        invalid.kind == Fault::Doubtful && invalid.cause.contains("not valid SMTP"),
+        "{invalid:?}"
+    );
+    let closed = send(SinkType::Email, "smtp", drop).unwrap_err();
+    assert!(closed.kind == Fault::Passing && closed.cause.contains("dropped"), "{closed:?}");
 }

@@ -13,7 +13,7 @@ use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter,
 use wardmesh_domain::state::sinks::Settings;
 
 use super::oauth::{AFTER_REFUSED_LOGIN, OAuth};
-use super::{DROPPED, Failure, Fault, TIMEOUT, Target, Transport};
+use super::{DROPPED, Failure, Fault, TIMEOUT, Target, Transport, is_dropped};
 use crate::outbound::{Trust, with_advice};
 use crate::sinks::formats::{batch_key, text};
 use crate::sinks::message::Message;
@@ -184,7 +184,7 @@ impl Email {
         connection.command(Data).map_err(describe)?;
         connection.message(&bytes).map_err(|cause| match cause.status() {
             Some(_) if cause.is_permanent() => Failure::new(describe(cause), Fault::Rejected),
-            None if !is_timeout(&cause) => Failure::new(DROPPED.to_owned(), Fault::Doubtful),
+            None if !is_timeout(&cause) => Failure::new(describe(cause), Fault::Doubtful),
             _ => describe(cause).into(),
         })?;
         if refused.is_empty() {
@@ -282,16 +282,26 @@ fn status(cause: &Error) -> String {
         + meaning
 }
 
+fn io_cause(cause: &Error) -> Option<&std::io::Error> {
+    std::error::Error::source(cause)?.downcast_ref()
+}
+
+/// lettre reports a closed connection as an incomplete response.
+fn is_disconnect(cause: &Error) -> bool {
+    io_cause(cause).is_some_and(is_dropped)
+        || cause.is_response() && cause.to_string().ends_with("incomplete response")
+}
+
 /// A read that exceeds a socket's timeout fails with `WouldBlock`.
 fn is_timeout(cause: &Error) -> bool {
-    let io =
-        std::error::Error::source(cause).and_then(|source| source.downcast_ref::<std::io::Error>());
-    cause.is_timeout() || io.is_some_and(|io| io.kind() == std::io::ErrorKind::WouldBlock)
+    cause.is_timeout()
+        || io_cause(cause).is_some_and(|io| io.kind() == std::io::ErrorKind::WouldBlock)
 }
 
 fn describe(cause: Error) -> String {
     match cause.status() {
         Some(_) => format!("the mail server answered with {}", status(&cause)),
+        None if is_disconnect(&cause) => DROPPED.to_owned(),
         None if cause.is_response() => "the receiver's response is not valid SMTP".to_owned(),
         None if is_timeout(&cause) => "the mail server timed out".to_owned(),
         None => with_advice(&cause),

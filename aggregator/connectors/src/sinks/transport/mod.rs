@@ -56,16 +56,22 @@ impl Failure {
 
     /// An intrusion prevention system resets the connection of a single message that quotes an attack.
     fn of_io(cause: &io::Error) -> Self {
-        use io::ErrorKind::{
-            BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, UnexpectedEof,
-        };
-        match cause.kind() {
-            BrokenPipe | ConnectionAborted | ConnectionReset | NotConnected | UnexpectedEof => {
-                Self::new(DROPPED.to_owned(), Fault::Doubtful)
-            }
-            _ => with_advice(cause).into(),
+        if is_dropped(cause) {
+            Self::new(DROPPED.to_owned(), Fault::Doubtful)
+        } else {
+            with_advice(cause).into()
         }
     }
+}
+
+fn is_dropped(cause: &io::Error) -> bool {
+    use io::ErrorKind::{
+        BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, UnexpectedEof,
+    };
+    matches!(
+        cause.kind(),
+        BrokenPipe | ConnectionAborted | ConnectionReset | NotConnected | UnexpectedEof
+    )
 }
 
 impl From<String> for Failure {
