@@ -37,7 +37,7 @@ pub(crate) async fn start(
 ) -> anyhow::Result<JoinSet<()>> {
     let mut tasks = JoinSet::new();
     for source in sources.into_iter().map(Arc::new) {
-        for (local, targets) in source.by_local_address() {
+        for (local, targets) in source.sockets() {
             let transport = UdpTransport::bind(SocketAddr::new(local, 0).to_string()).await;
             let transport = transport
                 .map_err(|cause| anyhow::anyhow!("cannot poll with SNMP from {local}: {cause}"))?;

@@ -10,6 +10,10 @@ use async_snmp::{Auth, AuthProtocol, PrivProtocol, UsmConfig};
 const TARGETS_MAX: usize = 2_048;
 const PORT: u16 = 161;
 
+/// A target has one request open at a time. Linux's default receive buffer of 208 KiB holds this many answers, so
+/// none is lost while the sensor is busy.
+const TARGETS_PER_SOCKET: usize = 32;
+
 /// The keys of a `[[source]]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Table {
@@ -51,7 +55,8 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    pub(super) fn by_local_address(&self) -> BTreeMap<IpAddr, Vec<SocketAddr>> {
+    /// The local address and the targets of each socket.
+    pub(super) fn sockets(&self) -> Vec<(IpAddr, Vec<SocketAddr>)> {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for target in &self.targets {
             let any = if target.is_ipv4() {
@@ -61,7 +66,10 @@ impl Source {
             };
             groups.entry(self.local.unwrap_or(any)).or_default().push(*target);
         }
-        groups
+        let sockets = groups.iter().flat_map(|(local, targets)| {
+            targets.chunks(TARGETS_PER_SOCKET).map(|targets| (*local, targets.to_vec()))
+        });
+        sockets.collect()
     }
 }
 

@@ -85,3 +85,18 @@ fn a_target_is_one_host() {
             .any(check)
     );
 }
+
+#[test]
+fn a_socket_serves_at_most_32_targets_of_one_ip_version() {
+    let community = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&community, "public").unwrap();
+    let targets = (1..=70).map(|last| format!("10.0.0.{last}")).chain(["2001:db8::2".to_owned()]);
+    let table = Table {
+        targets: targets.collect(),
+        community_file: Some(community.path().into()),
+        ..Table::default()
+    };
+    let sockets = table.open().unwrap().sockets();
+    let sizes: Vec<_> = sockets.iter().map(|(local, all)| (local.is_ipv4(), all.len())).collect();
+    assert_eq!(sizes, [(true, 32), (true, 32), (true, 6), (false, 1)]);
+}
