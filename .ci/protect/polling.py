@@ -3,6 +3,7 @@
 import re
 import subprocess
 import time
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,6 +16,16 @@ WALKS = SHARED_DATA / "snmp-walks"
 SENSOR = PROGRAM.with_name("wardmesh-sensor")
 BRIDGE = "1.3.6.1.2.1.17"
 SWITCHES = 500
+LOSSY, OVERLOADED = "127.0.9.3", "127.0.9.4"
+# The first loses three requests in a row, and the second all but its first five.
+LOSS = f"""table ip loss {{
+  chain input {{
+    type filter hook input priority 0;
+    ip daddr {LOSSY} udp dport 161 numgen inc mod 1000 5-7 drop
+    ip daddr {OVERLOADED} udp dport 161 numgen inc mod 1000 5-999 drop
+  }}
+}}
+"""
 
 
 def column(walk: Path, prefix: str) -> dict[str, str]:
@@ -93,9 +104,17 @@ def recordings(lab: Lab) -> None:
     assert sent == {*walks, "127.0.1.99"}, sent
 
 
+def dropped_answers() -> int:
+    """Datagrams that found the receive buffer of a socket full, other than the agent's."""
+    sockets = [line.split() for line in Path("/proc/net/udp").read_text().splitlines()[1:]]
+    return sum(int(fields[-1]) for fields in sockets if not fields[1].endswith(f":{161:04X}"))
+
+
 def version_3(lab: Lab) -> None:
-    """One agent with 100 stations answers on 500 addresses."""
+    """One agent with 100 stations answers on 500 addresses, and on two with packet loss."""
     lines = ["createUser u SHA-256 authpass1 AES privpass1", "rouser u priv", "sysName sw-v3"]
+    # One socket queues the requests for all the switches.
+    lines.append("[snmp] serverRecvBuf 4194304")
     for port in range(1, 101):
         lines.append(f"override .{BRIDGE}.7.1.2.2.1.2.20.0.18.33.0.0.{port} integer {port}")
         lines.append(f"override .{BRIDGE}.1.4.1.2.{port} integer {1000 + port}")
@@ -106,18 +125,24 @@ def version_3(lab: Lab) -> None:
     agent = lab.start(f"env SNMP_PERSISTENT_DIR={lab.folder}/snmpd MIBS= {command}", "net-snmp version")
     targets = [f"127.0.{2 + number // 250}.{1 + number % 250}" for number in range(SWITCHES)]
     sources = [
-        source(lab, targets, auth_password="authpass1", privacy_password="privpass1"),
+        source(lab, [*targets, LOSSY, OVERLOADED], auth_password="authpass1", privacy_password="privpass1"),
         source(lab, ["127.0.9.1"], auth_password="wrongpass", privacy_password="privpass1"),
         source(lab, ["127.0.9.2"], auth_password="authpass1", privacy_password="wrongpass"),
     ]
+    run("nft -f -", LOSS)
     began = time.monotonic()
-    with polled(lab, sources, SWITCHES + 2) as switches:
+    with polled(lab, sources, SWITCHES + 4) as switches:
         print(f"polling: {SWITCHES} switches with 100 addresses each in {time.monotonic() - began:.0f} s")
-        assert {(switches[one]["stations"], switches[one]["fault"]) for one in targets} == {(100, None)}
+        results = Counter((switches[one]["stations"], switches[one]["fault"]) for one in targets)
+        assert results == {(100, None): SWITCHES}, results
+        assert dropped_answers() == 0
+        assert (switches[LOSSY]["stations"], switches[LOSSY]["fault"]) == (100, None), switches[LOSSY]
+        assert "stopped answering" in switches[OVERLOADED]["fault"], switches[OVERLOADED]
         assert all("both passwords" in switches[one]["fault"] for one in ("127.0.9.1", "127.0.9.2"))
         place = attachments(lab)["001221000007"]
         assert (place["summary"], place["vlan"]) == ("sw-v3 port Gi0/7", 20), place
     stop(agent)
+    run("nft delete table ip loss")
 
 
 def check(lab: Lab) -> None:

@@ -1,6 +1,7 @@
 //! Reads one agent's tables, within limits of rows and time.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_snmp::{
@@ -13,6 +14,8 @@ use super::tables::{self, Cell, Column, Tables};
 
 const ROWS_MAX: usize = 100_000;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// A poll takes hundreds of requests, and one that stays unanswered fails it.
+const RETRIES: u32 = 3;
 const POLL_TIMEOUT: Duration = Duration::from_mins(4);
 
 /// VLANs in a row that do not answer before the rest are given up.
@@ -23,11 +26,17 @@ struct Agent<'a> {
     target: SocketAddr,
     credentials: &'a Credentials,
     deadline: Instant,
+    /// Whether it has accepted the credentials in this poll.
+    has_answered: AtomicBool,
 }
 
 impl Agent<'_> {
     fn explain(&self, cause: &async_snmp::Error) -> String {
         match (cause.kind(), self.credentials) {
+            (ErrorKind::Timeout, _) if self.has_answered.load(Ordering::Relaxed) => {
+                "stopped answering during the poll: check its load, SNMP rate limits and packet loss"
+                    .to_owned()
+            }
             (ErrorKind::Timeout, Credentials::Community(_)) => {
                 "no answer: check the address, the access list and the community".to_owned()
             }
@@ -52,7 +61,7 @@ impl Agent<'_> {
         let builder = Client::builder(self.target, self.credentials.auth(vlan))
             .strict_source(true)
             .request_timeout(REQUEST_TIMEOUT);
-        let retry = Retry::fixed(1, Duration::ZERO).map_err(|cause| cause.to_string())?;
+        let retry = Retry::fixed(RETRIES, Duration::ZERO).map_err(|cause| cause.to_string())?;
         builder
             .retry(retry)
             .walk_options(options)
@@ -70,6 +79,7 @@ impl Agent<'_> {
             .map_err(|_| "its tables took more than four minutes to read")?
         {
             let row = row.map_err(|cause| self.explain(&cause))?;
+            self.has_answered.store(true, Ordering::Relaxed);
             let cell = row.value.as_u32().map(Cell::Number).or_else(|| {
                 Some(Cell::Bytes(row.value.as_bytes()?.iter().take(255).copied().collect()))
             });
@@ -102,7 +112,8 @@ pub(super) async fn poll(
     target: SocketAddr,
     credentials: &Credentials,
 ) -> Result<Tables, String> {
-    let agent = Agent { transport, target, credentials, deadline: Instant::now() + POLL_TIMEOUT };
+    let deadline = Instant::now() + POLL_TIMEOUT;
+    let agent = Agent { transport, target, credentials, deadline, has_answered: false.into() };
     let (client, mut found) = (agent.client(None).await?, Tables::default());
     for column in tables::COLUMNS {
         if found.needs(column) {
