@@ -10,8 +10,8 @@ use async_snmp::{Auth, AuthProtocol, PrivProtocol, UsmConfig};
 const TARGETS_MAX: usize = 2_048;
 const PORT: u16 = 161;
 
-/// A target has one request open at a time. Linux's default receive buffer of 208 KiB holds this many answers, so
-/// none is lost while the sensor is busy.
+/// A target has one request open at a time. Linux's default receive buffer of 208 KiB holds this many answers of
+/// one Ethernet frame each while the sensor is busy. A larger answer that is dropped is requested again.
 const TARGETS_PER_SOCKET: usize = 32;
 
 /// The keys of a `[[source]]`.
