@@ -104,6 +104,34 @@ def recordings(lab: Lab) -> None:
     assert sent == {*walks, "127.0.1.99"}, sent
 
 
+def vlan_tables(lab: Lab) -> None:
+    """Two switches have a bridge table for each VLAN. One stops answering in VLAN 20, and the other allows no VLAN."""
+    folder = lab.folder / "vlans"
+    folder.mkdir()
+    switch = ["1.3.6.1.2.1.1.5.0|4|sw-ios", "1.3.6.1.2.1.31.1.1.1.1.107|4|Gi0/7"]
+    states = [f"1.3.6.1.4.1.9.9.46.1.3.1.1.2.1.{vlan}|2|1" for vlan in (10, 20, 30)]
+    tables = {
+        "closed": states,
+        "ios": [*switch, *states],
+        "ios@10": [f"{BRIDGE}.1.4.1.2.7|2|107", f"{BRIDGE}.4.3.1.2.0.18.33.0.0.7|2|7"],
+        "ios@20": [f"{BRIDGE}.1.4.1.2.8|2:delay|value=108,wait=100000", f"{BRIDGE}.4.3.1.2.0.18.33.0.0.8|2|8"],
+    }
+    for community, rows in tables.items():
+        (folder / f"{community}.snmprec").write_text("".join(f"{row}\n" for row in rows))
+    lab.forget()
+    announce(lab, {"001221000007"})
+    agent = snmpsim(lab, folder, ["127.0.1.1", "127.0.1.2"])
+    sources = [source(lab, ["127.0.1.1"], community="ios"), source(lab, ["127.0.1.2"], community="closed")]
+    with polled(lab, sources, 2) as switches:
+        stopped = "stopped answering during the poll: check its load, SNMP rate limits and packet loss"
+        closed = "no answer: allow the communities COMMUNITY@VLAN or the contexts vlan-VLAN"
+        assert switches["127.0.1.1"]["fault"] == f"2 of 3 VLANs were not read. VLAN 20: {stopped}", switches
+        assert switches["127.0.1.2"]["fault"] == f"3 of 3 VLANs were not read. VLAN 10: {closed}", switches
+        place = attachments(lab)["001221000007"]
+        assert (place["summary"], place["vlan"]) == ("sw-ios port Gi0/7", 10), place
+    stop(agent)
+
+
 def dropped_answers() -> int:
     """Datagrams that found the receive buffer of a socket full, other than the agent's."""
     sockets = [line.split() for line in Path("/proc/net/udp").read_text().splitlines()[1:]]
@@ -147,4 +175,5 @@ def version_3(lab: Lab) -> None:
 
 def check(lab: Lab) -> None:
     recordings(lab)
+    vlan_tables(lab)
     version_3(lab)

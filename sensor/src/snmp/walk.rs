@@ -20,13 +20,16 @@ const POLL_TIMEOUT: Duration = Duration::from_mins(4);
 
 /// VLANs in a row that do not answer before the rest are given up.
 const SILENT_VLANS_MAX: usize = 3;
+const VLAN_ACCESS: &str = "allow the communities COMMUNITY@VLAN or the contexts vlan-VLAN";
 
 struct Agent<'a> {
     transport: &'a UdpTransport,
     target: SocketAddr,
     credentials: &'a Credentials,
     deadline: Instant,
-    /// Whether it has accepted the credentials in this poll.
+    /// Set while the separate bridge table of one VLAN is read.
+    vlan: Option<u32>,
+    /// Whether it has accepted the credentials in this poll, for this VLAN.
     has_answered: AtomicBool,
 }
 
@@ -36,6 +39,10 @@ impl Agent<'_> {
             (ErrorKind::Timeout, _) if self.has_answered.load(Ordering::Relaxed) => {
                 "stopped answering during the poll: check its load, SNMP rate limits and packet loss"
                     .to_owned()
+            }
+            (ErrorKind::Timeout, _) if self.vlan.is_some() => format!("no answer: {VLAN_ACCESS}"),
+            (ErrorKind::Auth | ErrorKind::Report | ErrorKind::Snmp, _) if self.vlan.is_some() => {
+                format!("refused: {VLAN_ACCESS}")
             }
             (ErrorKind::Timeout, Credentials::Community(_)) => {
                 "no answer: check the address, the access list and the community".to_owned()
@@ -51,14 +58,14 @@ impl Agent<'_> {
         }
     }
 
-    async fn client(&self, vlan: Option<u32>) -> Result<Client<UdpHandle>, String> {
+    async fn client(&self) -> Result<Client<UdpHandle>, String> {
         // Some agents return rows out of order.
         let options = WalkOptions {
             ordering: OidOrdering::AllowNonIncreasing,
             result_limit: Some(ROWS_MAX + 1),
             ..WalkOptions::default()
         };
-        let builder = Client::builder(self.target, self.credentials.auth(vlan))
+        let builder = Client::builder(self.target, self.credentials.auth(self.vlan))
             .strict_source(true)
             .request_timeout(REQUEST_TIMEOUT);
         let retry = Retry::fixed(RETRIES, Duration::ZERO).map_err(|cause| cause.to_string())?;
@@ -91,16 +98,19 @@ impl Agent<'_> {
                 return Err(format!("table {column} has more than {ROWS_MAX} rows"));
             }
         }
+        // An empty table is an answer too.
+        self.has_answered.store(true, Ordering::Relaxed);
         Ok(rows)
     }
 
     async fn bridge(&self, vlan: u32) -> Result<[Column; 2], String> {
-        let client = self.client(Some(vlan)).await?;
-        let addresses = self.walk(&client, tables::BRIDGE_ADDRESSES).await?;
+        let agent = Agent { vlan: Some(vlan), has_answered: false.into(), ..*self };
+        let client = agent.client().await?;
+        let addresses = agent.walk(&client, tables::BRIDGE_ADDRESSES).await?;
         let ports = if addresses.is_empty() {
             Column::new()
         } else {
-            self.walk(&client, tables::BRIDGE_PORTS).await?
+            agent.walk(&client, tables::BRIDGE_PORTS).await?
         };
         Ok([addresses, ports])
     }
@@ -113,22 +123,31 @@ pub(super) async fn poll(
     credentials: &Credentials,
 ) -> Result<Tables, String> {
     let deadline = Instant::now() + POLL_TIMEOUT;
-    let agent = Agent { transport, target, credentials, deadline, has_answered: false.into() };
-    let (client, mut found) = (agent.client(None).await?, Tables::default());
+    let agent =
+        Agent { transport, target, credentials, deadline, vlan: None, has_answered: false.into() };
+    let (client, mut found) = (agent.client().await?, Tables::default());
     for column in tables::COLUMNS {
         if found.needs(column) {
             found.columns.insert(column, agent.walk(&client, column).await?);
         }
     }
-    let (vlans, mut silent) = (found.separate_vlans(), 0);
+    let (vlans, mut silent, mut first_fault) = (found.separate_vlans(), 0, None);
     for vlan in &vlans {
         match agent.bridge(*vlan).await {
             Ok(bridge) => (silent, _) = (0, found.vlans.insert(*vlan, bridge)),
-            Err(_) if silent + 1 < SILENT_VLANS_MAX => silent += 1,
-            Err(_) => break,
+            Err(cause) => {
+                first_fault.get_or_insert((vlan, cause));
+                silent += 1;
+            }
+        }
+        if silent == SILENT_VLANS_MAX {
+            break;
         }
     }
-    let unread = vlans.len() - found.vlans.len();
-    found.warning = (unread > 0).then(|| format!("{unread} of {} VLANs were not read: allow the communities COMMUNITY@VLAN or the contexts vlan-VLAN", vlans.len()));
+    // A node stores 128 bytes of a fault, which is room for one cause.
+    let (unread, total) = (vlans.len() - found.vlans.len(), vlans.len());
+    found.warning = first_fault.map(|(vlan, cause)| {
+        format!("{unread} of {total} VLANs were not read. VLAN {vlan}: {cause}")
+    });
     Ok(found)
 }
