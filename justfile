@@ -46,12 +46,12 @@ fuzz SECONDS="60" *TARGETS:
 
 # The Helm charts, without a cluster; `just charts --write` takes over what they render now
 charts *FLAGS:
-    bash .ci/chart/run {{ FLAGS }}
+    bash tests/system/chart/run {{ FLAGS }}
 
-# docs/kubernetes.md, followed on a Kubernetes that is made for it; needs root and what .ci/kubernetes/run names
+# docs/kubernetes.md, followed on a Kubernetes that is made for it; needs root and what tests/system/kubernetes/run names
 kubernetes:
     deploy/package/build target/shipped
-    .ci/kubernetes/run target/shipped
+    tests/system/kubernetes/run target/shipped
 
 # The documentation of the crates, private items included
 doc:

@@ -36,21 +36,21 @@ leg_python() {
     files=$($tools/bin/ruff check --show-files) || return
     # One at a time: scripts in different folders may share a module name.
     while read -r file; do
-        MYPYPATH=.ci/upgrade $tools/bin/mypy --strict --follow-imports=silent --cache-dir=target/mypy "$file" || status=1
+        MYPYPATH=tests/system/upgrade $tools/bin/mypy --strict --follow-imports=silent --cache-dir=target/mypy "$file" || status=1
     done <<<"$files"
     return $status
 }
 
 need_console_tools() {
     command -v npm >/dev/null || need nodejs npm
-    within 300 .ci/console/install || left_out 'the packages of .ci/console/package.json cannot be installed'
+    within 300 tests/system/console/install || left_out 'the packages of tests/system/console/package.json cannot be installed'
 }
 
 # Lints the console's scripts and the browser test, and type-checks the former by their JSDoc.
 leg_javascript() {
     local tools=target/console-tools/node_modules/.bin status=0
     need_console_tools || return
-    $tools/eslint --config .ci/console/eslint.config.js --max-warnings 0 aggregator/console .ci/console || status=1
+    $tools/eslint --config tests/system/console/eslint.config.js --max-warnings 0 aggregator/console tests/system/console || status=1
     $tools/tsc --project aggregator/console || status=1
     return $status
 }
@@ -95,7 +95,7 @@ leg_demo() {
     programs || return
     within 180 "$WARDMESH_BIN/wardmesh" demo --once >"$scratch/demo.json" || return
     cat "$scratch/demo.json"
-    python3 .ci/demo.py "$scratch/demo.json"
+    python3 tests/system/demo.py "$scratch/demo.json"
 }
 
 # Chromium uses the console of a three-node demo, signed in through an OIDC provider.
@@ -104,14 +104,14 @@ leg_console() {
     need_console_tools || return
     [ -x "${CHROMIUM:-/usr/bin/chromium}" ] || { left_out 'Chromium is not installed; CHROMIUM names its path'; return; }
     node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { left_out 'Node.js is older than 20'; return; }
-    programs && within 900 node --test-reporter=spec .ci/console/console.test.js
+    programs && within 900 node --test-reporter=spec tests/system/console/console.test.js
 }
 
 leg_fhir() {
     need nodejs npm
     npm install --silent --ignore-scripts --prefix target/fhir @medplum/core@4.5.2 @medplum/definitions@4.5.2 ajv@8.17.1 \
         || { left_out 'the FHIR validators cannot be installed'; return; }
-    programs && within 180 python3 .ci/fhir.py target/fhir
+    programs && within 180 python3 tests/system/fhir.py target/fhir
 }
 
 compat() {
@@ -133,7 +133,7 @@ leg_compat_surface() {
 leg_charts() {
     need prometheus openssl
     need_venv
-    programs && within 600 .ci/chart/run
+    programs && within 600 tests/system/chart/run
 }
 
 # delivery SCENARIO: sends notifications to rsyslog, Mailpit and Alertmanager, and validates OCSF and STIX.
@@ -142,14 +142,14 @@ delivery() {
     local PATH=$PATH:/usr/sbin:$tools/mailpit/bin
     need openssl rsyslog rsyslog-gnutls liblognorm-utils prometheus-alertmanager
     need_venv
-    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r .ci/delivery/requirements.txt; } \
+    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r tests/system/delivery/requirements.txt; } \
         || { left_out 'the OCSF, STIX and webhook validators cannot be installed'; return; }
     command -v mailpit >/dev/null \
         || micromamba create --quiet --yes --prefix "$tools/mailpit" --channel conda-forge --override-channels mailpit
     for tool in openssl rsyslogd lognormalizer prometheus-alertmanager mailpit; do
         command -v $tool >/dev/null || { left_out "$tool is not installed"; return; }
     done
-    programs && within 900 "$tools/bin/python" .ci/delivery/check.py "$1"
+    programs && within 900 "$tools/bin/python" tests/system/delivery/check.py "$1"
 }
 
 leg_receivers() {
@@ -217,11 +217,11 @@ leg_protect() {
         host busybox curl dnsmasq rpc.statd rpcbind in.tftpd vsftpd kea-dhcp4 dhcrelay snmpd; do
         command -v $tool >/dev/null || { left_out "$tool is not installed"; return; }
     done
-    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r .ci/protect/requirements.txt; } \
+    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r tests/system/protect/requirements.txt; } \
         || { left_out 'the Python checkers cannot be installed'; return; }
     # pynetdicom's commands would hide DCMTK's.
     rm -f "$tools"/bin/*sc[up]
-    programs && PATH=$tools/bin:$PATH within 1800 .ci/protect/run
+    programs && PATH=$tools/bin:$PATH within 1800 tests/system/protect/run
 }
 
 # A sensor and the CLI behind nftables and tinyproxy. The namespaces take every process with them.
@@ -232,7 +232,7 @@ leg_firewall() {
     for tool in nft tc openssl tinyproxy; do
         command -v $tool >/dev/null || { left_out "$tool is not installed"; return; }
     done
-    programs && within 900 unshare --net --pid --kill-child --mount-proc python3 .ci/firewall.py
+    programs && within 900 unshare --net --pid --kill-child --mount-proc python3 tests/system/firewall.py
 }
 
 leg_docs() {
@@ -286,7 +286,7 @@ leg_bench() {
         shift 2
         within 400 "$WARDMESH_BIN/$name" "$@" --json >"$scratch/bench.out" || { cat "$scratch/bench.out"; return 1; }
         grep -v '^{' "$scratch/bench.out"
-        python3 .ci/bench.py "$name" "$fields" "$scratch/bench.out"
+        python3 tests/system/bench.py "$name" "$fields" "$scratch/bench.out"
     }
     # At the default --rate, three unoptimised nodes fill two cores with ingest alone, and the console's pages starve.
     short apply events_per_s --devices 2000 \
@@ -308,7 +308,7 @@ leg_bench() {
 }
 
 # Event history in ClickHouse servers and in chdb, archive backups, and Parquet in DuckDB.
-# HISTORY_OPTIONS holds further options of .ci/history/check.py.
+# HISTORY_OPTIONS holds further options of tests/system/history/check.py.
 leg_history() {
     local tools=$PWD/target/history-tools PATH=$PATH:/usr/sbin options
     read -ra options <<<"${HISTORY_OPTIONS:-}"
@@ -316,9 +316,9 @@ leg_history() {
     need_venv
     { command -v clickhouse-server && ls /usr/share/java/zookeeper.jar /usr/lib/*/faketime; } >/dev/null \
         || { left_out 'ClickHouse, ZooKeeper or libfaketime is not installed'; return; }
-    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r .ci/history/requirements.txt; } \
+    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r tests/system/history/requirements.txt; } \
         || { left_out 'chdb and DuckDB cannot be installed'; return; }
-    programs && PYTHONPATH=$PWD/.ci/upgrade within 1800 "$tools/bin/python" .ci/history/check.py --bin "$WARDMESH_BIN" "${options[@]}"
+    programs && PYTHONPATH=$PWD/tests/system/upgrade within 1800 "$tools/bin/python" tests/system/history/check.py --bin "$WARDMESH_BIN" "${options[@]}"
 }
 
 # The connector against a real NetBox. Its first run migrates a database for about six minutes.
@@ -330,7 +330,7 @@ leg_netbox() {
         micromamba create --quiet --yes --prefix "$tools" --channel conda-forge --override-channels python=3.12 pip redis-server postgresql \
             && "$tools/bin/pip" install --quiet netbox==4.7.3 'psycopg[binary,pool]'
     } || { left_out 'NetBox cannot be installed: it needs micromamba'; return; }
-    programs && PYTHONPATH=$PWD/.ci/upgrade within 2400 unshare --net --pid --kill-child --mount-proc python3 .ci/netbox_sync.py "$tools" "$WARDMESH_BIN"
+    programs && PYTHONPATH=$PWD/tests/system/upgrade within 2400 unshare --net --pid --kill-child --mount-proc python3 tests/system/netbox_sync.py "$tools" "$WARDMESH_BIN"
 }
 
 release_programs() {
@@ -338,18 +338,18 @@ release_programs() {
 }
 
 leg_import_limits() {
-    release_programs && PYTHONPATH=$PWD/.ci/upgrade within 900 python3 .ci/import_limits.py "$WARDMESH_BIN/../release"
+    release_programs && PYTHONPATH=$PWD/tests/system/upgrade within 900 python3 tests/system/import_limits.py "$WARDMESH_BIN/../release"
 }
 
 leg_soak() {
     unshare --net --pid --fork true || { left_out 'namespaces need root'; return; }
     need iproute2 procps tcpreplay
     release_programs || return
-    PYTHONPATH=$PWD/.ci/upgrade within 4800 unshare --net --pid --kill-child --mount-proc python3 .ci/soak/check.py "$WARDMESH_BIN/../release"
+    PYTHONPATH=$PWD/tests/system/upgrade within 4800 unshare --net --pid --kill-child --mount-proc python3 tests/system/soak/check.py "$WARDMESH_BIN/../release"
 }
 
 leg_upgrade() {
-    programs && within 5400 .ci/upgrade/run
+    programs && within 5400 tests/system/upgrade/run
 }
 
 # The harness detects each injected fault, and a normal build contains none.
@@ -384,12 +384,12 @@ leg_packages() {
     local flags=()
     [ "$install" = no ] || flags=(--install)
     need systemd iproute2
-    build_packages && CARGO_TARGET_DIR=$PWD/target/packages within 3600 .ci/packages "$scratch/packages" "${flags[@]}"
+    build_packages && CARGO_TARGET_DIR=$PWD/target/packages within 3600 tests/system/packages "$scratch/packages" "${flags[@]}"
 }
 
 leg_kubernetes() {
     need containerd runc podman busybox-static iptables iproute2 openssl prometheus
-    build_packages && within 1800 .ci/kubernetes/run "$scratch/packages"
+    build_packages && within 1800 tests/system/kubernetes/run "$scratch/packages"
 }
 
 # The legs before this one left the working tree as it was.

@@ -1,4 +1,4 @@
-# The comments here are the table of values in README.md: `.ci/chart/run --write` copies them.
+# The comments here are the table of values in README.md: `tests/system/chart/run --write` copies them.
 
 # Base name of all objects, at most 32 characters; defaults to the release name
 fullnameOverride: ""

@@ -1,4 +1,4 @@
-//! Properties of the exports over random policies. `.ci/protect` tests them with the real programs.
+//! Properties of the exports over random policies. `tests/system/protect` tests them with the real programs.
 
 use std::net::IpAddr;
 

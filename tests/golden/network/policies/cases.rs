@@ -1,6 +1,6 @@
 //! Rules that are learned from 21 days of generated traffic, against a later connection that differs from all of it.
 //!
-//! Each later capture also has connections with a stranger. `.ci/protect` sends the same through nftables and Suricata.
+//! Each later capture also has connections with a stranger. `tests/system/protect` sends the same through nftables and Suricata.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Escaping and size limits. `.ci/delivery` checks the formats with outside validators.
+//! Escaping and size limits. `tests/system/delivery` checks the formats with outside validators.
 
 use std::collections::BTreeSet;
 
