@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   maxUnavailable: 1
   # A node that does not get ready holds up no drain.
@@ -30,10 +30,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
   annotations:
     # Backups outlive what they are of.
     helm.sh/resource-policy: keep
@@ -53,10 +53,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   # Retries for about an hour, until the cluster is initialised.
   backoffLimit: 16
@@ -139,10 +139,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   schedule: "17 2 * * 1"
   concurrencyPolicy: Forbid
@@ -236,10 +236,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   schedule: "47 3 1 * *"
   concurrencyPolicy: Forbid
@@ -336,10 +336,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   # With its growing pauses an hour, in which volumes and Secrets may still come.
   backoffLimit: 16
@@ -457,10 +457,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 data:
   aggregator.toml: |
     [delivery]
@@ -519,10 +519,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   schedule: "23 15 * * *"
   concurrencyPolicy: Forbid
@@ -634,10 +634,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -661,10 +661,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
     release: prometheus
 spec:
   selector:
@@ -685,10 +685,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
     release: prometheus
 spec:
   groups:
@@ -960,10 +960,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -1032,10 +1032,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -1064,10 +1064,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -1160,10 +1160,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -1186,10 +1186,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   type: ClusterIP
   selector:
@@ -1210,10 +1210,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   type: ClusterIP
   selector:
@@ -1232,10 +1232,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.3.0
+    helm.sh/chart: wardmesh-aggregator-0.4.0
 spec:
   replicas: 3
   serviceName: wardmesh-nodes
