@@ -5,7 +5,7 @@ use std::ops::Deref;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::cmms::{Join, Joins, List, Lists, Locator};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::{State, Stored};
 
 use super::import::chunks;
@@ -34,12 +34,7 @@ pub fn actions<S: Deref<Target = State>>(state: impl Fn() -> S) -> Vec<Action> {
                     base: list.revision,
                     entries,
                 });
-                Action::Decide(Decision {
-                    tenant: tenant.clone(),
-                    by: String::new(),
-                    reason: String::new(),
-                    intent,
-                })
+                intent.into_action(tenant.clone())
             }));
         }
     }

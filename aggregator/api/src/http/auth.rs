@@ -14,9 +14,8 @@ use axum::response::{IntoResponse, Response};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::credentials::{CREDENTIALS_MAX, Credential};
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 
 use super::permits::{self, Permit};
 use super::problem::{Problem, kinds};
@@ -186,11 +185,10 @@ impl Api {
         if is_known || !self.known.is_due(id) {
             return;
         }
-        let (tenant, by, reason) = (credential.tenant.clone(), String::new(), String::new());
-        let decision = Decision { tenant, by, reason, intent: Intent::Use(id) };
+        let action = Intent::Use(id).into_action(credential.tenant.clone());
         let backend = std::sync::Arc::clone(&self.backend);
         tokio::spawn(async move {
-            if let Err(cause) = backend.propose(Action::Decide(decision)).await {
+            if let Err(cause) = backend.propose(action).await {
                 tracing::debug!(%cause, "the use of a token is not remembered yet");
             }
         });

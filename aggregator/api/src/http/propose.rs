@@ -53,9 +53,7 @@ impl Api {
         tenant: &TenantId,
         intent: Intent,
     ) -> Result<(), Problem> {
-        let decision =
-            Decision { tenant: tenant.clone(), by: String::new(), reason: String::new(), intent };
-        let (_, index) = self.record(Action::Decide(decision)).await?;
+        let (_, index) = self.record(intent.into_action(tenant.clone())).await?;
         self.applied_here(index, WAIT_DEFAULT).await
     }
 
@@ -73,9 +71,7 @@ impl Api {
 
     /// Fails if an intent would need a cluster upgrade.
     pub(crate) fn check_version(&self, asked: &Asked, intent: Intent) -> Result<(), Problem> {
-        let (tenant, (by, reason)) = (asked.principal.tenant.clone(), Default::default());
-        let action = Action::Decide(Decision { tenant, by, reason, intent });
-        self.backend.state().needs_upgrade(&action).map(refused).map_or(Ok(()), Err)
+        self.view(asked).needs_upgrade(intent).map(refused).map_or(Ok(()), Err)
     }
 
     pub(crate) fn failed(&self, error: &ProposeError) -> Problem {

@@ -9,9 +9,8 @@ use std::sync::Arc;
 use wardmesh_analysis::risk::{Assessor, tally};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::risk_history::{Measurement, RiskTally};
 use wardmesh_domain::state::site_rates::SiteCounts;
 use wardmesh_domain::state::sites::Site;
@@ -42,14 +41,11 @@ fn due(state: &State) -> BTreeSet<TenantId> {
         .map(|site| site.tenant.clone())
         .filter(|tenant| state.risk_recorded_at(tenant).map(hour) != Some(hour(state.at())))
         .filter(|tenant| {
-            state.needs_upgrade(&action(tenant.clone(), Intent::RecordRisk(Vec::new()))).is_none()
+            state
+                .needs_upgrade(&Intent::RecordRisk(Vec::new()).into_action(tenant.clone()))
+                .is_none()
         })
         .collect()
-}
-
-fn action(tenant: TenantId, intent: Intent) -> Action {
-    let (by, reason) = Default::default();
-    Action::Decide(Decision { tenant, by, reason, intent })
 }
 
 async fn record(api: Api, tenant: TenantId) -> Result<(), Problem> {
@@ -65,7 +61,7 @@ async fn record(api: Api, tenant: TenantId) -> Result<(), Problem> {
     let reader = api.clone();
     let (measurement, rates) = aside(move || measure(&reader, &everywhere, &assessors)).await?;
     for intent in [Intent::RecordRates(rates), Intent::RecordRisk(measurement)] {
-        let action = action(tenant.clone(), intent);
+        let action = intent.into_action(tenant.clone());
         if api.backend.state().needs_upgrade(&action).is_none() {
             api.backend.propose(action).await.map_err(|cause| api.failed(&cause))?;
         }

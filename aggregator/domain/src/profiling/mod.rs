@@ -17,7 +17,7 @@ use crate::state::State;
 use crate::state::command::{Action, Command};
 use crate::state::devices::Device;
 use crate::state::effects::Effects;
-use crate::state::intents::{Decision, Intent};
+use crate::state::intents::Intent;
 use crate::state::packs::StoredPack;
 use crate::state::verdicts::Verdicts;
 
@@ -174,12 +174,7 @@ impl Work {
             let mut verdicts = verdicts.peekable();
             verdicts.peek()?;
             let intent = Intent::Classify(Verdicts::pack(verdicts));
-            Some(Action::Decide(Decision {
-                tenant,
-                by: String::new(),
-                reason: String::new(),
-                intent,
-            }))
+            Some(intent.into_action(tenant))
         });
         actions.collect()
     }

@@ -170,8 +170,7 @@ fn labels_apply_and_end_without_the_classifier() {
         let (device, values) = (fleet.device(STATION).id, vec![(Field::Class, label.to_owned())]);
         let intent =
             Intent::Label(Label { device, expected: vec![], speaker: Speaker::People, values });
-        let (by, reason) = Default::default();
-        fleet.apply_alone(Action::Decide(Decision { tenant: tenant(), by, reason, intent }));
+        fleet.apply_alone(intent.into_action(tenant()));
         assert_eq!(class(&fleet), Some(shown));
         fleet.apply_alone(recheck(&fleet).remove(0));
         assert_eq!(fleet.device(STATION).category(), Some(category));

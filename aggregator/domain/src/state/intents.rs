@@ -271,6 +271,13 @@ const NOTE: Handler<Note> = Handler {
 };
 
 impl Intent {
+    /// The action by which the cluster itself commits this intent, without an author.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn into_action(self, tenant: TenantId) -> Action {
+        Action::Decide(Decision { tenant, by: String::new(), reason: String::new(), intent: self })
+    }
+
     /// The devices that it names.
     #[must_use]
     pub fn devices(&self) -> Vec<DeviceId> {
@@ -285,8 +292,7 @@ impl alerts::Alerts {
     /// The unaudited action that commits these alerts.
     #[must_use]
     pub fn into_action(self, tenant: TenantId) -> Action {
-        let (by, reason) = (String::new(), String::new());
-        Action::Decide(Decision { tenant, by, reason, intent: Intent::Alerts(self) })
+        Intent::Alerts(self).into_action(tenant)
     }
 }
 

@@ -24,7 +24,7 @@ use wardmesh_domain::state::segmentation::{Revision, Rollout};
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_store::rollups::{Query, Rollups};
 
-use super::{LeaderTask, Node, decision};
+use super::{LeaderTask, Node};
 
 /// The shortest pause between rounds.
 const PERIOD: Duration = Duration::from_secs(2);
@@ -130,7 +130,7 @@ impl PolicyMonitor {
                     .into_iter()
                     .map(|alert| Intent::Alerts(Alerts { raise: vec![alert], clear: Vec::new() }));
                 let intents = alerts.chain(report.drifts.into_iter().map(Intent::ReportDrift));
-                actions.extend(intents.map(|intent| decision(tenant.clone(), intent)));
+                actions.extend(intents.map(|intent| intent.into_action(tenant.clone())));
             }
         }
         Ok(actions)

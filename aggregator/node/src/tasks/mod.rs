@@ -31,10 +31,7 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 use wardmesh_api::backend::Backend;
-use wardmesh_common::id::TenantId;
 use wardmesh_connectors::sinks::Environment;
-use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_raft::consensus::Consensus;
 
 pub use leader::{LeaderTask, LeaderTasks, while_leading};
@@ -85,9 +82,4 @@ impl Leader {
             tasks.spawn(ship_history::Maintain::new(shipper.clone()));
         }
     }
-}
-
-/// An intent that the cluster proposes by itself, without an author.
-fn decision(tenant: TenantId, intent: Intent) -> Action {
-    Action::Decide(Decision { tenant, by: String::new(), reason: String::new(), intent })
 }

@@ -20,7 +20,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sinks::{Checkpoint, Progress, Sink};
 use wardmesh_raft::consensus::Consistency;
 
-use super::{LeaderTask, Node, decision};
+use super::{LeaderTask, Node};
 
 /// The time between checkpoints.
 const PERIOD: Duration = Duration::from_millis(200);
@@ -213,7 +213,7 @@ impl Feed {
 
     /// Each round derives its commands from the state, so a failed one needs no retry here.
     async fn commit(&self, tenant: TenantId, intent: Intent) {
-        if let Err(cause) = self.node.consensus.propose(decision(tenant, intent)).await {
+        if let Err(cause) = self.node.consensus.propose(intent.into_action(tenant)).await {
             tracing::debug!(%cause, "the state of delivery was not committed");
         }
     }

@@ -21,7 +21,7 @@ use wardmesh_domain::state::shipped::Span;
 use wardmesh_raft::consensus::{Consensus, Consistency};
 use wardmesh_store::StoreError;
 
-use super::{LeaderTask, decision};
+use super::LeaderTask;
 use crate::replica::Replica;
 
 mod verify;
@@ -263,7 +263,7 @@ impl Shipper {
     }
 
     async fn commit(&self, intent: Intent) -> Result<()> {
-        self.consensus.propose(decision(TenantId::default_tenant(), intent)).await?;
+        self.consensus.propose(intent.into_action(TenantId::default_tenant())).await?;
         Ok(())
     }
 

@@ -5,9 +5,8 @@ use std::time::Duration;
 use wardmesh_analysis::segmentation::groups::review_tokens;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::Intent;
 
-use super::{LeaderTask, Node, decision};
+use super::{LeaderTask, Node};
 
 const PERIOD: Duration = Duration::from_secs(10);
 
@@ -15,10 +14,7 @@ pub(super) struct WatchGroups(pub(super) Node);
 
 /// The commands that raise and resolve those findings.
 pub(crate) fn review(state: &State) -> Vec<Action> {
-    review_tokens(state)
-        .into_iter()
-        .map(|(tenant, alerts)| decision(tenant, Intent::Alerts(alerts)))
-        .collect()
+    review_tokens(state).into_iter().map(|(tenant, alerts)| alerts.into_action(tenant)).collect()
 }
 
 impl LeaderTask for WatchGroups {

@@ -14,7 +14,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventQuery, StoreError, StoredEvent};
 
-use super::{LeaderTask, Node, decision};
+use super::{LeaderTask, Node};
 
 /// The pause between rounds without a backlog, and the longest that a round reads for one tenant.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -61,7 +61,7 @@ impl WatchIndicators {
         let watcher = Watcher(self.node.clone());
         let (round, scans) = spawn_blocking(move || watcher.round(scans)).await??;
         for (tenant, report) in round.reports {
-            let action = decision(tenant, Intent::ReportSearch(report));
+            let action = Intent::ReportSearch(report).into_action(tenant);
             let (receipt, _) = self.node.consensus.propose(action).await?;
             if receipt != Receipt::Accepted {
                 // Another leader has moved the cursor.

@@ -33,8 +33,7 @@ impl View<'_> {
 
     /// The refusal of an intent that the cluster's apply version lacks.
     pub(crate) fn needs_upgrade(&self, intent: Intent) -> Option<Receipt> {
-        let (tenant, by, reason) = (self.tenant().clone(), String::new(), String::new());
-        self.state.needs_upgrade(&Action::Decide(Decision { tenant, by, reason, intent }))
+        self.state.needs_upgrade(&intent.into_action(self.tenant().clone()))
     }
 
     fn reaches(&self, decision: &Decision) -> bool {

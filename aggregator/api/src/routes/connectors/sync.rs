@@ -13,10 +13,9 @@ use wardmesh_connectors::inventories::netbox::NetBox;
 use wardmesh_connectors::inventories::plan::{Observed, Plan, merged};
 use wardmesh_connectors::inventories::{Client, Download};
 use wardmesh_domain::classify::{Category, Knowledge};
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::connectors::{Connector, Source, Synced};
 use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::networks::{Network, NetworkChange};
 
 use crate::Api;
@@ -381,9 +380,7 @@ pub async fn run(backend: Arc<dyn Backend>, connector: Connector) {
     let result = outcome.ok().and_then(|()| serde_json::to_string(&result.summarised()).ok());
     let intent =
         Intent::EndSync(Synced { name, request: connector.request, result, failure, networks });
-    let decision =
-        Decision { tenant: connector.tenant, by: String::new(), reason: String::new(), intent };
-    if let Err(cause) = api.record(Action::Decide(decision)).await {
+    if let Err(cause) = api.record(intent.into_action(connector.tenant)).await {
         tracing::warn!(?cause, "the outcome of a sync was not recorded, so it is repeated");
         tokio::time::sleep(std::time::Duration::from_secs(10)).await;
     }
