@@ -18,6 +18,22 @@ pub fn label(keyword: &str) -> String {
     sentence(&words.collect::<Vec<_>>().join(" ").replace("x ray", "X-ray"))
 }
 
+/// A number with a noun whose plural adds an `s`: `1 host`, `3 hosts`.
+#[doc(hidden)]
+pub fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// A size in binary units: `1.5 MiB`.
+#[doc(hidden)]
+pub fn bytes(count: u64) -> String {
+    let units = [(40, "TiB"), (30, "GiB"), (20, "MiB"), (10, "KiB")];
+    match units.into_iter().find(|(bits, _)| count >> bits > 0) {
+        Some((bits, unit)) => format!("{:.1} {unit}", count as f64 / 2_f64.powi(bits)),
+        None => format!("{count} B"),
+    }
+}
+
 /// The text with a capital first letter.
 pub fn sentence(text: &str) -> String {
     let mut letters = text.chars();

@@ -10,6 +10,7 @@ use wardmesh_aggregator::state::State;
 use wardmesh_aggregator::state::sensors::Sensor;
 use wardmesh_common::clock;
 use wardmesh_common::id::TenantId;
+use wardmesh_common::wording::counted;
 use wardmesh_console::ReportScope;
 use wardmesh_sensor::reader::random_key;
 
@@ -80,7 +81,7 @@ pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let learned = baseline::learn(&earlier, &inputs, &mut cluster)?;
     let totals = ingest::run(&inputs, &mut cluster)?;
     if totals.skipped > 0 {
-        note(&format!("note: skipped {} in folders", count(totals.skipped, "non-capture file")));
+        note(&format!("note: skipped {} in folders", counted(totals.skipped, "non-capture file")));
     }
     if totals.captures == 0 {
         return Err(anyhow::anyhow!("no readable pcap or pcapng capture was found").into());
@@ -94,8 +95,8 @@ pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     }
     note(&format!(
         "Read {} from {}.",
-        count(totals.packets, "packet"),
-        count(totals.captures, "capture")
+        counted(totals.packets, "packet"),
+        counted(totals.captures, "capture")
     ));
     warn_of_gaps(&cluster.state());
 
@@ -120,7 +121,7 @@ pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         0 => Ok(()),
         failed => Err(Failure::Partial(format!(
             "the results are incomplete: {} could not be read",
-            count(failed, "file")
+            counted(failed, "file")
         ))),
     }
 }
@@ -145,8 +146,4 @@ fn warn_of_gaps(state: &State) {
     for (number, what) in gaps.into_iter().filter(|(number, _)| *number > 0) {
         note(&format!("warning: {what}: {number}"));
     }
-}
-
-fn count(number: u64, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use wardmesh_common::wording::counted;
 use wardmesh_domain::state::alerts::{Alert, Endpoint};
 use wardmesh_domain::state::findings::Severity;
 
@@ -9,7 +10,7 @@ use super::acts::Topic;
 use super::baseline::Among;
 use super::history::Use;
 use super::hosts::Host;
-use super::rules::{Case, Report, counted, some, span};
+use super::rules::{Case, Report, some, span};
 
 pub(super) const RULE: &str = "remote-administration";
 

@@ -52,11 +52,6 @@ pub(super) fn span(time: Duration) -> String {
     }
 }
 
-/// `1 host` or `2 hosts`.
-pub(super) fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
 /// The first few items, and the number of the others.
 pub(super) fn some(items: impl IntoIterator<Item = impl ToString>) -> String {
     let all: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
 
 use wardmesh_common::net::Transport;
+use wardmesh_common::wording::counted;
 use wardmesh_domain::state::alerts::Alert;
 use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::learning::ADMINISTRATION_PORTS;
@@ -12,7 +13,7 @@ use wardmesh_store::rollups::{DAY, Reply, Row, floor};
 
 use super::history::Target;
 use super::hosts::{Host, hash};
-use super::rules::{Case, Report, counted, span};
+use super::rules::{Case, Report, span};
 
 /// Addresses without a device; or new targets that do not answer; or new targets of a host that polls nobody.
 const UNUSED_MIN: usize = 40;

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use wardmesh_analysis::summary::display_name;
+use wardmesh_common::wording::counted;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::findings::Status;
 use wardmesh_domain::state::intents::Intent;
@@ -46,13 +47,9 @@ struct ChangeView {
     kept: u32,
 }
 
-fn plural(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
 fn summary(view: &View<'_>, change: &Undoable) -> String {
     if let Some(first) = change.findings.first() {
-        let findings = plural(change.findings.len(), "finding");
+        let findings = counted(change.findings.len() as u64, "finding");
         let moved = change.findings.iter().find(|one| one.before.0 != one.after.0);
         return match moved.map(|one| one.after.0) {
             Some(Status::Resolved) => format!("Resolved {findings}"),
@@ -80,8 +77,8 @@ fn summary(view: &View<'_>, change: &Undoable) -> String {
         .map(|own| own[0].device)
         .collect();
     let only = devices.first().filter(|_| devices.len() == 1).and_then(|id| view.device(*id));
-    let subject =
-        only.map_or_else(|| plural(devices.len(), "device"), |device| display_name(&device));
+    let subject = only
+        .map_or_else(|| counted(devices.len() as u64, "device"), |device| display_name(&device));
     format!("Labelled {subject}: {}", values.collect::<Vec<_>>().join(", "))
 }
 

@@ -2,6 +2,7 @@
 
 use maud::Render;
 use wardmesh_common::time::Timestamp;
+pub(crate) use wardmesh_common::wording::bytes;
 pub(crate) use wardmesh_common::wording::{label, sentence};
 
 use crate::prelude::*;
@@ -23,14 +24,6 @@ pub(crate) fn plural(count: u64, noun: &str) -> String {
             format!("{} {noun}es", number(count))
         }
         None => format!("{} {noun}s", number(count)),
-    }
-}
-
-pub(crate) fn bytes(count: u64) -> String {
-    let units = [(40, "TiB"), (30, "GiB"), (20, "MiB"), (10, "KiB")];
-    match units.into_iter().find(|(bits, _)| count >> bits > 0) {
-        Some((bits, unit)) => format!("{:.1} {unit}", count as f64 / 2_f64.powi(bits)),
-        None => format!("{count} B"),
     }
 }
 
