@@ -3,7 +3,7 @@
 //! Its port is part of its grammar: by the bytes alone it is DNS. An answer names its sender. A query
 //! names another host, but for one of any type: with that a host makes sure that its own name is free.
 
-use super::dns::message::{Cursor, Fault, Header, VALUES_MAX};
+use super::dns::message::{Cursor, Fault, Header, VALUES_MAX, probe_on_port};
 use super::{Carrier, Dissector, Observation, Observations, Payload, Probe, Progress};
 
 #[cfg(test)]
@@ -30,12 +30,7 @@ impl Dissector for Llmnr {
     }
 
     fn probe(&self, payload: &Payload<'_>) -> Probe {
-        let ports = [payload.source.port, payload.destination.port];
-        let length = payload.bytes.len();
-        let known = payload.carrier == Carrier::Udp
-            && ports.contains(&Some(PORT))
-            && Header::read(payload.bytes).is_some_and(|header| header.is_plausible(length));
-        if known { Probe::Yes } else { Probe::No }
+        probe_on_port(payload, PORT)
     }
 
     fn dissect(&self, payload: &Payload<'_>, found: &mut Observations) -> Progress {

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use wardmesh_common::net::ip_text;
 
 use super::dns::answers::address;
-use super::dns::message::{Cursor, Fault, Header, Record, VALUES_MAX};
+use super::dns::message::{Cursor, Fault, Header, Record, VALUES_MAX, probe_on_port};
 use super::dns::name::Name;
 use super::reader::{Reader, text};
 use super::{Carrier, Dissector, Observation, Observations, Payload, Probe, Progress};
@@ -73,12 +73,7 @@ impl Dissector for Mdns {
     }
 
     fn probe(&self, payload: &Payload<'_>) -> Probe {
-        let ports = [payload.source.port, payload.destination.port];
-        let length = payload.bytes.len();
-        let known = payload.carrier == Carrier::Udp
-            && ports.contains(&Some(PORT))
-            && Header::read(payload.bytes).is_some_and(|header| header.is_plausible(length));
-        if known { Probe::Yes } else { Probe::No }
+        probe_on_port(payload, PORT)
     }
 
     fn dissect(&self, payload: &Payload<'_>, found: &mut Observations) -> Progress {

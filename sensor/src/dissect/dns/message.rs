@@ -3,12 +3,20 @@
 //! It reads what is there in order; what a question or a record means is its callers' matter.
 
 use super::name::Name;
-use crate::dissect::Progress;
 use crate::dissect::reader::Reader;
+use crate::dissect::{Carrier, Payload, Probe, Progress};
 
 /// Values of one key that one message may yield: more than any device announces; pointers let a
 /// hostile message of 64 KiB name megabytes.
 pub(in crate::dissect) const VALUES_MAX: usize = 64;
+
+/// Recognises a protocol that only its UDP port tells from DNS.
+pub(in crate::dissect) fn probe_on_port(payload: &Payload<'_>, port: u16) -> Probe {
+    let is_known = payload.carrier == Carrier::Udp
+        && [payload.source.port, payload.destination.port].contains(&Some(port))
+        && Header::read(payload.bytes).is_some_and(|one| one.is_plausible(payload.bytes.len()));
+    if is_known { Probe::Yes } else { Probe::No }
+}
 
 /// Where a message breaks, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
