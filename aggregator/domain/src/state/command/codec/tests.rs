@@ -37,6 +37,8 @@ use crate::state::verdicts::{Outcome, Value, Verdicts};
 use crate::state::weights::Factor;
 use crate::state::{announced, sinks};
 
+mod version_3;
+
 fn samples() -> Vec<Action> {
     let sensor = SensorId([7; 16]);
     let frame = |bytes: &'static [u8]| Submission {
@@ -436,18 +438,42 @@ fn training() -> [Intent; 4] {
     ]
 }
 
+/// The commands of each apply version after the first.
+fn later_versions() -> [(u16, Vec<Action>); 2] {
+    let version_3 = version_3::intents().into_iter().map(decide).collect();
+    [(2, version_2()), (3, version_3)]
+}
+
+fn of_every_version() -> impl Iterator<Item = Action> {
+    all().into_iter().chain(later_versions().into_iter().flat_map(|(_, actions)| actions))
+}
+
 #[test]
-fn version_2_commands_match_their_fixture() {
+fn commands_match_the_fixture_of_their_version() {
     let encode = |action| Command::new(Timestamp::from_nanos(77), action).encode().unwrap();
-    let encoded: Vec<_> = version_2().into_iter().map(encode).collect();
-    let samples: Vec<_> = encoded.iter().map(|bytes| ("command", bytes.as_ref())).collect();
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/command-v2.hex");
-    wardmesh_common::golden::check(&path, &samples);
+    for (version, actions) in later_versions() {
+        let encoded: Vec<_> = actions.into_iter().map(encode).collect();
+        let samples: Vec<_> = encoded.iter().map(|bytes| ("command", bytes.as_ref())).collect();
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden");
+        wardmesh_common::golden::check(&folder.join(format!("command-v{version}.hex")), &samples);
+    }
+}
+
+#[test]
+fn all_34_intents_of_version_3_have_a_sample() {
+    let mut tags = std::collections::BTreeSet::new();
+    for intent in version_3::intents() {
+        let mut bytes = Vec::new();
+        intent.write(&mut bytes);
+        tags.insert(bytes[0]);
+        assert_eq!(Command::new(Timestamp::EPOCH, decide(intent)).apply_version, 3);
+    }
+    assert_eq!(tags.len(), 34);
 }
 
 #[test]
 fn commands_round_trip() {
-    for action in all().into_iter().chain(version_2()) {
+    for action in of_every_version() {
         let command = Command::new(Timestamp::from_nanos(77), action);
         assert_eq!(Command::decode(command.encode().unwrap()), Ok(command));
     }
@@ -455,7 +481,7 @@ fn commands_round_trip() {
 
 #[test]
 fn refuses_every_truncation_and_any_trailing_byte() {
-    for action in all().into_iter().chain(version_2()) {
+    for action in of_every_version() {
         let bytes = Command::new(Timestamp::EPOCH, action).encode().unwrap();
         for length in 0..bytes.len() {
             assert!(Command::decode(bytes.slice(..length)).is_err(), "{length}");
