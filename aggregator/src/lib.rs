@@ -86,8 +86,6 @@ pub mod raft {
 
 /// The replicated state machine.
 pub mod state {
-    #[doc(hidden)]
-    pub use wardmesh_domain::state::notices;
     pub use wardmesh_domain::state::v1::{hunts, incidents, policies};
     pub use wardmesh_domain::state::{
         DEVICES_MAX, State, advisories, alerts, announced, audit, bindings, changes, cmms as lists,
@@ -100,6 +98,8 @@ pub mod state {
         sboms, segmentation, sensors, serial_matches as specimens, sessions, settings, sinks,
         sites, snapshot, source, suppressions, verdicts,
     };
+    #[doc(hidden)]
+    pub use wardmesh_domain::state::{documents, notices};
 
     /// The CMMS inventory.
     pub mod assets {

@@ -106,6 +106,7 @@ const DOMAIN: Layers = &[
     ("correlate", &[]),
     ("packs", &[]),
     ("state", &["correlate", "packs"]),
+    ("documents", &["state"]),
     ("classify", &["packs", "state"]),
     ("profiling", &["classify", "state"]),
 ];

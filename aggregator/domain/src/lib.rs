@@ -32,6 +32,7 @@
 pub mod classify;
 pub mod command_log;
 pub mod correlate;
+pub mod documents;
 pub mod packs;
 pub mod profiling;
 pub mod state;

@@ -173,7 +173,7 @@ declare::intents! {
         /// Sets or removes a device's category, with other labels.
         53 => Categorise(labels::CategoryLabel), since 2, labels::CATEGORISE;
     }
-    // Add new intents here.
+    // Add an intent here only if `apply` must read its data. All other data is a document.
     carried by AnswerDrill {
         /// Answers a step of a drill.
         183 => DrillAnswer(drills::DrillAnswer), since 2, drills::ANSWER;
@@ -245,6 +245,8 @@ declare::intents! {
         172 => Undo((u64, Vec<wardmesh_common::id::SiteId>)), since 3, super::undo::UNDO;
         /// Records the counts behind the sites' rates.
         173 => RecordRates(Vec<(wardmesh_common::id::SiteId, super::site_rates::SiteCounts)>), since 3, super::site_rates::RECORD;
+        /// Puts and deletes documents of any kinds.
+        200 => WriteDocuments(super::documents::Batch), since 4, super::documents::WRITE;
         /// A note that needs apply version 3.
         #[cfg(test)]
         255 => TestNote(Note), since 3, NOTE;

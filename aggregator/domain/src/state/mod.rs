@@ -30,7 +30,7 @@ pub mod receipt;
 mod resources;
 mod site_scope;
 pub mod snapshot;
-mod storage;
+pub(crate) mod storage;
 mod tables;
 #[doc(hidden)]
 pub mod testkit;
@@ -54,8 +54,8 @@ pub use inventory::{
 };
 pub use pipeline::flows;
 pub use resources::{
-    contacts, credentials, drills, packs, remote_access, risk_history, segmentation, sessions,
-    shipped, site_rates, weights,
+    contacts, credentials, documents, drills, packs, remote_access, risk_history, segmentation,
+    sessions, shipped, site_rates, weights,
 };
 pub use storage::digest;
 pub use storage::record::size_of_record;

@@ -245,4 +245,5 @@ tables! {
     saved_views: super::views::SavedView, "saved views", since 3;
     undoables: super::undo::Undoable, "changes that can be undone", since 3;
     site_rates: super::site_rates::SiteRates, "site rates", since 3;
+    documents: super::documents::Document, "documents", since 4;
 }

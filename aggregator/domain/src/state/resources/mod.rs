@@ -8,6 +8,7 @@
 pub mod connectors;
 pub mod contacts;
 pub mod credentials;
+pub mod documents;
 #[allow(missing_docs)]
 pub mod drills;
 pub mod packs;

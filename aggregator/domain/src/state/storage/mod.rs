@@ -8,7 +8,7 @@
 pub mod digest;
 pub(super) mod order;
 pub(super) mod pages;
-pub(super) mod record;
+pub(crate) mod record;
 pub(super) mod section;
 pub(super) mod table;
 pub(super) mod text;

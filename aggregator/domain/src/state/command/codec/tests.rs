@@ -438,10 +438,21 @@ fn training() -> [Intent; 4] {
     ]
 }
 
+fn version_4() -> Vec<Action> {
+    use crate::state::documents::{Batch, Change, Content};
+
+    let sites = vec!["a".parse().unwrap()];
+    let expires_at = Some(Timestamp::from_nanos(1));
+    let content = Some(Content { sites: sites.clone(), expires_at, version: 2, body: vec![3] });
+    let changes =
+        vec![Change { kind: "kind".into(), key: "key".into(), expected: Some(4), content }];
+    vec![decide(Intent::WriteDocuments(Batch { scope: Some(sites), changes }))]
+}
+
 /// The commands of each apply version after the first.
-fn later_versions() -> [(u16, Vec<Action>); 2] {
+fn later_versions() -> [(u16, Vec<Action>); 3] {
     let version_3 = version_3::intents().into_iter().map(decide).collect();
-    [(2, version_2()), (3, version_3)]
+    [(2, version_2()), (3, version_3), (4, version_4())]
 }
 
 fn of_every_version() -> impl Iterator<Item = Action> {

@@ -1,0 +1,141 @@
+//! Typed documents. A kind is declared here, outside `apply`, so a new one needs no apply version.
+//!
+//! ```text
+//! value ─► put ─► Change ─► Batch ─► Intent::WriteDocuments ─► table ─► decode ─► Typed
+//! ```
+
+use std::fmt;
+
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+
+use crate::state::documents::{Change, Content, Document};
+use crate::state::storage::record::{Record, record};
+
+mod backup;
+#[cfg(test)]
+mod tests;
+
+pub use backup::LatestBackup;
+
+/// A type of document.
+pub trait Kind: Record {
+    /// The stored name. Never reuse one.
+    const NAME: &'static str;
+
+    /// The version of the encoding. Raise it with every change of the fields.
+    const VERSION: u16;
+
+    /// Reads a body of an earlier version.
+    fn migrate(_version: u16, _body: &mut &[u8]) -> Option<Self> {
+        None
+    }
+}
+
+/// A document with its decoded value.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Typed<'a, K> {
+    /// Its key, revision, sites and expiry.
+    pub row: &'a Document,
+    /// Its value.
+    pub value: K,
+}
+
+/// A stored document that this build cannot decode.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Unreadable {
+    /// A newer build wrote it.
+    #[error("{kind} '{key}' has version {version}, which needs a newer build: update this node")]
+    Newer {
+        /// The kind's name.
+        kind: &'static str,
+        /// The document's key.
+        key: String,
+        /// The stored version.
+        version: u16,
+    },
+    /// The body does not match its version.
+    #[error("{kind} '{key}' is not a valid document of its version: write it again")]
+    Malformed {
+        /// The kind's name.
+        kind: &'static str,
+        /// The document's key.
+        key: String,
+    },
+}
+
+/// Decodes a document of kind `K`.
+///
+/// # Errors
+/// [`Unreadable`], which callers report: a list must not leave the document out.
+pub fn decode<K: Kind>(row: &Document) -> Result<Typed<'_, K>, Unreadable> {
+    let (version, mut body) = (row.content.version, row.content.body.as_slice());
+    if version > K::VERSION {
+        return Err(Unreadable::Newer { kind: K::NAME, key: row.key.clone(), version });
+    }
+    let value =
+        if version == K::VERSION { K::read(&mut body) } else { K::migrate(version, &mut body) };
+    let typed = value.filter(|_| body.is_empty()).map(|value| Typed { row, value });
+    typed.ok_or_else(|| Unreadable::Malformed { kind: K::NAME, key: row.key.clone() })
+}
+
+impl Change {
+    /// Stores a value for some sites, or for the whole tenant if there are none.
+    pub fn put<K: Kind>(key: &str, sites: Vec<SiteId>, value: &K) -> Self {
+        let mut body = Vec::new();
+        value.write(&mut body);
+        let content = Content { sites, expires_at: None, version: K::VERSION, body };
+        Self { content: Some(content), ..Self::delete::<K>(key) }
+    }
+
+    /// Deletes a document.
+    pub fn delete<K: Kind>(key: &str) -> Self {
+        Self { kind: K::NAME.to_owned(), key: key.to_owned(), expected: None, content: None }
+    }
+
+    /// Makes the change depend on the document's revision.
+    #[must_use]
+    pub fn expecting(self, revision: u64) -> Self {
+        Self { expected: Some(revision), ..self }
+    }
+
+    /// Makes the stored document expire.
+    #[must_use]
+    pub fn expiring(mut self, at: Timestamp) -> Self {
+        self.content.iter_mut().for_each(|content| content.expires_at = Some(at));
+        self
+    }
+}
+
+/// A secret field of a document. It can be neither serialised nor printed, so no response or log includes it by accident.
+///
+/// ```compile_fail
+/// fn respond(_: impl serde::Serialize) {}
+/// respond(wardmesh_domain::documents::Secret::new("password".to_owned()));
+/// ```
+#[derive(Clone, PartialEq, Eq)]
+pub struct Secret {
+    text: String,
+}
+
+record!(Secret { text });
+
+impl Secret {
+    /// Wraps a secret.
+    pub const fn new(text: String) -> Self {
+        Self { text }
+    }
+
+    /// The secret, for the client that has to present it.
+    pub fn expose(&self) -> &str {
+        &self.text
+    }
+}
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret")
+    }
+}

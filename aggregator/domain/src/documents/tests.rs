@@ -1,0 +1,190 @@
+//! The document table through its typed interface.
+
+#![allow(clippy::unwrap_used)]
+
+use std::time::Duration;
+
+use super::*;
+use crate::state::documents::{
+    ABSENT, BODY_BYTES_MAX, Batch, CHANGES_MAX, DOCUMENTS_OF_KIND_MAX, NAME_BYTES_MAX,
+};
+use crate::state::intents::Intent;
+use crate::state::receipt::Receipt;
+use crate::state::testkit::{Fleet, tenant};
+
+/// Version 1 had no `port`.
+#[derive(Debug, PartialEq)]
+struct Login {
+    password: Secret,
+    port: u16,
+}
+
+record!(Login { password, port });
+
+impl Kind for Login {
+    const NAME: &str = "login";
+    const VERSION: u16 = 2;
+
+    fn migrate(version: u16, body: &mut &[u8]) -> Option<Self> {
+        (version == 1).then_some(Self { password: Secret::read(body)?, port: 22 })
+    }
+}
+
+fn login(port: u16) -> Login {
+    Login { password: Secret::new("hunter2".to_owned()), port }
+}
+
+fn sites(names: &[&str]) -> Vec<SiteId> {
+    names.iter().map(|name| name.parse().unwrap()).collect()
+}
+
+fn put(key: &str, port: u16) -> Change {
+    Change::put(key, Vec::new(), &login(port))
+}
+
+fn raw(kind: &str, key: &str, version: u16, body: Vec<u8>) -> Change {
+    let content = Content { sites: Vec::new(), expires_at: None, version, body };
+    Change { kind: kind.into(), key: key.into(), expected: None, content: Some(content) }
+}
+
+fn write(fleet: &mut Fleet, changes: impl IntoIterator<Item = Change>) -> Receipt {
+    let changes = changes.into_iter().collect();
+    fleet.decide(Intent::WriteDocuments(Batch { scope: None, changes }))
+}
+
+fn ports(fleet: &Fleet) -> Vec<(String, u16)> {
+    let tenant = tenant();
+    let all = fleet.state.documents(&tenant, Login::NAME).map(|row| decode::<Login>(row).unwrap());
+    all.map(|one| (one.row.key.clone(), one.value.port)).collect()
+}
+
+#[test]
+fn a_batch_is_applied_whole_or_not_at_all() {
+    let mut fleet = Fleet::at(&[]);
+    let Receipt::Updated { revision } =
+        write(&mut fleet, [put("a", 1).expecting(ABSENT), put("b", 2)])
+    else {
+        unreachable!()
+    };
+    for (last, refusal) in [
+        (put("a", 3).expecting(ABSENT), Receipt::Stale { revision }),
+        (put("c", 3).expecting(revision), Receipt::Stale { revision: ABSENT }),
+        (Change::delete::<Login>("c"), Receipt::NotFound),
+        (Change::put("c", sites(&["nowhere"]), &login(3)), Receipt::NotFound),
+    ] {
+        assert_eq!(write(&mut fleet, [Change::delete::<Login>("b"), last]), refusal);
+        assert_eq!(ports(&fleet), [("a".into(), 1), ("b".into(), 2)]);
+    }
+    write(&mut fleet, [put("a", 3).expecting(revision), Change::delete::<Login>("b")]);
+    fleet.restart();
+    assert_eq!(ports(&fleet), [("a".into(), 3)]);
+    write(&mut fleet, [put("b", 4)]);
+    assert!(matches!(write(&mut fleet, [put("b", 5).expecting(revision)]), Receipt::Stale { .. }));
+}
+
+#[test]
+fn an_author_changes_only_documents_within_its_sites() {
+    let mut fleet = Fleet::at(&["north", "south"]);
+    let at = |key, names: &[&str]| Change::put(key, sites(names), &login(1));
+    write(&mut fleet, [at("all", &[]), at("both", &["north", "south"]), at("own", &["north"])]);
+    for (change, is_allowed) in [
+        (at("own", &["north"]), true),
+        (at("new", &["north"]), true),
+        (at("own", &["south"]), false),
+        (at("own", &[]), false),
+        (at("both", &["north"]), false),
+        (at("all", &["north"]).expecting(ABSENT), false),
+        (Change::delete::<Login>("both"), false),
+    ] {
+        let batch = Batch { scope: Some(sites(&["north"])), changes: vec![change.clone()] };
+        let receipt = fleet.decide(Intent::WriteDocuments(batch));
+        assert_eq!(receipt != Receipt::NotFound, is_allowed, "{change:?}: {receipt:?}");
+    }
+}
+
+#[test]
+fn an_expired_document_is_absent_and_makes_room() {
+    let mut fleet = Fleet::at(&[]);
+    let (now, keys) = (fleet.state.at(), || (0..DOCUMENTS_OF_KIND_MAX).map(|key| key.to_string()));
+    write(&mut fleet, keys().map(|key| put(&key, 1).expiring(now)));
+    assert_eq!(ports(&fleet), []);
+    let later = now.plus(Duration::from_hours(1));
+    write(&mut fleet, [put("0", 2).expecting(ABSENT), put("new", 3).expiring(later)]);
+    assert_eq!(ports(&fleet), [("0".into(), 2), ("new".into(), 3)]);
+    assert_eq!(<Document as crate::state::Stored>::all(&fleet.state).count(), 2);
+}
+
+#[test]
+fn each_limit_refuses_the_batch_and_is_named() {
+    let many = |kind: &str, count: usize, bytes: usize| -> Vec<_> {
+        (0..count).map(|key| raw(kind, &key.to_string(), 1, vec![0; bytes])).collect()
+    };
+    for (changes, named) in [
+        (Vec::new(), "1 to 1024 changes"),
+        (many("a", CHANGES_MAX + 1, 0), "1 to 1024 changes"),
+        (vec![put(&"k".repeat(NAME_BYTES_MAX + 1), 1)], "1 to 256 bytes"),
+        (vec![put("two\nlines", 1)], "one line"),
+        (vec![put("a", 1), put("a", 2)], "twice"),
+        (many("a", 1, BODY_BYTES_MAX + 1), "the limit is 1048576"),
+        (many("a", 9, 0), "8 documents of kind a"),
+        ([many("a", 8, 0), many("b", 8, 0), many("c", 1, 0)].concat(), "16 documents"),
+        (many("a", 5, BODY_BYTES_MAX), "4194304 bytes"),
+    ] {
+        let mut fleet = Fleet::at(&[]);
+        let receipt = write(&mut fleet, changes);
+        assert!(matches!(&receipt, Receipt::Refused(why) if why.contains(named)), "{receipt:?}");
+        assert_eq!(<Document as crate::state::Stored>::all(&fleet.state).count(), 0);
+    }
+}
+
+#[test]
+fn a_secret_reaches_no_audit_entry_or_debug_text() {
+    let mut fleet = Fleet::at(&[]);
+    write(&mut fleet, [put("switch", 1)]);
+    let tenant = tenant();
+    let entry = fleet.state.deeds(&tenant, None).next().unwrap();
+    assert_eq!(
+        [&entry.what, &entry.about, &entry.detail],
+        ["document", "login", "1 in all: put login/switch"]
+    );
+    let typed = decode::<Login>(fleet.state.document(&tenant, "login", "switch").unwrap()).unwrap();
+    assert_eq!(typed.value.password.expose(), "hunter2");
+    let text = format!("{typed:?}");
+    assert!(!text.contains("hunter2") && !text.contains("104, 117"), "{text}");
+}
+
+#[test]
+fn earlier_versions_are_migrated_and_later_ones_reported() {
+    let (mut fleet, old) = (Fleet::at(&[]), b"\x07\0\0\0hunter2".to_vec());
+    for (version, expected) in [
+        (1, Ok(login(22))),
+        (2, Err(Unreadable::Malformed { kind: "login", key: "a".into() })),
+        (3, Err(Unreadable::Newer { kind: "login", key: "a".into(), version: 3 })),
+    ] {
+        write(&mut fleet, [raw("login", "a", version, old.clone())]);
+        let row = fleet.state.document(&tenant(), "login", "a").unwrap();
+        assert_eq!(decode::<Login>(row).map(|one| one.value), expected);
+    }
+}
+
+#[test]
+fn documents_need_apply_version_4() {
+    let mut fleet = Fleet::of_version(3, &[]);
+    let refusal = write(&mut fleet, [put("a", 1)]);
+    assert!(matches!(&refusal, Receipt::Refused(why) if why.contains("needs apply version 4")));
+    fleet.decide(Intent::Upgrade(4));
+    assert!(matches!(write(&mut fleet, [put("a", 1)]), Receipt::Updated { .. }));
+}
+
+/// Add a sample for each new kind and version.
+#[test]
+fn kinds_keep_their_encoding() {
+    let backup = LatestBackup { at: Timestamp::from_nanos(1), bytes: 2, index: 3 };
+    let samples = [Change::put("sample", Vec::new(), &backup)].map(|change| {
+        let content = change.content.unwrap();
+        (format!("{}-v{}", change.kind, content.version), content.body)
+    });
+    let samples: Vec<_> = samples.iter().map(|(name, body)| (&**name, &**body)).collect();
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/documents.hex");
+    wardmesh_common::golden::check(&path, &samples);
+}
