@@ -12,6 +12,7 @@ mod demo_once;
 mod disk_full;
 mod divergence;
 mod doctor;
+mod documents;
 mod enrolment;
 mod every_node_answers;
 mod failed_sync;

@@ -12,6 +12,7 @@ mod decisions;
 mod delivery;
 mod detection;
 mod docs;
+mod documents;
 mod drills;
 mod errors;
 mod exposures;

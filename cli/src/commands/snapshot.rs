@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::Subcommand;
-use serde_json::json;
+use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 use wardmesh_aggregator::backup;
 use wardmesh_common::id::ClusterId;
+use wardmesh_common::wording;
 
 use crate::access::{Access, Consistency, note};
 use crate::failure::Failure;
@@ -196,6 +197,14 @@ fn download(
     })?;
     file.sync_all()?;
     Ok(file.metadata()?.len())
+}
+
+/// The time and size of the `latest_backup` in a cluster's status.
+pub(crate) fn describe_latest(backup: &Value) -> String {
+    match backup["bytes"].as_u64() {
+        Some(bytes) => format!("{}, {}", output::at(backup, "/at"), wording::bytes(bytes)),
+        None => "none recorded".to_owned(),
+    }
 }
 
 #[cfg(test)]

@@ -32,6 +32,7 @@ use crate::backend::Reading;
 use crate::http::parameters::Asked;
 
 mod changes;
+mod documents;
 mod drills;
 mod feeds;
 mod findings;

@@ -13,7 +13,9 @@ use futures::stream;
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
+use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::{Decision, Intent, Note};
 use wardmesh_store::rollups::Bundle;
 
@@ -24,6 +26,7 @@ use crate::backend::{Backup, Consistency};
 use crate::http::consistency::{RETRY, ReadParameters, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::propose::decided;
 use crate::query::exposures::aside;
 use crate::query::traffic::rebuilding;
 
@@ -38,6 +41,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 ///
 /// Returns the latest snapshot of the node serving the request. With `min_index`, builds a new one
 /// if none includes that log index. Checksums in the file detect an incomplete download.
+/// A complete one becomes `latest_backup` in the cluster status.
 #[utoipa::path(get, path = "/cluster/snapshot", tag = "cluster",
     operation_id = "save",
     params(ReadParameters),
@@ -49,8 +53,9 @@ async fn save(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
     let index = parameters.read("min_index")?.unwrap_or(0);
     let permit = api.scanner()?;
     let backup = built(&api, api.backend.backup(index)).await?;
-    tell(api, asked.principal, "the agreed state");
-    Ok(download(backup, permit))
+    tell(api.clone(), asked.principal.clone(), "the agreed state");
+    let (index, bytes) = (backup.index, backup.length);
+    Ok(download(backup, permit, move || record_backup(api, asked, index, bytes)))
 }
 
 /// Download the traffic rollups for backup
@@ -75,7 +80,7 @@ async fn save_rollups(State(api): State<Api>, asked: Asked) -> Result<Response, 
     tell(api, asked.principal, "the traffic rollups");
     let length = bundle.length();
     let file = Arc::new(move |buffer: &mut [u8], offset| bundle.read_at(buffer, offset));
-    Ok(download(Backup { index, length, file }, permit))
+    Ok(download(Backup { index, length, file }, permit, || ()))
 }
 
 /// Download a file of the event archive for backup
@@ -121,12 +126,17 @@ async fn save_archive(State(api): State<Api>, asked: Asked) -> Result<Response, 
         &format!("the archived entries {} to {}", found.first, found.through),
     );
     let file = Arc::new(move |buffer: &mut [u8], offset| file.read_at(buffer, offset));
-    Ok(download(Backup { index, length: found.bytes, file }, permit))
+    Ok(download(Backup { index, length: found.bytes, file }, permit, || ()))
 }
 
-fn download(backup: Backup, permit: OwnedSemaphorePermit) -> Response {
+/// Calls `at_end` when the last byte has been read for the client.
+fn download(
+    backup: Backup,
+    permit: OwnedSemaphorePermit,
+    at_end: impl FnOnce() + Send + 'static,
+) -> Response {
     let (index, length) = (backup.index, backup.length);
-    let mut response = Response::new(sent(backup, permit));
+    let mut response = Response::new(sent(backup, permit, at_end));
     let kind = HeaderValue::from_static("application/octet-stream");
     response.headers_mut().insert(header::CONTENT_TYPE, kind);
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(length));
@@ -147,17 +157,41 @@ fn tell(api: Api, principal: Principal, about: &str) {
     });
 }
 
-/// Reads the file as fast as it is taken.
-fn sent(backup: Backup, permit: OwnedSemaphorePermit) -> Body {
-    let begin = (Arc::new(backup), permit, 0);
-    Body::from_stream(stream::try_unfold(begin, |(backup, permit, offset)| async move {
-        if offset >= backup.length {
-            return Ok(None);
+/// Stores the time and size of a backup. The download does not wait for this, because it must work without a quorum.
+fn record_backup(api: Api, asked: Asked, index: u64, bytes: u64) {
+    tokio::spawn(async move {
+        let backup = LatestBackup { at: api.view(&asked).at(), bytes, index };
+        let change = Change::put(LatestBackup::KEY, Vec::new(), &backup);
+        let intent = asked.principal.write_documents(vec![change]);
+        let stored = api.decide(&asked, String::new(), intent).await;
+        if let Err(problem) = stored.and_then(|(receipt, _)| decided(receipt, "backup", index)) {
+            tracing::info!(cause = problem.message(), "the time of a backup was not recorded");
         }
-        let reading = Arc::clone(&backup);
-        let part = tokio::task::spawn_blocking(move || reading.part(offset)).await;
-        let part = part.map_err(io::Error::other)??;
-        let next = offset + part.len() as u64;
-        Ok::<_, io::Error>(Some((part, (backup, permit, next))))
-    }))
+    });
+}
+
+/// Reads the file as fast as the client takes it.
+fn sent(
+    backup: Backup,
+    permit: OwnedSemaphorePermit,
+    at_end: impl FnOnce() + Send + 'static,
+) -> Body {
+    let begin = (Arc::new(backup), permit, 0, Some(at_end));
+    Body::from_stream(stream::try_unfold(
+        begin,
+        |(backup, permit, offset, mut at_end)| async move {
+            if offset >= backup.length {
+                return Ok(None);
+            }
+            let reading = Arc::clone(&backup);
+            let part = tokio::task::spawn_blocking(move || reading.part(offset)).await;
+            let part = part.map_err(io::Error::other)??;
+            let next = offset + part.len() as u64;
+            // The server does not poll a body again once it has `Content-Length` bytes.
+            if let Some(at_end) = at_end.take_if(|_| next >= backup.length) {
+                at_end();
+            }
+            Ok::<_, io::Error>(Some((part, (backup, permit, next, at_end))))
+        },
+    ))
 }

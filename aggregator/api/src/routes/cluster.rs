@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use wardmesh_common::id::NodeId;
+use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::digest::{DIGESTS_MAX, Digest};
 use wardmesh_domain::state::retired_nodes::RetiredNode;
 
@@ -52,6 +53,28 @@ struct ClusterView {
     retired: Option<Vec<RetiredView>>,
     /// Digest of the replicated state.
     digest: DigestView,
+    /// The latest complete download of a snapshot; null if none is recorded, as below apply version 4.
+    /// Omitted with `digest_at`, and for callers with a site scope or of another tenant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    latest_backup: Option<Option<BackupView>>,
+}
+
+/// A downloaded snapshot.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = LatestBackup)]
+struct BackupView {
+    /// End of the download.
+    at: String,
+    /// Size of the snapshot, without rollups and archive.
+    bytes: u64,
+    /// Last log index in the snapshot.
+    index: u64,
+}
+
+impl From<LatestBackup> for BackupView {
+    fn from(LatestBackup { at, bytes, index }: LatestBackup) -> Self {
+        Self { at: time(at), bytes, index }
+    }
 }
 
 /// A node removed from the cluster.
@@ -138,6 +161,9 @@ async fn cluster(State(api): State<Api>, asked: Asked) -> Result<Response, Probl
     let digest = digest(&state, wanted)?.into();
     let applied = state.applied();
     let whole = wanted.is_none();
+    // The status must answer during an upgrade, when a newer node may have written the document.
+    let backup = state.document::<LatestBackup>(LatestBackup::KEY).ok();
+    let backup = backup.filter(|_| whole && asked.principal.runs_the_cluster());
     let view = ClusterView {
         cluster: whole.then(|| state.cluster().map(|id| id.to_string())),
         node_id,
@@ -149,6 +175,7 @@ async fn cluster(State(api): State<Api>, asked: Asked) -> Result<Response, Probl
         members: whole.then(|| members.into_iter().map(MemberView::from).collect()),
         retired: whole.then(|| state.retired_nodes().map(RetiredView::from).collect()),
         digest,
+        latest_backup: backup.map(|stored| stored.map(|one| one.value.into())),
     };
     Ok(fresh.one(applied, view))
 }

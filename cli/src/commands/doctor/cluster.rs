@@ -1,10 +1,14 @@
-//! Checks of the members' reports: leader, reachability, lag, clocks and versions.
+//! Checks of the members' reports: leader, reachability, lag, clocks, versions and the latest backup.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde_json::Value;
+use wardmesh_common::clock;
+use wardmesh_common::time::Timestamp;
 use wardmesh_sensor::doctor::{Finding, Say};
 
+use crate::commands::snapshot::describe_latest;
 use crate::output::at;
 
 /// Log entries that a member may be behind: a second's worth where much comes in.
@@ -16,6 +20,9 @@ const CLOCK_DOUBTFUL_MS: u64 = 2_000;
 /// Milliseconds by which a node's clock is called wrong by the cluster itself.
 const CLOCK_WRONG_MS: u64 = 10_000;
 
+/// A daily backup may fail once without a warning.
+const BACKUP_AGE_MAX: Duration = Duration::from_hours(50);
+
 /// Judges a cluster by what the asked node knows of it.
 pub(super) fn judge(cluster: &Value, members: &[Value], say: Say<'_>) {
     if cluster["cluster"].is_null() {
@@ -26,6 +33,9 @@ pub(super) fn judge(cluster: &Value, members: &[Value], say: Say<'_>) {
     say(leader(cluster, members));
     say(quorum(members));
     say(versions(members));
+    if let Some(latest) = cluster.get("latest_backup") {
+        say(backup(latest, clock::now()));
+    }
     for member in members {
         let name = at(member, "/name");
         if member["last_contact_ms"].is_null() {
@@ -105,6 +115,21 @@ fn versions(members: &[Value]) -> Finding {
     }
 }
 
+fn backup(latest: &Value, now: Timestamp) -> Finding {
+    let (says, fix) = (describe_latest(latest), "run 'wardmesh snapshot save FILE' every day");
+    let Ok(saved_at) = at(latest, "/at").parse() else {
+        return Finding::doubtful("backup", format!("{says} (recorded from apply version 4)"), fix);
+    };
+    let age = now.since(saved_at);
+    let finding = match age <= BACKUP_AGE_MAX {
+        true => Finding::good("backup", says),
+        false => {
+            Finding::doubtful("backup", format!("{says}, {} hours old", age.as_secs() / 3_600), fix)
+        }
+    };
+    finding.measured("age_seconds", age.as_secs())
+}
+
 fn lag(member: &Value) -> Finding {
     let lag = member["lag"].as_u64().unwrap_or_default();
     let says = format!("reachable, {lag} entries behind");
@@ -147,6 +172,25 @@ mod tests {
         let cluster = json!({"cluster": "c-1", "leader": leader, "term": 7});
         judge(&cluster, &members, &mut |finding| lines.push(finding.to_string()));
         lines.join("\n")
+    }
+
+    #[test]
+    fn a_missing_or_old_backup_is_a_warning() {
+        let now = "2026-01-05T12:00:00Z".parse().unwrap();
+        for (latest, line) in [
+            (json!(null), "! backup: none recorded"),
+            (
+                json!({"at": "2026-01-05T02:00:00.000Z", "bytes": 1536}),
+                "✓ backup: 2026-01-05T02:00:00.000Z, 1.5 KiB",
+            ),
+            (
+                json!({"at": "2026-01-02T12:00:00.000Z", "bytes": 9}),
+                "! backup: 2026-01-02T12:00:00.000Z, 9 B, 72 hours old",
+            ),
+        ] {
+            let said = backup(&latest, now).to_string();
+            assert!(said.starts_with(line), "{said}");
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::Value;
 
 use super::Tally;
-use crate::commands::{cluster, networks, sensors, sites};
+use crate::commands::{cluster, networks, sensors, sites, snapshot};
 use crate::output::{Column, Table, at};
 
 /// Kinds named in a summary; the others are summed.
@@ -32,6 +32,9 @@ pub(super) fn write(status: &Value, out: &mut dyn Write) -> io::Result<()> {
             "feeds",
             crate::feeds::warning(&status["feeds"]).as_deref().unwrap_or("current"),
         ]);
+    }
+    if let Some(backup) = status["cluster"].get("latest_backup") {
+        head.row(["backup", &snapshot::describe_latest(backup)]);
     }
     head.write(out)?;
     section(&status["members"], cluster::MEMBERS, out)?;

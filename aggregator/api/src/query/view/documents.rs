@@ -1,0 +1,39 @@
+//! Documents within the caller's scope. Routes read and change every kind through these functions.
+
+use wardmesh_domain::documents::{Kind, Typed, decode};
+use wardmesh_domain::state::documents::{Batch, Change, Document};
+use wardmesh_domain::state::intents::Intent;
+
+use super::View;
+use crate::access::principal::Principal;
+use crate::http::problem::{Problem, kinds};
+
+impl View<'_> {
+    /// One document. It is `None` also if it has a site that the caller may not see.
+    pub(crate) fn document<K: Kind>(&self, key: &str) -> Result<Option<Typed<'_, K>>, Problem> {
+        let row = self.state.document(self.tenant(), K::NAME, key);
+        row.and_then(|row| self.open_document(row)).transpose()
+    }
+
+    /// The documents of a kind, in key order.
+    #[cfg_attr(not(test), expect(dead_code, reason = "the only kind has a single document"))]
+    pub(crate) fn documents<K: Kind>(&self) -> impl Iterator<Item = Result<Typed<'_, K>, Problem>> {
+        self.state.documents(self.tenant(), K::NAME).filter_map(|row| self.open_document(row))
+    }
+
+    fn open_document<'d, K: Kind>(
+        &self,
+        row: &'d Document,
+    ) -> Option<Result<Typed<'d, K>, Problem>> {
+        let unreadable =
+            |cause| Problem::new(&kinds::UNAVAILABLE, format!("The document {cause}."));
+        self.principal.sees_all_of(&row.content.sites).then(|| decode(row).map_err(unreadable))
+    }
+}
+
+impl Principal {
+    /// The intent that changes documents within this caller's sites. `apply` refuses it for any other document.
+    pub(crate) fn write_documents(&self, changes: Vec<Change>) -> Intent {
+        Intent::WriteDocuments(Batch { scope: self.sites.clone(), changes })
+    }
+}
