@@ -64,9 +64,10 @@ impl Api {
     /// Waits until the state may be read as the request demands.
     pub(crate) async fn freshen(
         &self,
-        parameters: &Parameters<'_>,
+        asked: &Asked,
         default: Consistency,
     ) -> Result<Fresh, Problem> {
+        let parameters = &asked.parameters();
         let consistency = consistency(parameters)?.unwrap_or(default);
         let ready = self.backend.ready_to_read(consistency).await;
         let Freshness { leader, last_contact } = ready.map_err(|error| self.unready(&error))?;

@@ -1,9 +1,16 @@
 //! The description of this API (OpenAPI 3.1), made of the routes themselves.
 
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use axum::http::Method;
+use utoipa::openapi::path::{Operation, ParameterIn, PathItem};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
-use utoipa::{Modify, OpenApi};
+use utoipa::openapi::{Content, Ref, RefOr, ResponseBuilder, Schema};
+use utoipa::{Modify, OpenApi, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 
+use super::problem::ProblemBody;
 use crate::Api;
 use crate::routes::{RESOURCES, probes};
 
@@ -67,9 +74,73 @@ impl Modify for Bearer {
     }
 }
 
+/// Gives every operation the error response.
+struct DefaultError;
+
+impl Modify for DefaultError {
+    fn modify(&self, description: &mut utoipa::openapi::OpenApi) {
+        let content = Content::new(Some(Ref::from_schema_name(ProblemBody::name())));
+        let error = ResponseBuilder::new().content("application/problem+json", content).build();
+        for (_, operation) in description.paths.paths.values_mut().flat_map(operations) {
+            operation.responses.responses.insert("default".to_owned(), error.clone().into());
+        }
+    }
+}
+
+/// The operations of a path, with their methods.
+fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operation)> {
+    let all = [
+        (Method::GET, &mut item.get),
+        (Method::POST, &mut item.post),
+        (Method::PUT, &mut item.put),
+        (Method::PATCH, &mut item.patch),
+        (Method::DELETE, &mut item.delete),
+    ];
+    all.into_iter().filter_map(|(method, operation)| Some((method, operation.as_mut()?)))
+}
+
+/// The query parameters that an operation describes. A request with any other is refused.
+#[derive(Default)]
+pub(super) struct Described {
+    pub(super) names: Vec<String>,
+    /// The default of `limit`.
+    pub(super) limit: Option<usize>,
+}
+
+impl Described {
+    /// Looks an operation up by its route's pattern.
+    pub(super) fn of(method: &Method, route: &str) -> Option<&'static Self> {
+        let method = if method == Method::HEAD { &Method::GET } else { method };
+        DESCRIBED.get(route)?.iter().find(|(own, _)| own == method).map(|(_, one)| one)
+    }
+
+    fn read(operation: &Operation) -> Self {
+        let mut described = Self::default();
+        let all = operation.parameters.iter().flatten();
+        for parameter in all.filter(|one| one.parameter_in == ParameterIn::Query) {
+            if let ("limit", Some(RefOr::T(Schema::Object(schema)))) =
+                (&*parameter.name, &parameter.schema)
+            {
+                described.limit =
+                    schema.default.as_ref().and_then(|limit| Some(limit.as_u64()? as usize));
+            }
+            described.names.push(parameter.name.clone());
+        }
+        described
+    }
+}
+
+static DESCRIBED: LazyLock<HashMap<String, Vec<(Method, Described)>>> = LazyLock::new(|| {
+    let paths = described().into_openapi().paths.paths.into_iter();
+    let read = |(method, operation): (_, &mut _)| (method, Described::read(operation));
+    paths.map(|(route, mut item)| (route, operations(&mut item).map(read).collect())).collect()
+});
+
 /// All routes with their description.
 pub(super) fn described() -> OpenApiRouter<Api> {
-    let resources = RESOURCES.iter().fold(OpenApiRouter::new(), |all, routes| all.merge(routes()));
+    let mut resources =
+        RESOURCES.iter().fold(OpenApiRouter::new(), |all, routes| all.merge(routes()));
+    DefaultError.modify(resources.get_openapi_mut());
     OpenApiRouter::with_openapi(Description::openapi())
         .nest("/api/v1", resources)
         .merge(probes::routes())

@@ -3,15 +3,20 @@
 //! A cursor names the last item of its page, the filters that it belongs to and the times that they
 //! came to, so that `-24h` means the same on every page. It is opaque, and good on every node.
 
+use axum::extract::FromRequestParts;
 use axum::http::HeaderValue;
+use axum::http::request::Parts;
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use wardmesh_common::time::Timestamp;
 
+use super::consistency::Fresh;
 use super::coverage::CoverageView;
-use super::parameters::{Asked, Parameters};
+use super::parameters::Asked;
 use super::problem::{Problem, kinds};
+use crate::Api;
 use crate::access::principal::Principal;
+use crate::backend::Consistency;
 use crate::query::history::MissingPeriod;
 
 /// Items of a page where the request names no number.
@@ -91,13 +96,31 @@ pub(crate) struct PageParameters {
 /// The parameters of a list whose default page is the largest one.
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "describes what `Paging::read_full` takes")]
+#[expect(dead_code, reason = "describes what `Paging::read` takes")]
 pub(crate) struct FullPageParameters {
     /// Maximum number of items per page.
     #[param(default = 1000, minimum = 1, maximum = 1000)]
     limit: Option<u16>,
     /// The previous page's `page.next`. Filters must stay the same.
     cursor: Option<String>,
+}
+
+/// A request for a page of a list, whose consistency this node has reached.
+pub(crate) struct ListRequest {
+    pub(crate) asked: Asked,
+    pub(crate) paging: Paging,
+    pub(crate) fresh: Fresh,
+}
+
+impl FromRequestParts<Api> for ListRequest {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        let asked = Asked::from_request_parts(parts, api).await?;
+        let paging = Paging::read(&asked)?;
+        let fresh = api.freshen(&asked, Consistency::Leader).await?;
+        Ok(Self { asked, paging, fresh })
+    }
 }
 
 /// What is asked of a list.
@@ -123,20 +146,8 @@ pub(crate) struct Cursor {
 
 impl Paging {
     /// Reads `limit` and `cursor`.
-    pub(crate) fn read(asked: &Asked, parameters: &Parameters<'_>) -> Result<Self, Problem> {
-        Self::read_or(asked, parameters, LIMIT_DEFAULT)
-    }
-
-    /// Like [`Self::read`], for lists whose clients expect [`LIMIT_MAX`] items by default.
-    pub(crate) fn read_full(asked: &Asked, parameters: &Parameters<'_>) -> Result<Self, Problem> {
-        Self::read_or(asked, parameters, LIMIT_MAX)
-    }
-
-    fn read_or(
-        asked: &Asked,
-        parameters: &Parameters<'_>,
-        default: usize,
-    ) -> Result<Self, Problem> {
+    pub(crate) fn read(asked: &Asked) -> Result<Self, Problem> {
+        let (parameters, default) = (asked.parameters(), asked.limit.unwrap_or(LIMIT_DEFAULT));
         let limit = parameters.read::<u64>("limit")?.unwrap_or(default as u64);
         if !(1..=LIMIT_MAX as u64).contains(&limit) {
             let detail = format!("limit: must be from 1 to {LIMIT_MAX}, got {limit}.");

@@ -5,12 +5,13 @@ use std::hash::{BuildHasher, Hash, Hasher};
 use std::str::FromStr;
 use std::time::Duration;
 
-use axum::extract::{FromRequestParts, OriginalUri, Query};
+use axum::extract::{FromRequestParts, MatchedPath, OriginalUri, Query};
 use axum::http::request::Parts;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::text::distance;
 use wardmesh_common::time::{Timestamp, span};
 
+use super::openapi::Described;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
@@ -33,6 +34,8 @@ pub(crate) struct Asked {
     /// The query as it was written.
     pub(crate) raw: String,
     pairs: Vec<(String, String)>,
+    /// The default page size that the route describes.
+    pub(super) limit: Option<usize>,
 }
 
 impl FromRequestParts<Api> for Asked {
@@ -58,7 +61,13 @@ impl FromRequestParts<Api> for Asked {
             );
         }
         let raw = uri.query().unwrap_or_default().to_owned();
-        Ok(Self { principal, path: uri.path().to_owned(), raw, pairs })
+        let route = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
+        let described = Described::of(&parts.method, route)
+            .ok_or_else(|| Problem::new(&kinds::INTERNAL, "The route has no description."))?;
+        let path = uri.path().to_owned();
+        let asked = Self { principal, path, raw, pairs, limit: described.limit };
+        asked.known(&described.names)?;
+        Ok(asked)
     }
 }
 
@@ -72,37 +81,30 @@ impl Asked {
                 format!("the filter exceeds the limit of {PARAMETERS_MAX} parameters"),
             ));
         }
-        Ok(Self { principal: principal.clone(), path: String::new(), raw: query.to_owned(), pairs })
+        Ok(Self {
+            principal: principal.clone(),
+            path: String::new(),
+            raw: query.to_owned(),
+            pairs,
+            limit: None,
+        })
     }
 
     pub(crate) fn names(&self) -> Vec<String> {
         self.pairs.iter().map(|(name, _)| name.clone()).collect()
     }
 
-    /// The parameters of a list with filters.
-    pub(crate) fn list(&self, filters: &[&str]) -> Result<Parameters<'_>, Problem> {
-        self.known(&[filters, OF_LISTS, OF_READS].concat())
-    }
-
-    /// The parameters of a read of one thing.
-    pub(crate) fn read(&self, own: &[&str]) -> Result<Parameters<'_>, Problem> {
-        self.known(&[own, OF_READS].concat())
-    }
-
-    /// For a write: none.
-    pub(crate) fn write(&self) -> Result<Parameters<'_>, Problem> {
-        self.known(&[])
-    }
-
-    /// The parameters, for a reader that leaves unknown ones to the route.
-    pub(crate) fn unchecked(&self) -> Parameters<'_> {
+    /// The parameters. Those of a request are all in its operation's description.
+    pub(crate) fn parameters(&self) -> Parameters<'_> {
         Parameters(&self.pairs)
     }
 
     /// Where a parameter is not among these, an error that names the nearest.
-    pub(crate) fn known(&self, known: &[&str]) -> Result<Parameters<'_>, Problem> {
-        let strange = self.pairs.iter().find(|(name, _)| !known.contains(&name.as_str()));
+    pub(crate) fn known(&self, known: &[impl AsRef<str>]) -> Result<Parameters<'_>, Problem> {
+        let strange =
+            self.pairs.iter().find(|(name, _)| known.iter().all(|one| one.as_ref() != name));
         let Some((name, _)) = strange else { return Ok(Parameters(&self.pairs)) };
+        let known: &[&str] = &Vec::from_iter(known.iter().map(AsRef::as_ref));
         let name: String = name.chars().take(80).collect();
         let detail = format!("Unknown parameter '{name}'.");
         let problem = Problem::new(&kinds::UNKNOWN_PARAMETER, detail).at(&name);

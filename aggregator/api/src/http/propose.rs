@@ -129,7 +129,6 @@ pub(crate) async fn commit(
     intent: Intent,
     (thing, id): (&str, String),
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let (receipt, index) = api.decide(asked, reason(why, false)?, intent).await?;
     decided(receipt, thing, id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;

@@ -5,7 +5,7 @@ use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 use utoipa::IntoParams;
 
-use super::parameters::Asked;
+use super::page::ListRequest;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
@@ -23,18 +23,21 @@ pub(crate) struct ReuseParameters {
 /// `answer` must depend on the caller only through its tenant and sites.
 pub(crate) async fn reused<F>(
     api: Api,
-    asked: Asked,
-    answer: fn(Api, Asked) -> F,
+    request: ListRequest,
+    answer: fn(Api, ListRequest) -> F,
 ) -> Result<Response, Problem>
 where
     F: Future<Output = Result<Response, Problem>> + Send + 'static,
 {
-    let Some(max_age) = asked.unchecked().span("max_age")? else { return answer(api, asked).await };
+    let asked = &request.asked;
+    let Some(max_age) = asked.parameters().span("max_age")? else {
+        return answer(api, request).await;
+    };
     let Principal { tenant, sites, .. } = &asked.principal;
     let (key, answers) =
         (format!("{tenant} {sites:?} {}?{}", asked.path, asked.raw), api.answers.clone());
     let scan = async move {
-        let (parts, body) = answer(api, asked).await?.into_parts();
+        let (parts, body) = answer(api, request).await?.into_parts();
         let body = to_bytes(body, usize::MAX).await;
         Ok((
             parts.headers,

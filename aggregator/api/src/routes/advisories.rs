@@ -15,9 +15,9 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::coverage::CoverageView;
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 mod details;
 mod import;
@@ -131,13 +131,11 @@ impl AdvisoryRow {
     operation_id = "list_advisories",
     params(("q" = Option<String>, Query, description = "Search IDs, CVEs, titles and products."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<AdvisoryRow>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["q"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<AdvisoryRow>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let query = parameters.one("q")?.unwrap_or_default();
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let catalogue = api.catalogue(&asked.principal).await?;
     let taken = paging.take(
         catalogue.search(query),
@@ -154,14 +152,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(get, path = "/advisories/{id}", tag = "advisories",
     operation_id = "get_advisory",
     params(("id" = String, Path, description = "Advisory ID or CVE."), ReadParameters),
-    responses((status = 200, body = AdvisoryDetail),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = AdvisoryDetail)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let catalogue = &survey.catalogue;
     let selected = catalogue

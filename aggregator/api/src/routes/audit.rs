@@ -9,12 +9,10 @@ use utoipa_axum::routes;
 use wardmesh_domain::state::audit::Deed;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::given;
-use crate::http::page::{List, PageParameters, Paging, take};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters, take};
+use crate::http::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(list))
@@ -82,16 +80,14 @@ fn digits(hash: &[u8]) -> String {
         ("by" = Option<Vec<String>>, Query, description = "Filter by actor."),
         ("what" = Option<Vec<String>>, Query, description = "Filter by action, such as `denied`."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<DeedView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["about", "by", "what"])?;
+    responses((status = 200, body = List<DeedView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let [about, by, what] =
         ["about", "by", "what"].map(|name| parameters.all(name).collect::<Vec<_>>());
     let any = |wanted: &[&str], is: &str| wanted.is_empty() || wanted.contains(&is);
-    let paging = Paging::read(&asked, &parameters)?;
     let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let taken = take(
         state.deeds(before),

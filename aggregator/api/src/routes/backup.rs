@@ -25,7 +25,7 @@ use crate::access::principal::Principal;
 use crate::backend::{Backup, Consistency};
 use crate::http::consistency::{RETRY, ReadParameters, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::aside;
 use crate::query::traffic::rebuilding;
@@ -45,11 +45,10 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 #[utoipa::path(get, path = "/cluster/snapshot", tag = "cluster",
     operation_id = "save",
     params(ReadParameters),
-    responses((status = 200, body = String, content_type = "application/octet-stream"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = String, content_type = "application/octet-stream")))]
 async fn save(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&[])?;
-    api.freshen(&parameters, Consistency::Local).await?;
+    let parameters = asked.parameters();
+    api.freshen(&asked, Consistency::Local).await?;
     let index = parameters.read("min_index")?.unwrap_or(0);
     let permit = api.scanner()?;
     let backup = built(&api, api.backend.backup(index)).await?;
@@ -64,10 +63,9 @@ async fn save(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(get, path = "/cluster/rollups", tag = "cluster",
     operation_id = "save_rollups",
     params(ReadParameters),
-    responses((status = 200, body = String, content_type = "application/octet-stream"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = String, content_type = "application/octet-stream")))]
 async fn save_rollups(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    api.freshen(&asked, Consistency::Local).await?;
     if api.rollups()?.is_rebuilding() {
         return Err(rebuilding());
     }
@@ -95,16 +93,15 @@ async fn save_rollups(State(api): State<Api>, asked: Asked) -> Result<Response, 
             archives these entries if it has not yet, and answers 503 meanwhile."),
         ReadParameters),
     responses((status = 200, body = String, content_type = "application/octet-stream"),
-        (status = 204, description = "The archive has none of these entries."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        (status = 204, description = "The archive has none of these entries.")))]
 async fn save_archive(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["from", "through"])?;
+    let parameters = asked.parameters();
     let (from, through) =
         (parameters.read("from")?.unwrap_or(0), parameters.read::<u64>("through")?);
     if through.is_some_and(|through| through < from) {
         return Err(Problem::parameter("through", "must not be less than 'from'"));
     }
-    api.freshen(&parameters, Consistency::Local).await?;
+    api.freshen(&asked, Consistency::Local).await?;
     let (store, index) = (api.backend.store(), api.view(&asked).applied());
     let later = |detail: String| Problem::new(&kinds::UNAVAILABLE, detail).retry_after(RETRY);
     let found = store.and_then(|store| store.archive().file_from(from));

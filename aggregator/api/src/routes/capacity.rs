@@ -12,7 +12,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(capacity))
@@ -42,10 +42,9 @@ struct TableUsage {
 #[utoipa::path(get, path = "/capacity", tag = "cluster",
     operation_id = "get_capacity",
     params(ReadParameters),
-    responses((status = 200, body = Capacity),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Capacity)))]
 async fn capacity(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let view = |one: Usage| TableUsage {
         name: one.name,

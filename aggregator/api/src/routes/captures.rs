@@ -20,7 +20,7 @@ use crate::backend::Consistency;
 use crate::http::body::Upload;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::query::exposures::aside;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -47,10 +47,9 @@ struct CaptureImport {
 /// Ask whether this node takes captures
 #[utoipa::path(get, path = "/captures", tag = "sensors", operation_id = "get_capture_support",
     params(ReadParameters),
-    responses((status = 200, body = CaptureSupport),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = CaptureSupport)))]
 async fn support(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let support = CaptureSupport { accepted: api.backend.capture_folder().is_some() };
     Ok(fresh.one(api.view(&asked).applied(), support))
 }
@@ -73,14 +72,12 @@ fn store(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 /// The built-in sensor reads it, and then deletes it.
 #[utoipa::path(post, path = "/captures", tag = "sensors", operation_id = "import_capture",
     request_body(description = "A pcap or pcapng file of at most 50 MiB.", content((String = "application/octet-stream"))),
-    responses((status = 200, body = CaptureImport),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = CaptureImport)))]
 async fn import(
     State(api): State<Api>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Json<CaptureImport>, Problem> {
-    asked.write()?;
     let refusal = || {
         Problem::new(&kinds::REFUSED, "Only 'wardmesh serve' without --interface takes captures.")
             .hint("Run 'wardmesh sensor replay FILE' on a sensor.")

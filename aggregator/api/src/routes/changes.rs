@@ -18,10 +18,10 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging, descending};
+use crate::http::page::{List, ListRequest, PageParameters, descending};
 use crate::http::parameters::Asked;
 use crate::http::permits::permit;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::query::view::View;
 
@@ -115,11 +115,9 @@ fn find(api: &Api, asked: &Asked, id: &str) -> Result<(ChangeView, bool), Proble
 /// The latest 500 changes of labels and findings, newest first.
 #[utoipa::path(get, path = "/changes", tag = "work", operation_id = "list_changes",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<ChangeView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<ChangeView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let taken = paging.take(
         view.undoables(),
@@ -132,13 +130,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 /// Get a change
 #[utoipa::path(get, path = "/changes/{id}", tag = "work", operation_id = "get_change",
     params(("id" = String, Path, description = "Number of the change."), ReadParameters),
-    responses((status = 200, body = ChangeView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ChangeView)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (change, _) = find(&api, &asked, &id)?;
     Ok(fresh.one(api.view(&asked).applied(), change))
 }
@@ -148,13 +146,13 @@ async fn one(
 /// Restores the labels, statuses and assignees that it replaced, except those that were changed again. Notes stay.
 #[utoipa::path(post, path = "/changes/{id}/undo", tag = "work", operation_id = "undo_change",
     params(("id" = String, Path, description = "Number of the change.")),
-    responses((status = 200, body = ChangeView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ChangeView)))]
 async fn undo(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let (change, has_labels) = find(&api, &asked, &id)?;
     if let Some(permit) = permit("PATCH", "/api/v1/devices/{id}").filter(|_| has_labels) {
         permit.check(&asked.principal)?;

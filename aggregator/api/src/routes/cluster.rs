@@ -21,7 +21,7 @@ use crate::http::consistency::{RETRY, ReadParameters};
 use crate::http::format::{hex, millis, time};
 use crate::http::page::{LIMIT_MAX, List, Page};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::query::view::View;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -150,12 +150,11 @@ impl From<Member> for MemberView {
             description = "A log index, or `latest`. Selects the latest digest at or before that \
                 index, which is equal on all nodes. A node retains its latest 1,024 digests."),
         ReadParameters),
-    responses((status = 200, body = ClusterView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ClusterView)))]
 async fn cluster(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["digest_at"])?;
+    let parameters = asked.parameters();
     let wanted = parameters.one("digest_at")?;
-    let fresh = api.freshen(&parameters, Consistency::Local).await?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let ClusterStatus { node_id, leader, term, committed, members, .. } = api.backend.status();
     let state = api.view(&asked);
     let digest = digest(&state, wanted)?.into();
@@ -241,10 +240,9 @@ impl MemberStatusView {
 #[utoipa::path(get, path = "/cluster/members", tag = "cluster",
     operation_id = "members",
     params(ReadParameters),
-    responses((status = 200, body = List<MemberStatusView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<MemberStatusView>)))]
 async fn members(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let committed = api.backend.status().committed;
     let members = api.backend.members().await;
     let views = members.into_iter().map(|member| MemberStatusView::of(member, committed)).collect();
@@ -284,14 +282,12 @@ const NO_TOKEN: &str = "If an earlier init ended without showing the admin token
 #[utoipa::path(post, path = "/cluster/init", tag = "cluster",
     operation_id = "init",
     request_body = NewCluster,
-    responses((status = 201, body = ClusterFounded),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = ClusterFounded)))]
 async fn init(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewCluster>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let request = InitRequest { expect: new.expect, seeds: new.seeds };
     let founded = api.backend.initialise(request).await.map_err(|error| {
         let detail = format!("{error}.");

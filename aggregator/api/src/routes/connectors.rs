@@ -22,9 +22,9 @@ use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::{time, time_of};
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{commit, decided};
 use crate::query::exposures::aside;
 
@@ -193,12 +193,9 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<Connector, Problem> {
 #[utoipa::path(get, path = "/connectors", tag = "devices",
     operation_id = "list_connectors",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<ConnectorView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<ConnectorView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let taken = paging.take(
         view.rows::<Connector>(),
@@ -215,14 +212,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(post, path = "/connectors", tag = "devices",
     operation_id = "add_connector",
     request_body = NewConnector,
-    responses((status = 201, body = ConnectorView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = ConnectorView)))]
 async fn add(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewConnector>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let (invalid, replaces) =
         (|cause: String| Problem::new(&kinds::INVALID_BODY, cause), new.replace);
     let settings = read(&api, &asked, new).map_err(invalid)?;
@@ -248,8 +244,7 @@ async fn add(
 #[utoipa::path(delete, path = "/connectors/{name}", tag = "devices",
     operation_id = "remove_connector",
     params(("name" = String, Path, description = "Connector name.")),
-    responses((status = 204, description = "The connector is removed."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The connector is removed.")))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
@@ -274,14 +269,13 @@ async fn remove(
 #[utoipa::path(post, path = "/connectors/{name}/test", tag = "devices",
     operation_id = "test_connector",
     params(("name" = String, Path, description = "Connector name.")),
-    responses((status = 200, body = SyncResult),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SyncResult)))]
 async fn preview(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Json<SyncResult>, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let connector = find(&api, &asked, &name)?;
     api.note(&asked, "connector-test", name.clone()).await?;
     let node = api.backend.delivery().node;
@@ -301,14 +295,13 @@ async fn preview(
     operation_id = "sync_connector",
     params(("name" = String, Path, description = "Connector name."),
         ("allow_removals" = Option<bool>, Query, description = "Remove the missing entries, even if the source looks incomplete.")),
-    responses((status = 202, description = "The sync is due."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 202, description = "The sync is due.")))]
 async fn request(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let allows = asked.known(&["allow_removals"])?.read("allow_removals")?.unwrap_or(false);
+    let allows = asked.parameters().read("allow_removals")?.unwrap_or(false);
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::RequestSync((name.clone(), allows))).await?;
     decided(receipt, "connector", name)?;

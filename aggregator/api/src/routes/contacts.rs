@@ -16,7 +16,7 @@ use crate::http::body::Body;
 use crate::http::choices::{Teams, not_among};
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::query::view::View;
 
@@ -107,14 +107,13 @@ fn is_email(text: &str) -> bool {
 #[utoipa::path(get, path = "/sites/{id}/contacts", tag = "sites",
     operation_id = "get_site_contacts",
     params(("id" = String, Path, description = "Site ID."), ReadParameters),
-    responses((status = 200, body = SiteContacts),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SiteContacts)))]
 async fn get(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     let contacts = SiteContact::at_site(&view, &id)?;
     Ok(fresh.one(view.applied(), SiteContacts { site: Some(id), contacts }))
@@ -125,15 +124,13 @@ async fn get(
     operation_id = "set_site_contacts",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteContacts,
-    responses((status = 200, body = SiteContacts),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SiteContacts)))]
 async fn set(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(new): Body<SiteContacts>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let site = id.parse().map_err(|_| Problem::no_such("site", &id))?;
     if new.site.is_some_and(|named| named != id) {
         return Err(Problem::field("/site", format!("'site' must be '{id}' or omitted")));

@@ -22,10 +22,10 @@ use crate::http::body::Body;
 use crate::http::choices::{Roles, not_among};
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::{time, time_of};
-use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::page::{List, ListRequest, PageParameters, take};
 use crate::http::parameters::Asked;
 use crate::http::permits::operations;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 
 /// How long a token holds where nobody says.
@@ -62,10 +62,9 @@ struct WhoAmI {
 #[utoipa::path(get, path = "/whoami", tag = "access",
     operation_id = "whoami",
     params(ReadParameters),
-    responses((status = 200, body = WhoAmI),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = WhoAmI)))]
 async fn whoami(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let who = &asked.principal;
     let body = WhoAmI {
         name: who.name.clone(),
@@ -133,13 +132,10 @@ impl CredentialView {
 #[utoipa::path(get, path = "/credentials", tag = "access",
     operation_id = "list_credentials",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<CredentialView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<CredentialView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let taken = take(
         state.credentials().filter(|one| after.is_none_or(|after| one.grant.id() > after)),
@@ -189,14 +185,12 @@ struct CredentialCreated {
 #[utoipa::path(post, path = "/credentials", tag = "access",
     operation_id = "create_credential",
     request_body = NewCredential,
-    responses((status = 201, body = CredentialCreated),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = CredentialCreated)))]
 async fn create(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewCredential>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let at = api.view(&asked).at();
     let (tenant, mut grant) = read(&asked, new, at)?;
     let token = draw("wmc_").map_err(|cause| Problem::new(&kinds::INTERNAL, cause))?;
@@ -257,14 +251,12 @@ pub(super) fn expiry(ttl: &str, now: Timestamp) -> Result<Timestamp, Problem> {
 #[utoipa::path(delete, path = "/credentials/{id}", tag = "access",
     operation_id = "revoke_credential",
     params(("id" = String, Path, description = "Credential ID.")),
-    responses((status = 204, description = "The token is revoked."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The token is revoked.")))]
 async fn revoke(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let number = id.strip_prefix("crd_").filter(|digits| digits.len() == 16);
     let number = number.and_then(|digits| u64::from_str_radix(digits, 16).ok());
     let number = number.ok_or_else(|| {

@@ -18,12 +18,11 @@ use wardmesh_domain::state::settings::{
 };
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::commit;
 
 mod coverage;
@@ -81,8 +80,7 @@ struct NewLearningPeriod {
 #[utoipa::path(put, path = "/detection/learning-period", tag = "findings",
     operation_id = "set_learning_period",
     request_body = NewLearningPeriod,
-    responses((status = 204, description = "The period is set."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The period is set.")))]
 async fn set_learning(
     State(api): State<Api>,
     asked: Asked,
@@ -168,8 +166,7 @@ impl HostAuthorisation {
 #[utoipa::path(post, path = "/detection/hosts", tag = "findings",
     operation_id = "authorise_host",
     request_body = HostAuthorisation,
-    responses((status = 204, description = "The host is authorised."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The host is authorised.")))]
 async fn authorise(
     State(api): State<Api>,
     asked: Asked,
@@ -183,8 +180,7 @@ async fn authorise(
 #[utoipa::path(post, path = "/detection/hosts/revoke", tag = "findings",
     operation_id = "revoke_host",
     request_body = HostAuthorisation,
-    responses((status = 204, description = "The authorisation is revoked."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The authorisation is revoked.")))]
 async fn revoke(
     State(api): State<Api>,
     asked: Asked,
@@ -229,12 +225,9 @@ impl HostView {
 #[utoipa::path(get, path = "/detection/hosts", tag = "findings",
     operation_id = "list_authorised_hosts",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<HostView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<HostView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     let hosts = state.rows::<DetectionSettings>().flat_map(|settings| {
         settings.hosts.iter().map(|host| HostView {

@@ -17,7 +17,7 @@ use crate::http::conditional::Tag;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{LIMIT_MAX, List, Page};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::view::View;
 
 mod annotations;
@@ -80,15 +80,14 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
     responses((status = 200, body = DeviceDetail, headers(("ETag" = String,
             description = "Resource version: `\"<revision>-<hash>\"`."))),
-        (status = 304, description = "The cached copy is current."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        (status = 304, description = "The cached copy is current.")))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     headers: HeaderMap,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (detail, tag) = detail(&api, &asked, api.resolve_device(&asked, &id).await?).await?;
     Ok(tag.on(fresh.one(api.view(&asked).applied(), detail), &headers))
 }
@@ -99,14 +98,13 @@ async fn one(
 #[utoipa::path(get, path = "/devices/{id}/evidence", tag = "devices",
     operation_id = "evidence",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
-    responses((status = 200, body = List<EvidenceView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<EvidenceView>)))]
 async fn evidence(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = api.resolve_device(&asked, &id).await?;
     let state = api.view(&asked);
     let views = EvidenceView::all_of(&*find(&state, id)?);

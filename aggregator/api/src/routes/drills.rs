@@ -17,9 +17,9 @@ use crate::drill_scripts::{self, Exercise};
 use crate::http::body::Body;
 use crate::http::choices::{Exercises, not_among};
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
-use crate::http::page::{List, PageParameters, Paging, descending};
+use crate::http::page::{List, ListRequest, PageParameters, Paging, descending};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::view::View;
 
@@ -97,12 +97,10 @@ fn detail(view: &View<'_>, id: &str) -> Result<DrillDetail, Problem> {
 #[utoipa::path(get, path = "/drills/exercises", tag = "drills",
     operation_id = "list_drill_exercises",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<DrillExercise>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<DrillExercise>)))]
 async fn list_exercises(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Local).await?;
+    let paging = Paging::read(&asked)?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let all = (0_u64..).zip(drill_scripts::all());
     let taken = paging.take(
         all,
@@ -124,12 +122,9 @@ async fn list_exercises(State(api): State<Api>, asked: Asked) -> Result<Response
 #[utoipa::path(get, path = "/drills", tag = "drills",
     operation_id = "list_drills",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<DrillSummary>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<DrillSummary>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let drills = view.drills().filter_map(with_exercise);
     let taken = paging.take(
@@ -146,14 +141,12 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(post, path = "/drills", tag = "drills",
     operation_id = "start_drill",
     request_body = NewDrill,
-    responses((status = 201, body = DrillDetail),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = DrillDetail)))]
 async fn start(
     State(api): State<Api>,
     asked: Asked,
     Body(NewDrill { exercise }): Body<NewDrill>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     if drill_scripts::named(&exercise).is_none() {
         return Err(Problem::field("/exercise", not_among(&exercise, &Exercises::words())));
     }
@@ -170,14 +163,13 @@ async fn start(
 #[utoipa::path(get, path = "/drills/{id}", tag = "drills",
     operation_id = "get_drill",
     params(("id" = String, Path, description = "Drill ID."), ReadParameters),
-    responses((status = 200, body = DrillDetail),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DrillDetail)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     Ok(fresh.one(view.applied(), detail(&view, &id)?))
 }
@@ -189,15 +181,14 @@ async fn one(
     operation_id = "answer_drill",
     params(("id" = String, Path, description = "Drill ID.")),
     request_body = NewDrillAnswer,
-    responses((status = 200, body = DrillDetail),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DrillDetail)))]
 async fn answer(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(new): Body<NewDrillAnswer>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let answer = new.validate(&api.view(&asked), &id)?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::DrillAnswer(answer)).await?;
     decided(receipt, "drill", &id)?;

@@ -11,9 +11,9 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging, Rows};
+use crate::http::page::{List, ListRequest, PageParameters, Paging, Rows};
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 
 mod view;
 
@@ -26,8 +26,6 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 /// How far back a scan goes that names no time, sensor or device: a whole fleet's history is asked
 /// for on purpose or not at all.
 const SPAN_DEFAULT: std::time::Duration = std::time::Duration::from_secs(86_400);
-
-const FILTERS: &[&str] = &["device", "site", "sensor", "since", "until", "after"];
 
 /// List events
 ///
@@ -46,12 +44,10 @@ const FILTERS: &[&str] = &["device", "site", "sensor", "since", "until", "after"
         ("after" = Option<String>, Query, description = "Only events after this event ID in \
             commit order."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<EventSchema>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(FILTERS)?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<EventSchema>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let now = api.view(&asked).at();
     let query = query(&asked, &parameters, &paging, now)?;
     let (since, until) = (query.since, query.until);
@@ -74,17 +70,15 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(get, path = "/events/{id}", tag = "events",
     operation_id = "get_event",
     params(("id" = String, Path, description = "Event ID."), ReadParameters),
-    responses((status = 200, body = EventSchema),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = EventSchema)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&[])?;
     let read = id.parse();
     let id: EventRef = read.map_err(|cause: NotAnEventRef| Problem::parameter("id", cause))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let stored = api.event(&asked, id).await?.ok_or_else(|| {
         Problem::no_such("event", id)
             .hint("The event may be older than this node's retention period.")

@@ -10,9 +10,9 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::choices::{ExposureStates, Groupings};
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{LIMIT_MAX, List, Page, PageParameters, Paging};
+use crate::http::page::{LIMIT_MAX, List, ListRequest, Page, PageParameters};
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 
 mod coverage;
@@ -86,14 +86,11 @@ async fn selection(
         ("state" = inline(Option<Vec<ExposureStates>>), Query,
             description = "Filter by exposure status."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<ExposureView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters =
-        asked.list(&["site", "advisory", "state", "seen", "device", "software", "group"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<ExposureView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let after = paging.after(Cursor::from_bytes)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let selection = selection(&api, &asked, &parameters).await?;
     let survey = api.survey(&asked).await?;
     let (treatments, meta) = {
@@ -128,16 +125,15 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
     params(("id" = String, Path, description = "Device ID."),
         ("group" = inline(Option<Groupings>), Query, description = "One row for each software with five or more CVEs."),
         ReadParameters),
-    responses((status = 200, body = List<ExposureView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<ExposureView>)))]
 async fn of_device(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&["group"])?;
+    let parameters = asked.parameters();
     let selection = Selection { is_folded: is_folded(&parameters)?, ..Selection::default() };
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let catalogue = api.catalogue(&asked.principal).await?;
     let id = api.resolve_device(&asked, &id).await?;
     let (device, treatments, meta) = {

@@ -19,7 +19,7 @@ use crate::http::body::Upload;
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::time;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 
 mod import;
@@ -73,12 +73,11 @@ struct FeedStatus {
 #[utoipa::path(get, path = "/feeds", tag = "advisories",
     operation_id = "get_feeds",
     params(("cursors" = Option<bool>, Query, description = "Include the recorded cursors."), ReadParameters),
-    responses((status = 200, body = Feeds),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Feeds)))]
 async fn status(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["cursors"])?;
+    let parameters = asked.parameters();
     let with_cursors = parameters.read("cursors")?.unwrap_or(false);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let feeds = Feed::ALL.iter().map(|feed| {
         let (freshness, position) = (state.freshness(*feed), state.feed_position(*feed));
@@ -120,15 +119,13 @@ struct FeedCheck {
     operation_id = "record_feed_check",
     params(("name" = String, Path, description = "Feed, as in `GET /feeds`.")),
     request_body = FeedCheck,
-    responses((status = 200, body = FeedCheck),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = FeedCheck)))]
 async fn record(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let feed = find(&name)?;
     let body: FeedCheck = json(&bytes).map_err(|cause| Problem::field("", cause))?;
     let intent = match body.cursor.clone() {
@@ -178,15 +175,13 @@ struct FeedPart {
         ("part" = String, Path, description = "A year of NVD, an ecosystem of OSV, `other` for any \
             other file, or `synced` for a complete update.")),
     request_body = FeedPart,
-    responses((status = 200, body = FeedPart),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = FeedPart)))]
 async fn record_part(
     State(api): State<Api>,
     Path((name, part)): Path<(String, String)>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let feed = find(&name)?;
     let body: FeedPart = json(&bytes).map_err(|cause| Problem::field("", cause))?;
     let as_of = body.as_of.parse().map_err(|cause| Problem::field("/as_of", cause))?;

@@ -17,9 +17,9 @@ use crate::backend::Consistency;
 use crate::http::choices::{FindingOrders, FindingStatuses, Rules, Severities, Verdicts};
 use crate::http::conditional::Tag;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::page::{List, ListRequest, PageParameters, Paging, take};
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::view::View;
 
 mod change;
@@ -94,12 +94,10 @@ pub(super) fn query<'a>(
         ("sort" = inline(Option<FindingOrders>), Query,
             description = "Newest first, or most severe first."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<FindingView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[&FILTERS[..], &["sort"]].concat())?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<FindingView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let state = api.view(&asked);
     let query = query(&parameters, &paging, state.at())?;
     let length = size_of::<FindingId>() + usize::from(query.by_severity);
@@ -125,15 +123,14 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
         ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
     responses((status = 200, body = FindingView, headers(("ETag" = String,
             description = "Resource version: `\"<revision>-<hash>\"`."))),
-        (status = 304, description = "The cached copy is current."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        (status = 304, description = "The cached copy is current.")))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     headers: HeaderMap,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = read_id(&id)?;
     let finding = api.view(&asked).finding(id).map(|(finding, _)| finding.into_owned());
     let packets =

@@ -17,13 +17,12 @@ use wardmesh_store::rollups::{DAY, Grain, Query, floor};
 use self::view::{FlowView, Hosts};
 use super::events::{key, read_key};
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::{Buckets, FlowOrders};
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time_of;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters, Paging};
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 use crate::query::traffic::ArchivedFlows;
 
@@ -106,14 +105,12 @@ pub(super) fn span(
             as `-7d`. Defaults to 24 hours before `until`. Long spans are widened to whole hours."),
         ("until" = Option<String>, Query, description = "Only events observed before this time."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<FlowView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["device", "advisory", "site", "by", "sort", "since", "until"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<FlowView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let is_hourly = parameters.all_of("by", &Buckets::words())?.first() == Some(&"hour");
     let by_size = parameters.all_of("sort", &FlowOrders::words())?.first() == Some(&"bytes");
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let mut query = span(&api, &asked, &parameters, &paging)?;
     query.grain = if is_hourly { Grain::Hour } else { Grain::Day };
     query.devices = wanted(&api, &asked, &parameters).await?;

@@ -16,13 +16,12 @@ use wardmesh_domain::state::segmentation::{DeviceGroup, GroupChange, GroupSettin
 use super::credentials::expiry;
 use crate::Api;
 use crate::access::draw;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
 
 mod feed;
@@ -124,12 +123,9 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<DeviceGroup, Problem> {
 #[utoipa::path(get, path = "/groups", tag = "policies",
     operation_id = "list_groups",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<GroupView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<GroupView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let taken = paging.take(
         view.device_groups(),
@@ -188,14 +184,12 @@ fn answer(
 #[utoipa::path(post, path = "/groups", tag = "policies",
     operation_id = "create_group",
     request_body = NewGroup,
-    responses((status = 201, body = GroupView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = GroupView)))]
 async fn create(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewGroup>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let is_plain =
         new.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     if !is_plain || !(1..=NAME_LENGTH_MAX).contains(&new.name.len()) {
@@ -257,15 +251,13 @@ struct RenewGroup {
     operation_id = "renew_group",
     request_body = RenewGroup,
     params(("name" = String, Path, description = "Group name.")),
-    responses((status = 200, body = GroupView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = GroupView)))]
 async fn renew(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(new): Body<RenewGroup>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.catch_up().await?;
     let old = find(&api, &asked, &name)?.settings;
     let until = expiry(new.ttl.as_deref().unwrap_or(TTL_DEFAULT), api.view(&asked).at())?;
@@ -279,14 +271,12 @@ async fn renew(
 #[utoipa::path(delete, path = "/groups/{name}", tag = "policies",
     operation_id = "delete_group",
     params(("name" = String, Path, description = "Group name.")),
-    responses((status = 204, description = "The group is deleted."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The group is deleted.")))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.catch_up().await?;
     let change = GroupChange::Remove(find(&api, &asked, &name)?.settings);
     Ok(applied_at(commit(&api, &asked, change, "").await?, StatusCode::NO_CONTENT.into_response()))

@@ -13,7 +13,7 @@ use crate::backend::Consistency;
 use crate::http::choices::Rules;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 mod cards;
 
@@ -81,14 +81,13 @@ impl GuideView {
     operation_id = "get_guide",
     params(("rule" = inline(Rules), Path,
             description = "Rule name, as in a finding's `rule` field."), ReadParameters),
-    responses((status = 200, body = GuideView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = GuideView)))]
 async fn one(
     State(api): State<Api>,
     Path(rule): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Local).await?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let rule: String = rule.chars().take(80).collect();
     let guide = guides::of(&rule).ok_or_else(|| Problem::no_such("guide", &rule))?;
     Ok(fresh.one(api.view(&asked).applied(), GuideView::of(rule, guide)))

@@ -17,9 +17,9 @@ use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::http::body::Upload;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
-use crate::http::page::{FullPageParameters, List, Paging, descending};
+use crate::http::page::{FullPageParameters, List, ListRequest, descending};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
 use crate::query::exposures::aside;
 use crate::query::view::View;
@@ -45,12 +45,9 @@ fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
 #[utoipa::path(get, path = "/hunts", tag = "findings",
     operation_id = "list_hunts",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<HuntView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<HuntView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     let taken = paging.take(
         state.hunts(),
@@ -64,14 +61,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(get, path = "/hunts/{id}", tag = "findings",
     operation_id = "get_hunt",
     params(("id" = u64, Path, description = "Hunt ID."), ReadParameters),
-    responses((status = 200, body = HuntView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = HuntView)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let number: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let state = api.view(&asked);
     Ok(fresh.one(state.applied(), HuntView::of(&state, &find(&state, number)?)))
@@ -84,14 +80,12 @@ async fn one(
 #[utoipa::path(post, path = "/hunts", tag = "findings",
     operation_id = "start",
     request_body = NewHunt,
-    responses((status = 202, body = HuntView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 202, body = HuntView)))]
 async fn start(
     State(api): State<Api>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let permit = crate::query::hunts::permit(&api)?;
     let read = aside(move || {
         let request: NewHunt = files::json(&bytes)
@@ -129,14 +123,12 @@ async fn start(
 #[utoipa::path(post, path = "/hunts/{id}/stop", tag = "findings",
     operation_id = "stop_hunt",
     params(("id" = u64, Path, description = "Hunt ID.")),
-    responses((status = 200, body = HuntView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = HuntView)))]
 async fn stop(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let id: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::StopWatch(id)).await?;
     decided(receipt, "hunt", id)?;

@@ -20,7 +20,7 @@ use crate::backend::{
 use crate::http::body::Body;
 use crate::http::consistency::{RETRY, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Kind, Problem, ProblemBody, kinds};
+use crate::http::problem::{Kind, Problem, kinds};
 use crate::http::propose::decided;
 
 /// How long a snapshot is waited for: below the time limit of a request.
@@ -72,14 +72,12 @@ const fn votes() -> bool {
     request_body = NewMember,
     responses((status = 201, body = MemberChangedView),
         (status = 202, body = MemberChangedView,
-            description = "The node is a learner and still catching up; promote it later."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+            description = "The node is a learner and still catching up; promote it later.")))]
 async fn add(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewMember>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let NewMember { address, voter } = new;
     let change = MemberChange::Add { address: checked(address)?, voter };
     let wanted = if voter { MemberRole::Voter } else { MemberRole::Learner };
@@ -94,14 +92,13 @@ async fn add(
     params(("id" = u64, Path, description = "Node ID."),
         ("force" = Option<bool>, Query,
             description = "Remove even if no majority of the remaining voters is reachable.")),
-    responses((status = 200, body = MemberChangedView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = MemberChangedView)))]
 async fn remove(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let force = asked.known(&["force"])?.read::<bool>("force")?.unwrap_or(false);
+    let force = asked.parameters().read::<bool>("force")?.unwrap_or(false);
     let change = MemberChange::Remove { node: node(&id)?, force };
     changed((&api, &asked), change, (MemberRole::Removed, StatusCode::OK)).await
 }
@@ -111,14 +108,12 @@ async fn remove(
     operation_id = "promote",
     params(("id" = u64, Path, description = "Node ID.")),
     responses((status = 200, body = MemberChangedView),
-        (status = 202, body = MemberChangedView, description = "The learner is still catching up."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        (status = 202, body = MemberChangedView, description = "The learner is still catching up.")))]
 async fn promote(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let change = MemberChange::Promote(node(&id)?);
     changed((&api, &asked), change, (MemberRole::Voter, StatusCode::OK)).await
 }
@@ -141,15 +136,13 @@ struct Successor {
     request_body = Successor,
     responses((status = 200, body = MemberChangedView, description = "The replacement node."),
         (status = 202, body = MemberChangedView,
-            description = "The replacement is a learner and still catching up; retry later."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+            description = "The replacement is a learner and still catching up; retry later.")))]
 async fn replace(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(Successor { address }): Body<Successor>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let change = MemberChange::Replace { node: node(&id)?, address: checked(address)? };
     changed((&api, &asked), change, (MemberRole::Voter, StatusCode::OK)).await
 }
@@ -166,14 +159,12 @@ struct Transfer {
 #[utoipa::path(post, path = "/cluster/transfer-leader", tag = "cluster",
     operation_id = "transfer",
     request_body = Transfer,
-    responses((status = 200, body = MemberChangedView, description = "The new leader."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = MemberChangedView, description = "The new leader.")))]
 async fn transfer(
     State(api): State<Api>,
     asked: Asked,
     Body(Transfer { to }): Body<Transfer>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let change = MemberChange::Transfer(to);
     changed((&api, &asked), change, (MemberRole::Leader, StatusCode::OK)).await
 }
@@ -192,10 +183,8 @@ struct SnapshotBuilt {
 /// Runs on the node serving the request, within its log retention settings.
 #[utoipa::path(post, path = "/cluster/snapshot", tag = "cluster",
     operation_id = "snapshot",
-    responses((status = 200, body = SnapshotBuilt),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn snapshot(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    asked.write()?;
+    responses((status = 200, body = SnapshotBuilt)))]
+async fn snapshot(State(api): State<Api>, _: Asked) -> Result<Response, Problem> {
     let index = built(&api, api.backend.snapshot()).await?;
     let node_id = api.backend.status().node_id;
     Ok(Json(SnapshotBuilt { node_id, index }).into_response())
@@ -229,10 +218,8 @@ struct Upgraded {
 /// member runs an older build or is unreachable.
 #[utoipa::path(post, path = "/cluster/upgrade", tag = "cluster",
     operation_id = "upgrade",
-    responses((status = 200, body = Upgraded),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Upgraded)))]
 async fn upgrade(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    asked.write()?;
     let was = api.view(&asked).apply_version();
     let mut index = 0;
     if was < newest_version() {

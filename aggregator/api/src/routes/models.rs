@@ -20,7 +20,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 
 mod traffic;
@@ -174,12 +174,12 @@ impl ModelReview {
 /// Assesses the units that the caller may see, and one unit of the given firmware that need not exist. Nothing is stored.
 #[utoipa::path(get, path = "/models/review", tag = "devices", operation_id = "review_model",
     params(ModelParameters, ("firmware" = Option<String>, Query, description = "A further firmware version to assess."), ReadParameters),
-    responses((status = 200, body = ModelReview), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ModelReview)))]
 async fn review(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["model", "vendor", "firmware"])?;
+    let parameters = asked.parameters();
     let named = Named::read(&parameters)?;
     let firmware = crate::http::propose::label("firmware", parameters.one("firmware")?)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let tenant = asked.principal.tenant.clone();
     let found = api.search(&asked.principal, named.query(true), move |api, inventory, query| {
         let (mut review, mut advisories) =

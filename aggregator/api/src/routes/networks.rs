@@ -15,13 +15,12 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::networks::{Network, NetworkChange, SiteNetwork};
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::{Body, Change, given};
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::time_of;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::reason;
 use crate::query::view::View;
 
@@ -100,14 +99,12 @@ fn key(Network { site, prefix, .. }: &Network) -> Vec<u8> {
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("blind_spot" = Option<bool>, Query, description = "Filter by blind spot status."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<NetworkView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["site", "blind_spot"])?;
+    responses((status = 200, body = List<NetworkView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let sites: Vec<SiteId> = parameters.all_read("site")?;
     let blind: Option<bool> = parameters.read("blind_spot")?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let rows = state.rows::<SiteNetwork>().filter(|row| {
         (sites.is_empty() || sites.contains(&row.network.site))
@@ -153,14 +150,12 @@ struct NewNetwork {
 #[utoipa::path(post, path = "/networks", tag = "networks",
     operation_id = "set_network",
     request_body = NewNetwork,
-    responses((status = 200, body = NetworkView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = NetworkView)))]
 async fn set(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewNetwork>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let draft = Draft {
         site: Sites::for_change(&api, &asked, None).await?.named(&new.site)?,
         prefix: prefix(&new.prefix).map_err(|cause| Problem::field("/prefix", cause))?,
@@ -189,14 +184,12 @@ async fn set(
     params(("site" = String, Path, description = "Site ID."),
         ("address" = String, Path, description = "Network address, such as `10.20.0.0`."),
         ("length" = u8, Path, description = "Prefix length, such as 24.")),
-    responses((status = 204, description = "The network is deleted."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The network is deleted.")))]
 async fn remove(
     State(api): State<Api>,
     Path((site, address, length)): Path<(String, String, String)>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let prefix = prefix(&format!("{address}/{length}"))
         .map_err(|cause| Problem::parameter("address", cause))?;
     let site = Sites::for_change(&api, &asked, None).await?.named(&site)?;

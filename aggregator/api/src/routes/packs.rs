@@ -21,9 +21,9 @@ use crate::backend::Consistency;
 use crate::http::body::PackText;
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::{aside, visible_devices};
 
@@ -128,10 +128,10 @@ struct DryRun {
 impl DryRun {
     /// Reads the parameter. A dry run first waits until this node is current.
     async fn is_asked(api: &Api, asked: &Asked) -> Result<bool, Problem> {
-        let parameters = asked.known(&["dry_run"])?;
+        let parameters = asked.parameters();
         let is_asked = Self { dry_run: parameters.read("dry_run")? }.dry_run == Some(true);
         if is_asked {
-            api.freshen(&parameters, Consistency::Leader).await?;
+            api.freshen(asked, Consistency::Leader).await?;
         }
         Ok(is_asked)
     }
@@ -143,12 +143,9 @@ impl DryRun {
 #[utoipa::path(get, path = "/packs", tag = "devices",
     operation_id = "list_packs",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<PackView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<PackView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let compiled = api.packs(&asked).await?;
     let taken = paging.take(
         compiled.packs.iter(),
@@ -180,8 +177,7 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
         content((String = "application/toml"), (String = "application/xml"))),
     params(("name" = String, Path,
         description = "Pack name: up to 80 letters, digits, `-`, `_` or `.`."), DryRun),
-    responses((status = 200, body = PackResult),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PackResult)))]
 async fn import(
     State(api): State<Api>,
     Path(name): Path<String>,
@@ -214,8 +210,7 @@ async fn import(
 #[utoipa::path(delete, path = "/packs/{name}", tag = "devices",
     operation_id = "remove_pack",
     params(("name" = String, Path, description = "Pack name."), DryRun),
-    responses((status = 200, body = PackResult),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PackResult)))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,

@@ -14,9 +14,9 @@ use self::view::PolicyView;
 use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::{ReadParameters, applied_at};
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 
 mod combine;
@@ -73,12 +73,10 @@ async fn save(
     operation_id = "list_policies",
     params(("device" = Option<String>, Query, description = "Only those that apply to the device with this ID."),
         FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<PolicyView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["device"])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<PolicyView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let state = api.view(&asked);
     let policies = match parameters.read("device")? {
         Some(device) => state.policies_of(device),
@@ -98,15 +96,14 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
     params(("name" = String, Path, description = "Policy name."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
         ReadParameters),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn get(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&["revision"])?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let parameters = asked.parameters();
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let policy = api.policy(&asked, &name, parameters.read("revision")?)?;
     let state = api.view(&asked);
     Ok(fresh.one(state.applied(), PolicyView::whole(&state, &policy)))
@@ -118,14 +115,12 @@ async fn get(
 #[utoipa::path(delete, path = "/policies/{name}", tag = "policies",
     operation_id = "delete_policy",
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 204, description = "The policy is deleted."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The policy is deleted.")))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.catch_up().await?;
     let index = if api.view(&asked).apply_version() > 1 {
         api.change_policy(&asked, (&name, None), Step::Save(None), "").await?

@@ -54,7 +54,7 @@ async fn livez() -> &'static str {
         (status = 503, body = String, content_type = "text/plain"),
         (status = 400, body = ProblemBody, content_type = "application/problem+json")))]
 async fn readyz(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let verbose = asked.known(&["verbose"])?.one("verbose")?;
+    let verbose = asked.parameters().one("verbose")?;
     let verbose = verbose.is_some_and(|value| value != "false" && value != "0");
     let mut checks = api.backend.readiness();
     if prewarm::is_pending(&api) {

@@ -23,9 +23,9 @@ use crate::backend::Consistency;
 use crate::http::body::Upload;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::coverage::CoverageView;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::aside;
 
@@ -124,13 +124,11 @@ fn find<'a>(survey: &'a Survey, id: &str) -> Result<(&'a Recall, BTreeSet<Device
         ("open" = Option<bool>, Query, description = "Filter by whether the recall is open."),
         ("device" = Option<String>, Query, description = "Filter by device ID."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<RecallView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["matched", "open", "device"])?;
+    responses((status = 200, body = List<RecallView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let (matched, open) = (parameters.read::<bool>("matched")?, parameters.read::<bool>("open")?);
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let id = match parameters.one("device")? {
         Some(name) => Some(api.resolve_device(&asked, name).await?),
@@ -177,14 +175,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 /// Get a recall
 #[utoipa::path(get, path = "/recalls/{id}", tag = "advisories", operation_id = "get_recall",
     params(("id" = String, Path, description = "FDA recall number."), ReadParameters),
-    responses((status = 200, body = RecallView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = RecallView)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (recall, units) = find(&survey, &id)?;
     Ok(fresh.one(api.view(&asked).applied(), RecallView::of(recall, units.len())))
@@ -196,16 +193,13 @@ async fn one(
 #[utoipa::path(get, path = "/recalls/{id}/devices", tag = "advisories",
     operation_id = "list_recalled_devices",
     params(("id" = String, Path, description = "FDA recall number."), PageParameters, ReadParameters),
-    responses((status = 200, body = List<EquipmentView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<EquipmentView>)))]
 async fn devices(
     State(api): State<Api>,
     Path(id): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let taken =
         paging.take(find(&survey, &id)?.1.into_iter(), |id| id.0.0.to_be_bytes(), |id| *id)?;
@@ -229,14 +223,13 @@ async fn devices(
     params(("update" = Option<bool>, Query, description = "The page is part of an update, which \
         records the state of the feed itself.")),
     request_body(description = "The response, at most 50 MiB.", content((Object = "application/json"))),
-    responses((status = 200, body = RecallsImported),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = RecallsImported)))]
 async fn import(
     State(api): State<Api>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Response, Problem> {
-    let is_update = asked.known(&["update"])?.read("update")? == Some(true);
+    let is_update = asked.parameters().read("update")? == Some(true);
     let page = aside(move || recalls::read(&bytes)).await?;
     let recalls::Page { records, total: stated, .. } =
         page.map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;

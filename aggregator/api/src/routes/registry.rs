@@ -15,7 +15,7 @@ use crate::Api;
 use crate::http::body::Table;
 use crate::http::consistency::applied_at;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::http::table::{TableLayout, TableParameters};
 use crate::query::exposures::aside;
@@ -44,14 +44,13 @@ struct Registered {
     request_body(content = String, content_type = "text/csv", description = "OUI registry as \
         CSV, at most 50 MiB."),
     params(TableParameters),
-    responses((status = 200, body = Registered),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Registered)))]
 async fn import(
     State(api): State<Api>,
     asked: Asked,
     Table(text): Table,
 ) -> Result<Response, Problem> {
-    let choices = TableParameters::read(&asked.known(&["column", "sheet"])?)?;
+    let choices = TableParameters::read(&asked.parameters())?;
     let read = aside(move || oui_registry::read(&text, &choices)).await?;
     let (read, layout) = read.map_err(|what| Problem::field("", what))?;
     let blocks = read.len();

@@ -15,13 +15,11 @@ use wardmesh_store::rollups::Grain;
 use super::flows::view::{HostView, Hosts, direction};
 use super::flows::{span, wanted};
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::{RemoteTools, SessionStatuses};
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 use crate::http::reuse::{ReuseParameters, reused};
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
@@ -75,20 +73,17 @@ struct SessionView {
         ("status" = inline(Option<Vec<SessionStatuses>>), Query, description = "Filter by status."),
         ("vendor" = Option<String>, Query, description = "Filter by vendor name."),
         SpanParameters, PageParameters, ReuseParameters, ReadParameters),
-    responses((status = 200, body = List<SessionView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    reused(api, asked, answer).await
+    responses((status = 200, body = List<SessionView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    reused(api, request, answer).await
 }
 
-async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
-    let parameters =
-        asked.list(&["device", "tool", "status", "vendor", "site", "since", "until", "max_age"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+async fn answer(api: Api, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let tools = parameters.all_of("tool", &RemoteTools::words())?;
     let statuses = parameters.all_of("status", &SessionStatuses::words())?;
     let named = parameters.one("vendor")?.map(str::to_lowercase);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     // Devices have no category before the upgrade.
     api.check_version(&asked, Intent::RemoveVendor(VendorKey { name: String::new(), site: None }))?;
     let mut query = span(&api, &asked, &parameters, &paging)?;

@@ -8,12 +8,11 @@ use wardmesh_analysis::search::{Order, Position};
 
 use super::devices::filter::{self, FilterParameters};
 use crate::Api;
-use crate::backend::Consistency;
-use crate::http::consistency::{Fresh, ReadParameters};
+use crate::http::consistency::ReadParameters;
 use crate::http::coverage::CoverageView;
-use crate::http::page::{List, PageParameters, Paging, Rows};
+use crate::http::page::{List, ListRequest, PageParameters, Paging, Rows};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 
 mod rates;
@@ -33,16 +32,14 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(weights::get, weights::change))
 }
 
-async fn read(api: &Api, asked: &Asked) -> Result<(Fresh, Paging, Query), Problem> {
-    let parameters = filter::parameters(asked, &["seen"])?;
-    let paging = Paging::read(asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
-    let mut filter = filter::read(&parameters, &paging, api.view(asked).at())?;
+fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Query, Problem> {
+    let parameters = asked.parameters();
+    let mut filter = filter::read(&parameters, paging, api.view(asked).at())?;
     filter.external.get_or_insert(false);
     let seen = parameters.read::<bool>("seen")?;
     (filter.with_unseen, filter.without_seen) = (seen != Some(true), seen == Some(false));
     filter.without_retired = true;
-    Ok((fresh, paging, Query { filter, order: Order::RISK, at: None }))
+    Ok(Query { filter, order: Order::RISK, at: None })
 }
 
 /// Rank devices by risk
@@ -52,10 +49,10 @@ async fn read(api: &Api, asked: &Asked) -> Result<(Fresh, Paging, Query), Proble
     operation_id = "list_risks",
     params(("seen" = Option<bool>, Query, description = "Only devices on the network, or only unseen CMMS equipment."),
         FilterParameters, PageParameters, ReadParameters),
-    responses((status = 200, body = List<RankedDevice>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn devices(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let (fresh, paging, query) = read(&api, &asked).await?;
+    responses((status = 200, body = List<RankedDevice>)))]
+async fn devices(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let query = read(&api, &asked, &paging)?;
     let after = paging.after(Position::from_bytes)?;
     let ranked = api.search(&asked.principal, query, move |api, inventory, query| {
         let selection = inventory.index.select(&query.filter);
@@ -80,10 +77,10 @@ async fn devices(State(api): State<Api>, asked: Asked) -> Result<Response, Probl
     operation_id = "list_risk_actions",
     params(("seen" = Option<bool>, Query, description = "Only devices on the network, or only unseen CMMS equipment."),
         FilterParameters, PageParameters, ReadParameters),
-    responses((status = 200, body = List<RankedAction>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn actions(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let (fresh, paging, query) = read(&api, &asked).await?;
+    responses((status = 200, body = List<RankedAction>)))]
+async fn actions(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let query = read(&api, &asked, &paging)?;
     let ranked = api.search(&asked.principal, query, move |_, inventory, query| {
         let selection = inventory.index.select(&query.filter);
         let actions = (0_u64..).zip(selection.actions());

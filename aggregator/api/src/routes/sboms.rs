@@ -17,9 +17,9 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::body::Upload;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::aside;
 
@@ -131,12 +131,9 @@ fn gaps(survey: &Survey, id: &str, current: Feeds) -> Vec<Option<Gap>> {
 /// Sorted by ID.
 #[utoipa::path(get, path = "/sboms", tag = "advisories", operation_id = "list_sboms",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<SbomRow>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<SbomRow>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let sboms = &survey.catalogue.sboms;
     let taken = paging.take(
@@ -157,14 +154,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 /// Includes its components and VEX statements.
 #[utoipa::path(get, path = "/sboms/{id}", tag = "advisories", operation_id = "get_sbom",
     params(("id" = String, Path, description = "SBOM ID."), ReadParameters),
-    responses((status = 200, body = SbomDetail),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SbomDetail)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (row, sbom) = find(&survey, &id)?;
     let current = api.view(&asked).current_feeds();
@@ -194,14 +190,13 @@ async fn one(
         ("vex" = Option<bool>, Query, description = "Import only the VEX statements.")),
     request_body(description = "The document, at most 50 MiB.",
         content((Object = "application/json"), (String = "application/octet-stream"))),
-    responses((status = 200, body = SbomImported),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SbomImported)))]
 async fn import(
     State(api): State<Api>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&["vendor", "model", "firmware", "vex"])?;
+    let parameters = asked.parameters();
     let vendor = parameters.one("vendor")?.unwrap_or_default();
     let model = read_model(
         Some(vendor),
@@ -245,14 +240,13 @@ async fn import(
 /// Remove an SBOM and its VEX statements
 #[utoipa::path(delete, path = "/sboms/{id}", tag = "advisories", operation_id = "remove_sbom",
     params(("id" = String, Path, description = "SBOM ID.")),
-    responses((status = 200, body = SbomRow),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SbomRow)))]
 async fn remove(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (row, _) = find(&survey, &id)?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::RemoveSbom(id)).await?;

@@ -17,9 +17,9 @@ use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::choices::SensorStates;
 use crate::http::consistency::{ReadParameters, applied_at};
-use crate::http::page::{LIMIT_MAX, List, Page, PageParameters, Paging, take};
+use crate::http::page::{LIMIT_MAX, List, ListRequest, Page, PageParameters, take};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::query::view::View;
 
@@ -47,15 +47,13 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         ("state" = inline(Option<Vec<SensorStates>>), Query,
             description = "Filter by sensor status. `enrolled` means that no data has arrived yet."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<SensorView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["site", "state"])?;
+    responses((status = 200, body = List<SensorView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let sites = parameters.all_read::<SiteId>("site")?;
     let states = parameters.all_of("state", &SensorStates::words())?;
-    let paging = Paging::read(&asked, &parameters)?;
     let after = paging.after(|key| Some(SensorId(key.try_into().ok()?)))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let now = fresh.now(&state);
     let rows = state.sensors().filter(|sensor| after.is_none_or(|after| sensor.id > after));
@@ -77,14 +75,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(get, path = "/sensors/{id}", tag = "sensors",
     operation_id = "get_sensor",
     params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
-    responses((status = 200, body = SensorView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SensorView)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let view = SensorView::of(find(&state, &id)?, fresh.now(&state));
     Ok(fresh.one(state.applied(), view))
@@ -97,14 +94,13 @@ async fn one(
 #[utoipa::path(get, path = "/sensors/{id}/watermark", tag = "sensors",
     operation_id = "watermark",
     params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
-    responses((status = 200, body = List<WatermarkView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<WatermarkView>)))]
 async fn watermark(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let marks = find(&state, &id)?.epochs.watermarks();
     let views = marks.iter().map(WatermarkView::of).collect();
@@ -147,14 +143,12 @@ struct SensorEnrolled {
 #[utoipa::path(post, path = "/sensors", tag = "sensors",
     operation_id = "enrol",
     request_body = NewSensor,
-    responses((status = 201, body = SensorEnrolled),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = SensorEnrolled)))]
 async fn enrol(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewSensor>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let sensor = new.sensor.parse().map_err(|cause| Problem::field("/sensor", cause))?;
     let site = new.site.parse().map_err(|cause| Problem::field("/site", cause))?;
     let enrol = Enrol { sensor, tenant: asked.principal.tenant.clone(), site, name: new.name };
@@ -179,14 +173,13 @@ struct SensorRevoked {
 #[utoipa::path(post, path = "/sensors/{id}/revoke", tag = "sensors",
     operation_id = "revoke_sensor",
     params(("id" = String, Path, description = "Sensor UUID.")),
-    responses((status = 200, body = SensorRevoked),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SensorRevoked)))]
 async fn revoke(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let sensor = find(&api.view(&asked), &id)?.id;
     let index = api.propose(&asked, Action::Revoke(sensor)).await?;
     let body = axum::Json(SensorRevoked { id: sensor.to_string(), state: "revoked" });
@@ -199,8 +192,7 @@ async fn revoke(
 #[utoipa::path(post, path = "/sensors/{id}/quarantine", tag = "sensors",
     operation_id = "quarantine",
     params(("id" = String, Path, description = "Sensor UUID.")),
-    responses((status = 204, description = "The sensor is quarantined."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The sensor is quarantined.")))]
 async fn quarantine(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -213,8 +205,7 @@ async fn quarantine(
 #[utoipa::path(post, path = "/sensors/{id}/approve", tag = "sensors",
     operation_id = "approve",
     params(("id" = String, Path, description = "Sensor UUID.")),
-    responses((status = 204, description = "The sensor is approved."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The sensor is approved.")))]
 async fn approve(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -230,7 +221,7 @@ impl Api {
         id: &str,
         intent: fn(SensorId) -> Intent,
     ) -> Result<Response, Problem> {
-        self.freshen(&asked.write()?, Consistency::Leader).await?;
+        self.freshen(asked, Consistency::Leader).await?;
         let sensor = find(&self.view(asked), id)?.id;
         let (receipt, index) = self.decide(asked, String::new(), intent(sensor)).await?;
         decided(receipt, "sensor", sensor)?;

@@ -11,12 +11,11 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sessions::Session;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::page::{List, ListRequest, PageParameters, take};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -61,13 +60,10 @@ impl ConsoleSession {
 #[utoipa::path(get, path = "/sessions", tag = "access",
     operation_id = "list_console_sessions",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<ConsoleSession>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<ConsoleSession>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let view = api.view(&asked);
     let taken = take(
         view.sessions().filter(|session| Some(session.login.id()) > after),
@@ -83,14 +79,12 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(delete, path = "/sessions/{id}", tag = "access",
     operation_id = "revoke_console_session",
     params(("id" = String, Path, description = "Session ID.")),
-    responses((status = 204, description = "The session has ended."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The session has ended.")))]
 async fn revoke(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let number = id.strip_prefix("ses_").and_then(|digits| u64::from_str_radix(digits, 16).ok());
     let number = number.ok_or_else(|| Problem::no_such("session", &id))?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::SignOut(number)).await?;

@@ -22,9 +22,9 @@ use crate::http::body::Body;
 use crate::http::choices::{Severities, SinkFormats, SinkTypes, Topics, not_among};
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::{time, time_of};
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::aside;
 use crate::query::view::View;
@@ -240,12 +240,9 @@ fn find<'a>(view: &'a View<'_>, name: &str) -> Result<&'a Sink, Problem> {
 #[utoipa::path(get, path = "/sinks", tag = "notifications",
     operation_id = "list_sinks",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<SinkView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<SinkView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let taken = paging.take(
         view.rows::<Sink>(),
@@ -261,14 +258,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(post, path = "/sinks", tag = "notifications",
     operation_id = "add_sink",
     request_body = NewSink,
-    responses((status = 201, body = SinkView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = SinkView)))]
 async fn add(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewSink>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
     let add = read(&api, &asked, new).map_err(invalid)?;
     if add
@@ -298,14 +294,12 @@ async fn add(
 #[utoipa::path(delete, path = "/sinks/{name}", tag = "notifications",
     operation_id = "remove_sink",
     params(("name" = String, Path, description = "Sink name.")),
-    responses((status = 204, description = "The sink is removed."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The sink is removed.")))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::RemoveSink(name.clone())).await?;
     decided(receipt, "sink", name)?;
@@ -318,14 +312,13 @@ async fn remove(
 #[utoipa::path(post, path = "/sinks/{name}/test", tag = "notifications",
     operation_id = "test_sink",
     params(("name" = String, Path, description = "Sink name.")),
-    responses((status = 200, body = SinkTest),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SinkTest)))]
 async fn send_test(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Json<SinkTest>, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let Sink { tenant, settings, .. } = find(&api.view(&asked), &name)?.clone();
     api.note(&asked, "sink-test", name.clone()).await?;
     let environment = api.backend.delivery();

@@ -13,13 +13,12 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sites::Site;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::{time, time_of};
-use crate::http::page::{List, PageParameters, Paging, take};
+use crate::http::page::{List, ListRequest, PageParameters, take};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::query::site_health::Watch;
 use crate::query::view::View;
@@ -101,12 +100,9 @@ impl SiteView {
 #[utoipa::path(get, path = "/sites", tag = "sites",
     operation_id = "list_sites",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<SiteView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<SiteView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| str::from_utf8(key).ok()?.parse::<SiteId>().ok())?;
     let state = api.view(&asked);
     let rows = state.sites().filter(|site| after.as_ref().is_none_or(|after| site.id > *after));
@@ -160,14 +156,12 @@ struct SiteDefined {
 #[utoipa::path(post, path = "/sites", tag = "sites",
     operation_id = "define",
     request_body = NewSite,
-    responses((status = 201, body = SiteDefined),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = SiteDefined)))]
 async fn define(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewSite>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let site = new.site.parse::<SiteId>().map_err(|cause| Problem::field("/site", cause))?;
     let id = site.to_string();
     let tenant = asked.principal.tenant.clone();

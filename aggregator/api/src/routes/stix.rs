@@ -11,7 +11,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(export))
@@ -23,17 +23,16 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
     params(("id" = String, Path, description = "Finding ID."),
         ("redact" = Option<bool>, Query, description = "Omit site names, devices and their addresses."),
         ReadParameters),
-    responses((status = 200, body = Object, description = "A STIX 2.1 bundle, marked TLP:AMBER."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Object, description = "A STIX 2.1 bundle, marked TLP:AMBER.")))]
 async fn export(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&["redact"])?;
+    let parameters = asked.parameters();
     let redact = parameters.read("redact")?.unwrap_or(false);
     let id = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     // A worm has thousands of members, so the state is released between them.
     let described = |id| {
         let view = api.view(&asked);

@@ -28,7 +28,7 @@ use crate::http::choices::{Severities, StreamFormats, Topics};
 use crate::http::consistency::{RETRY, ReadParameters};
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::permits::permit;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::serve::Draining;
 
 /// Leaves most of the node's connections to other requests.
@@ -66,16 +66,14 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         ("duration" = Option<String>, Query, description = "End after this time, once caught up. `0s` only catches up."),
         ("Last-Event-ID" = Option<u64>, Header, description = "Resume after this event. Overrides `after` and `since`."),
         ReadParameters),
-    responses((status = 200, body = String, content_type = "text/event-stream", description = "The events."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = String, content_type = "text/event-stream", description = "The events.")))]
 async fn stream(
     State(api): State<Api>,
     asked: Asked,
     draining: Option<Extension<Draining>>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let parameters =
-        asked.read(&["topics", "min_severity", "site", "format", "after", "since", "duration"])?;
+    let parameters = asked.parameters();
     // An event is one line, like a syslog record.
     let format = choice(
         parameters.one("format")?.unwrap_or("json"),
@@ -84,7 +82,7 @@ async fn stream(
     );
     let format = format.map_err(|cause| Problem::parameter("format", cause))?;
     let after = last_event_id(&headers)?.or(parameters.read("after")?);
-    api.freshen(&parameters, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     api.check_version(&asked, Intent::RemoveSink(String::new()))?;
     let filter = permitted_filter(&api, &asked, &parameters)?;
     let place = STREAMS.claim(&asked.principal, 1).ok_or_else(|| {

@@ -17,14 +17,13 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::suppressions::{Scope, Suppress, Suppression};
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::choices::{Rules, not_among};
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
 use crate::query::view::View;
 
@@ -127,12 +126,9 @@ fn covered<'a>(
 #[utoipa::path(get, path = "/suppressions", tag = "findings",
     operation_id = "list_suppressions",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<SuppressionView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<SuppressionView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     // The cursor fixes the time, so that a suppression expiring between pages keeps its position.
     let now = paging.cursor.as_ref().and_then(|cursor| cursor.until).unwrap_or(state.at());
@@ -159,14 +155,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
     params(("preview" = Option<bool>, Query, description = "Report the matching findings without \
         suppressing them.")),
     responses((status = 200, body = Preview, description = "The preview, with `preview=true`."),
-        (status = 201, body = SuppressionView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        (status = 201, body = SuppressionView)))]
 async fn create(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewSuppression>,
 ) -> Result<Response, Problem> {
-    let is_preview = asked.known(&["preview"])?.read::<bool>("preview")?.unwrap_or(false);
+    let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let why = reason(&new.reason, true)?;
     let what = read(new, api.view(&asked).at())?;
     if is_preview {
@@ -228,15 +223,13 @@ struct Lifting {
     operation_id = "lift",
     request_body = Lifting,
     params(("id" = u64, Path, description = "Suppression ID.")),
-    responses((status = 204, description = "The suppression has ended."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The suppression has ended.")))]
 async fn lift(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(lifting): Body<Lifting>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let number = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let why = reason(&lifting.reason, false)?;
     let (receipt, index) = api.decide(&asked, why, Intent::Lift(number)).await?;

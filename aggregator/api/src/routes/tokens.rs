@@ -17,13 +17,12 @@ use wardmesh_domain::state::enrolment::{self, Invite};
 use wardmesh_domain::state::intents::Intent;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging, descending};
+use crate::http::page::{FullPageParameters, List, ListRequest, descending};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
 
 /// A token that nobody uses within an hour was not pasted.
@@ -129,12 +128,9 @@ impl TokenView {
 #[utoipa::path(get, path = "/enrolment-tokens", tag = "sensors",
     operation_id = "list_enrolment_tokens",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<TokenView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<TokenView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     let taken = paging.take(
         state.tokens().rev(),
@@ -150,14 +146,12 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 #[utoipa::path(post, path = "/enrolment-tokens", tag = "sensors",
     operation_id = "create_enrolment_token",
     request_body = NewToken,
-    responses((status = 201, body = TokenMade),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = TokenMade)))]
 async fn create(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewToken>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let pin = api.backend.certifies().ok_or_else(|| {
         let detail = "No certificate authority (CA) is configured to issue sensor certificates.";
         Problem::new(&kinds::REFUSED, detail).hint(
@@ -212,14 +206,12 @@ fn read(new: NewToken, key: [u8; 32], now: Timestamp) -> Result<Invite, Problem>
 #[utoipa::path(post, path = "/enrolment-tokens/{id}/withdraw", tag = "sensors",
     operation_id = "withdraw",
     params(("id" = u64, Path, description = "Token ID.")),
-    responses((status = 204, description = "The token is revoked."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The token is revoked.")))]
 async fn withdraw(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let number = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::Withdraw(number)).await?;
     decided(receipt, "token", id)?;

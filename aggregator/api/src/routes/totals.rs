@@ -15,7 +15,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::exposures::{aside, each_device};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -39,10 +39,9 @@ struct Totals {
 #[utoipa::path(get, path = "/totals", tag = "devices",
     operation_id = "get_totals",
     params(ReadParameters),
-    responses((status = 200, body = Totals),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Totals)))]
 async fn totals(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     aside(move || {
         let mut totals = Totals::default();
         each_device(&api, &asked.principal, |device| {

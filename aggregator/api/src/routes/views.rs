@@ -19,9 +19,9 @@ use crate::http::body::Body;
 use crate::http::choices::Listings;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time_of;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest, Paging};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{commit, decided};
 use crate::query::view::View;
 
@@ -143,7 +143,7 @@ fn check_query(api: &Api, asked: &Asked, listing: Listing, query: &str) -> Resul
         Listing::Findings => own.known(&super::findings::FILTERS)?,
         Listing::Report => own.known(&["site"])?,
     };
-    let paging = Paging::read(&own, &parameters)?;
+    let paging = Paging::read(&own)?;
     match listing {
         Listing::Devices => drop(super::devices::filter::read(&parameters, &paging, now)?),
         Listing::Findings => drop(super::findings::query(&parameters, &paging, now)?),
@@ -257,11 +257,9 @@ fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings
 /// The caller's own views and the shared ones. An administrator sees all.
 #[utoipa::path(get, path = "/views", tag = "work", operation_id = "list_views",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<ViewView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<ViewView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let taken = paging.take(
         view.saved_views(),
@@ -286,11 +284,9 @@ struct WorkSink {
 /// List the sinks that carry work items or views
 #[utoipa::path(get, path = "/views/sinks", tag = "work", operation_id = "list_view_sinks",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<WorkSink>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn sinks(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<WorkSink>)))]
+async fn sinks(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let all = view.usable_sinks().map(|sink| &sink.settings).filter_map(|one| {
         let topics: Vec<_> = one
@@ -317,13 +313,13 @@ async fn sinks(State(api): State<Api>, asked: Asked) -> Result<Response, Problem
 /// Get a saved view
 #[utoipa::path(get, path = "/views/{name}", tag = "work", operation_id = "get_view",
     params(("name" = String, Path, description = "View name."), ReadParameters),
-    responses((status = 200, body = ViewView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ViewView)))]
 async fn one(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let saved = find(&api, &asked, &name)?;
     Ok(fresh.one(api.view(&asked).applied(), saved))
 }
@@ -334,14 +330,14 @@ async fn one(
 #[utoipa::path(put, path = "/views/{name}", tag = "work", operation_id = "save_view",
     params(("name" = String, Path, description = "View name.")),
     request_body = NewView,
-    responses((status = 200, body = ViewView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ViewView)))]
 async fn save(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(new): Body<NewView>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let settings = Box::new(read(&api, &asked, name.clone(), new)?);
     if settings.listing == Listing::Devices {
         check_device_table(&api, &asked, &settings.query).await?;
@@ -358,13 +354,13 @@ async fn save(
 /// Remove a saved view
 #[utoipa::path(delete, path = "/views/{name}", tag = "work", operation_id = "remove_view",
     params(("name" = String, Path, description = "View name.")),
-    responses((status = 204, description = "The view is removed."), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The view is removed.")))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     if !find(&api, &asked, &name)?.editable {
         return Err(Problem::new(
             &kinds::FORBIDDEN,

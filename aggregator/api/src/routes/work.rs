@@ -17,9 +17,9 @@ use crate::backend::Consistency;
 use crate::http::choices::WorkStatuses;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::{given, time, time_of};
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 mod acceptances;
 mod change;
@@ -173,10 +173,10 @@ fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem> {
         ("device" = Option<Vec<String>>, Query, description = "Filter by the device ID of a unit."),
         ("q" = Option<String>, Query, description = "Search the title, subject and ticket."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<WorkView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["status", "owner", "site", "subject", "device", "q"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<WorkView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let (statuses, sites) = (
         parameters.all_of("status", &WorkStatuses::words())?,
         parameters.all_read::<SiteId>("site")?,
@@ -185,7 +185,6 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
         parameters.all_read("device")?,
         parameters.one("q")?.unwrap_or_default().trim().to_lowercase(),
     );
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let view = api.view(&asked);
     let passes = |name, value: &str| {
         parameters.all(name).next().is_none()
@@ -245,13 +244,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
 /// Get a work item
 #[utoipa::path(get, path = "/work-items/{id}", tag = "work", operation_id = "get_work",
     params(("id" = String, Path, description = "Number of the work item."), ReadParameters),
-    responses((status = 200, body = WorkView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = WorkView)))]
 async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let item = find(&api, &asked, number(&id)?)?;
     Ok(fresh.one(api.view(&asked).applied(), item))
 }

@@ -260,11 +260,16 @@ async fn every_described_parameter_is_known_and_no_other() {
     let client = client();
     let description = client.fetch("/openapi.json").await.json();
     for (path, item) in description["paths"].as_object().unwrap() {
-        let parameters = item["get"]["parameters"].as_array().cloned().unwrap_or_default();
-        for parameter in parameters.iter().filter(|parameter| parameter["in"] == "query") {
+        let fetch =
+            async |name| client.fetch(&format!("{}?{name}=x", path.replace("{id}", "x"))).await;
+        let parameters = item["get"]["parameters"].as_array().into_iter().flatten();
+        for parameter in parameters.filter(|parameter| parameter["in"] == "query") {
             let name = parameter["name"].as_str().unwrap();
-            let answer = client.fetch(&format!("{}?{name}=x", path.replace("{id}", "x"))).await;
+            let answer = fetch(name).await;
             assert!(!answer.text.contains("unknown-parameter"), "{path} {name}: {}", answer.text);
+        }
+        if path.starts_with("/api/") && item["get"].is_object() {
+            assert!(fetch("colour").await.text.contains("unknown-parameter"), "{path}");
         }
     }
 }

@@ -21,7 +21,7 @@ use crate::http::body::Upload;
 use crate::http::choices::RecordFilters;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::aside;
 use crate::routes::feeds;
@@ -81,14 +81,13 @@ impl Imported {
             default), those on the list as it is (`stored`), or all (`none`). A single record is always stored.")),
     request_body(description = "The document, at most 50 MiB.",
         content((Object = "application/json"), (String = "text/csv"))),
-    responses((status = 200, body = Imported),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Imported)))]
 pub(super) async fn import(
     State(api): State<Api>,
     asked: Asked,
     Upload(bytes): Upload,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&["force", "filter"])?;
+    let parameters = asked.parameters();
     let force = parameters.read("force")?.unwrap_or(false);
     let filter =
         parameters.all_of("filter", &RecordFilters::words())?.first().copied().unwrap_or("current");

@@ -21,7 +21,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::query::exposures::aside;
 use crate::routes::feeds::commit;
 
@@ -45,10 +45,8 @@ const KEYS_PER_COMMAND: usize = 512;
 #[utoipa::path(post, path = "/advisories/watch-list", tag = "advisories",
     operation_id = "update_watch_list",
     responses((status = 200, body = Object, description = "`products` (pairs of key and generation), \
-        `exploited` (CVEs in KEV), `stored` (record IDs) and `overdue` (CVEs in KEV that were filtered out)."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        `exploited` (CVEs in KEV), `stored` (record IDs) and `overdue` (CVEs in KEV that were filtered out).")))]
 pub(super) async fn watch_list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    asked.write()?;
     extend(&api, &asked).await?;
     Ok(Json(stored(&api, &asked).await?).into_response())
 }

@@ -14,11 +14,9 @@ use wardmesh_store::rollups::{Grain, Query};
 
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{FullPageParameters, List, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{FullPageParameters, List, ListRequest};
+use crate::http::problem::Problem;
 
 /// How long a slow scan is reused.
 const REUSED_FOR: Duration = Duration::from_mins(10);
@@ -71,13 +69,14 @@ async fn scan(
 #[utoipa::path(get, path = "/detection/coverage", tag = "findings",
     operation_id = "list_detection_coverage",
     params(("site" = Option<String>, Query, description = "Filter by site."), FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<BehaviourCoverage>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["site"])?;
-    let (paging, wanted) =
-        (Paging::read_full(&asked, &parameters)?, parameters.read::<SiteId>("site")?);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<BehaviourCoverage>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
+    let wanted = parameters.read::<SiteId>("site")?;
     let is_wanted = |site: &SiteId| wanted.as_ref().is_none_or(|wanted| wanted == site);
     let sites: Vec<_> = api
         .view(&asked)

@@ -9,13 +9,12 @@ use wardmesh_domain::state::expectations::{Expectation, is_expectable};
 use wardmesh_domain::state::intents::Intent;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{commit, reason};
 
 /// The reason for a decision about an expected behaviour.
@@ -34,8 +33,7 @@ pub(super) struct ExpectationReason {
     operation_id = "expect_behaviour",
     params(("id" = String, Path, description = "Finding ID.")),
     request_body = ExpectationReason,
-    responses((status = 204, description = "The behaviour is expected."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The behaviour is expected.")))]
 pub(super) async fn expect(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -100,12 +98,14 @@ fn key(row: &&Expectation) -> Vec<u8> {
 #[utoipa::path(get, path = "/detection/expected", tag = "findings",
     operation_id = "list_expected_behaviours",
     params(("site" = Option<String>, Query, description = "Filter by site."), FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<ExpectedBehaviour>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["site"])?;
-    let (paging, site) = (Paging::read_full(&asked, &parameters)?, parameters.read("site")?);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<ExpectedBehaviour>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
+    let site = parameters.read("site")?;
     let state = api.view(&asked);
     let mut rows: Vec<_> = state
         .rows::<Expectation>()
@@ -138,8 +138,7 @@ pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Respons
     operation_id = "withdraw_expected_behaviour",
     params(("id" = u64, Path, description = "ID of the decision.")),
     request_body = ExpectationReason,
-    responses((status = 204, description = "The behaviour is reported again."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The behaviour is reported again.")))]
 pub(super) async fn withdraw(
     State(api): State<Api>,
     Path(id): Path<String>,

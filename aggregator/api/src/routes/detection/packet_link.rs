@@ -11,7 +11,7 @@ use wardmesh_domain::state::intents::Intent;
 use crate::Api;
 use crate::http::body::Body;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::commit;
 
 const PLACEHOLDERS: [&str; 6] =
@@ -74,8 +74,7 @@ pub(super) struct NewPacketLink {
 #[utoipa::path(put, path = "/detection/packet-link", tag = "findings",
     operation_id = "set_packet_link",
     request_body = NewPacketLink,
-    responses((status = 204, description = "The link is set."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The link is set.")))]
 pub(super) async fn set(
     State(api): State<Api>,
     asked: Asked,

@@ -20,7 +20,7 @@ use crate::http::body::Body;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::query::view::View;
 
@@ -133,15 +133,13 @@ pub(super) fn values(
     operation_id = "annotate_device",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
     request_body = NewAnnotations,
-    responses((status = 200, body = SurroundingsView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SurroundingsView)))]
 pub(super) async fn change(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(new): Body<NewAnnotations>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let device = api.resolve_device(&asked, &id).await?;
     let change = {
         let state = api.view(&asked);

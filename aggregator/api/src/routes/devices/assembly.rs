@@ -16,7 +16,7 @@ use crate::Api;
 use crate::http::body::Body;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
 use crate::query::view::View;
 
@@ -71,8 +71,7 @@ fn differences(view: &View<'_>, Assembly { device, parts }: &Assembly) -> Vec<St
 #[utoipa::path(post, path = "/devices/merge", tag = "devices",
     operation_id = "merge",
     request_body = MergeRequest,
-    responses((status = 200, body = MergedDevice),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = MergedDevice)))]
 pub(super) async fn merge(
     State(api): State<Api>,
     asked: Asked,
@@ -94,8 +93,7 @@ pub(super) async fn merge(
     operation_id = "split",
     request_body = SplitRequest,
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
-    responses((status = 200, body = MergedDevice),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = MergedDevice)))]
 pub(super) async fn split(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -140,7 +138,6 @@ async fn carry_out(
     intent: Intent,
     warnings: Vec<String>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let (receipt, index) = api.decide(asked, why, intent).await?;
     decided(receipt, "device", id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;

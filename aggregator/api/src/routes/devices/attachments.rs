@@ -9,12 +9,10 @@ use wardmesh_domain::state::attachments::Attachment;
 
 use super::find;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{FullPageParameters, List, ListRequest};
+use crate::http::problem::Problem;
 
 /// Where a device is plugged in or associated.
 #[derive(Debug, Hash, Serialize, ToSchema)]
@@ -77,16 +75,13 @@ impl AttachmentView {
 #[utoipa::path(get, path = "/devices/{id}/attachments", tag = "devices",
     operation_id = "list_attachments",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<AttachmentView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<AttachmentView>)))]
 pub(super) async fn list(
     State(api): State<Api>,
     Path(id): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let ListRequest { asked, paging, fresh } = request;
     let id = api.resolve_device(&asked, &id).await?;
     let state = api.view(&asked);
     let places = (0_u64..).zip(state.attachments_of(&*find(&state, id)?));

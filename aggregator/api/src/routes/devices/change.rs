@@ -155,8 +155,7 @@ impl DeviceChange {
     responses((status = 200, body = DeviceDetail, headers(("ETag" = String,
             description = "Version of the returned resource."))),
         (status = 412, body = ProblemBody, content_type = "application/problem+json",
-            description = "`stale`: the resource has changed; `revision` has the current revision."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+            description = "`stale`: the resource has changed; `revision` has the current revision.")))]
 pub(super) async fn change(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -164,7 +163,6 @@ pub(super) async fn change(
     asked: Asked,
     Body(change): Body<DeviceChange>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let (device, expected) = (api.resolve_device(&asked, &id).await?, expected(&headers)?);
     let why = reason(&change.reason, false)?;
     let (category, values) = (change.category()?, change.values()?);
@@ -213,15 +211,13 @@ struct Labelled {
     operation_id = "label_devices",
     params(super::filter::FilterParameters),
     request_body = BulkLabels,
-    responses((status = 200, body = Labelled),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Labelled)))]
 pub(super) async fn many(
     State(api): State<Api>,
     asked: Asked,
     Body(body): Body<BulkLabels>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.known(&super::filter::names(&[]))?, crate::backend::Consistency::Leader)
-        .await?;
+    api.freshen(&asked, crate::backend::Consistency::Leader).await?;
     let (why, has_category) = (reason(&body.labels.reason, false)?, body.labels.category.is_some());
     let values = body.labels.values()?;
     if has_category

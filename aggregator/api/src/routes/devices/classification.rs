@@ -15,7 +15,7 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{LIMIT_MAX, List, Page};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 /// A classified attribute of a device.
 #[derive(Debug, Serialize, ToSchema)]
@@ -47,14 +47,13 @@ struct SupportingFact {
 #[utoipa::path(get, path = "/devices/{id}/classification", tag = "devices",
     operation_id = "explain_device",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
-    responses((status = 200, body = List<ClassifiedAttribute>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<ClassifiedAttribute>)))]
 pub(super) async fn classification(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.check_version(&asked, Intent::Classify(Verdicts::default()))?;
     let packs = api.packs(&asked).await?;
     let id = api.resolve_device(&asked, &id).await?;

@@ -11,12 +11,10 @@ use wardmesh_store::rollups::DAY;
 
 use super::filter::{self, FilterParameters};
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::DeviceAttributes;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::Paging;
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::ListRequest;
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 
 /// Counts of the devices that pass the filters.
@@ -77,15 +75,16 @@ impl DeviceFacets {
     params(("facet" = inline(Option<Vec<DeviceAttributes>>), Query, description = "Attributes to count by."),
         ("limit" = Option<u32>, Query, description = "Values for each attribute, from 1 to 1,000 (default 100)."),
         FilterParameters, ReadParameters),
-    responses((status = 200, body = DeviceFacets),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn facets(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&filter::names(&["facet", "limit"]))?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = DeviceFacets)))]
+pub(super) async fn facets(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let wanted = parameters.all_of("facet", &DeviceAttributes::words())?;
     let (by, names): (Vec<_>, Vec<_>) =
         Attribute::ALL.into_iter().filter(|one| wanted.contains(&one.1)).unzip();
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let now = api.view(&asked).at();
     let mut query = Query { filter: filter::read(&parameters, &paging, now)?, ..Query::default() };
     query.filter.external.get_or_insert(false);

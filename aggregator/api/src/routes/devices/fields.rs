@@ -10,12 +10,11 @@ use wardmesh_domain::state::annotations::CustomField;
 use wardmesh_domain::state::intents::Intent;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::commit;
 
 const CHOICES_MAX: usize = 100;
@@ -40,17 +39,17 @@ pub(super) struct FieldView {
 #[utoipa::path(get, path = "/fields", tag = "devices",
     operation_id = "list_custom_fields",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<FieldView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
+    responses((status = 200, body = List<FieldView>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = |field: &CustomField| FieldView {
         name: field.name.clone(),
         r#type: field.kind.clone(),
         choices: field.choices.clone(),
     };
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let taken = paging.take(
         state.custom_fields().into_iter(),
@@ -67,8 +66,7 @@ pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Respons
     operation_id = "define_custom_field",
     params(("name" = String, Path, description = "Field name.")),
     request_body = FieldView,
-    responses((status = 204, description = "The field exists."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The field exists.")))]
 pub(super) async fn define(
     State(api): State<Api>,
     Path(name): Path<String>,
@@ -116,8 +114,7 @@ pub(super) async fn define(
 #[utoipa::path(delete, path = "/fields/{name}", tag = "devices",
     operation_id = "remove_custom_field",
     params(("name" = String, Path, description = "Field name.")),
-    responses((status = 204, description = "The field is removed."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The field is removed.")))]
 pub(super) async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,

@@ -118,11 +118,6 @@ pub(crate) struct FilterParameters {
     external: Option<bool>,
 }
 
-/// The parameters of a list that takes the filters and some of its own.
-pub(crate) fn parameters<'a>(asked: &'a Asked, own: &[&str]) -> Result<Parameters<'a>, Problem> {
-    asked.list(&names(own))
-}
-
 /// The names of the filters, followed by `own`.
 pub(in crate::routes) fn names<'a>(own: &[&'a str]) -> Vec<&'a str> {
     let others = [
@@ -189,8 +184,8 @@ pub(crate) async fn select(
     api: &crate::Api,
     asked: &Asked,
 ) -> Result<Vec<wardmesh_common::id::DeviceId>, Problem> {
-    let parameters = parameters(asked, &[])?;
-    let mut filter = read(&parameters, &Paging::read(asked, &parameters)?, api.view(asked).at())?;
+    let parameters = asked.parameters();
+    let mut filter = read(&parameters, &Paging::read(asked)?, api.view(asked).at())?;
     filter.external.get_or_insert(false);
     let query = crate::query::search::Query { filter, ..Default::default() };
     let mut ids = api

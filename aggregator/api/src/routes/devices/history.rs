@@ -9,12 +9,10 @@ use wardmesh_domain::state::devices::Device;
 
 use super::find;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::moment;
-use crate::http::page::{FullPageParameters, List, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{FullPageParameters, List, ListRequest};
+use crate::http::problem::Problem;
 use crate::query::view::View;
 
 /// An entry in a device's history.
@@ -47,16 +45,13 @@ pub(super) struct ChangeView {
     operation_id = "history",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
         FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<ChangeView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<ChangeView>)))]
 pub(super) async fn history(
     State(api): State<Api>,
     Path(id): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let ListRequest { asked, paging, fresh } = request;
     let id = api.resolve_device(&asked, &id).await?;
     let state = api.view(&asked);
     let device = find(&state, id)?;

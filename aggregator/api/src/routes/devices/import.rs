@@ -22,7 +22,7 @@ use crate::backend::Consistency;
 use crate::http::body::Table;
 use crate::http::consistency::applied_at;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::table::{TableLayout, TableParameters};
 use crate::query::exposures::{aside, visible_devices};
 
@@ -100,8 +100,7 @@ pub(in crate::routes) struct RowView {
         ("max_rows" = Option<u32>, Query, description = "Return at most this many `rows` and \
             `removed_entries`, preferring rows with errors or remarks."),
         TableParameters),
-    responses((status = 200, body = ImportView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ImportView)))]
 pub(super) async fn import(
     State(api): State<Api>,
     asked: Asked,
@@ -156,8 +155,7 @@ struct Request {
 
 impl Request {
     fn read(asked: &Asked) -> Result<Self, Problem> {
-        let parameters =
-            asked.known(&["dry_run", "site", "list", "max_rows", "column", "sheet"])?;
+        let parameters = asked.parameters();
         let site = parameters.read("site")?;
         Ok(Self {
             dry_run: parameters.read("dry_run")?.unwrap_or(false),

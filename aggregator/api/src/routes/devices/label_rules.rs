@@ -14,12 +14,11 @@ use wardmesh_domain::state::intents::Intent;
 
 use super::annotations::values;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{commit, label};
 use crate::query::view::View;
 
@@ -123,12 +122,12 @@ impl RuleView {
 #[utoipa::path(get, path = "/label-rules", tag = "devices",
     operation_id = "list_label_rules",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<RuleView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<RuleView>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     let taken = paging.take(
         state.label_rules().into_iter(),
@@ -143,8 +142,7 @@ pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Respons
     operation_id = "set_label_rule",
     params(("name" = String, Path, description = "Rule name.")),
     request_body = RuleView,
-    responses((status = 204, description = "The rule applies."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The rule applies.")))]
 pub(super) async fn set(
     State(api): State<Api>,
     Path(name): Path<String>,
@@ -162,8 +160,7 @@ pub(super) async fn set(
 #[utoipa::path(delete, path = "/label-rules/{name}", tag = "devices",
     operation_id = "remove_label_rule",
     params(("name" = String, Path, description = "Rule name.")),
-    responses((status = 204, description = "The rule is removed."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The rule is removed.")))]
 pub(super) async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,

@@ -15,12 +15,10 @@ use super::filter::{self, FilterParameters};
 use super::row::{DeviceRow, ROW_LENGTH_MAX};
 use super::view::DeviceDetail;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::{DeviceAttributes, Expansions};
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging, Rows, take};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters, Rows, take};
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 use crate::query::view::{Row, View};
 
@@ -42,15 +40,16 @@ const GROUPS_MAX: usize = 4;
             description = "Return the inventory as of this time, as far as history is retained. \
                 Risk uses today's advisories and findings."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<DeviceRow>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = filter::parameters(&asked, &["sort", "expand", "at"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<DeviceRow>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let (after, limit) = (paging.after(Position::from_bytes)?, paging.limit);
     let is_detailed = !parameters.all_of("expand", &Expansions::words())?.is_empty();
     let order: Order = parameters.read("sort")?.unwrap_or_default();
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let now = api.view(&asked).at();
     let (filter, at) = (filter::read(&parameters, &paging, now)?, parameters.time("at", now)?);
     let (since, mut rows) = (filter.seen_since, Rows::with_room(limit * 2 * ROW_LENGTH_MAX));
@@ -122,18 +121,19 @@ struct DeviceCount {
     params(("by" = inline(Option<Vec<DeviceAttributes>>), Query,
             description = "Up to four attributes to group by. Without any, one row has the total."),
         FilterParameters, PageParameters, ReadParameters),
-    responses((status = 200, body = List<DeviceCount>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn counts(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = filter::parameters(&asked, &["by"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    responses((status = 200, body = List<DeviceCount>)))]
+pub(super) async fn counts(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let names = parameters.all_of("by", &DeviceAttributes::words())?;
     let (by, names): (Vec<_>, Vec<_>) =
         Attribute::ALL.into_iter().filter(|one| names.contains(&one.1)).unzip();
     if by.len() > GROUPS_MAX {
         return Err(Problem::parameter("by", format!("takes at most {GROUPS_MAX} attributes")));
     }
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let mut filter = filter::read(&parameters, &paging, api.view(&asked).at())?;
     filter.external.get_or_insert(false);
     let counted = api.search(

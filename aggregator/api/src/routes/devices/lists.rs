@@ -16,9 +16,9 @@ use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::http::consistency::{RETRY, ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
 use crate::query::exposures::aside;
 
@@ -46,12 +46,9 @@ pub(super) struct EquipmentList {
 #[utoipa::path(get, path = "/devices/lists", tag = "devices",
     operation_id = "list_equipment_lists",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<EquipmentList>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn all(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<EquipmentList>)))]
+pub(super) async fn all(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     let view = |list: &&Stored| EquipmentList {
         name: list.name.clone(),
@@ -70,14 +67,12 @@ pub(super) async fn all(State(api): State<Api>, asked: Asked) -> Result<Response
 #[utoipa::path(delete, path = "/devices/lists/{name}", tag = "devices",
     operation_id = "delete_equipment_list",
     params(("name" = String, Path, description = "Name of the list.")),
-    responses((status = 204, description = "The list was deleted."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The list was deleted.")))]
 pub(super) async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let current = api.backend.ready_to_read(Consistency::Linearizable).await;
     current.map_err(|cause| api.unready(&cause))?;
     api.check_version(&asked, Intent::ChangeList(ListChange::default()))?;

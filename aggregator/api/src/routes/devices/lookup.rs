@@ -12,7 +12,7 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 use crate::query::summary::DeviceSummarySchema;
 
@@ -25,12 +25,11 @@ use crate::query::summary::DeviceSummarySchema;
         address, serial number or asset tag (case-insensitive)."),
         ("site" = Option<Vec<String>>, Query, description = "Sites whose devices are preferred if several match."),
         ReadParameters),
-    responses((status = 200, body = DeviceSummarySchema),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DeviceSummarySchema)))]
 pub(super) async fn resolve(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["name", "site"])?;
+    let parameters = asked.parameters();
     let name = parameters.one("name")?.ok_or_else(|| Problem::parameter("name", "is required"))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = api.resolve_device_at(&asked, name, &Vec::from_iter(parameters.all("site"))).await?;
     let view = api.view(&asked);
     Ok(fresh.one(view.applied(), view.summary(id).ok_or_else(|| Problem::no_such("device", id))?))
@@ -47,10 +46,9 @@ struct DeviceClasses {
 #[utoipa::path(get, path = "/devices/classes", tag = "devices",
     operation_id = "list_device_classes",
     params(ReadParameters),
-    responses((status = 200, body = DeviceClasses),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DeviceClasses)))]
 pub(super) async fn classes(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let classes = DeviceClasses { classes: known_classes(&api, &asked).await? };
     Ok(fresh.one(api.view(&asked).applied(), classes))
 }

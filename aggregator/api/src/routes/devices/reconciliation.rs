@@ -13,12 +13,10 @@ use wardmesh_domain::state::evidence::Field;
 
 use super::LOOKS_MAX;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::Discrepancies;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging, take};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters, take};
+use crate::http::problem::Problem;
 use crate::query::view::View;
 
 /// A discrepancy between observed devices and the CMMS inventory.
@@ -129,22 +127,20 @@ impl From<Difference> for DifferenceView {
         ("q" = Option<String>, Query, description = "Search tags, serial numbers, names, vendors, \
             models, firmware and locations."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<ReconciledView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<ReconciledView>)))]
 pub(super) async fn reconciliation(
     State(api): State<Api>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&["kind", "site", "list", "q"])?;
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let filter = Filter {
         kinds: parameters.all_of("kind", &Discrepancies::words())?,
         sites: parameters.all_read("site")?,
         list: parameters.one("list")?.map(str::to_lowercase),
         text: parameters.one("q")?.map(str::to_lowercase),
     };
-    let paging = Paging::read(&asked, &parameters)?;
     let after = paging.after(Position::read)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let taken = take(
         rows(&state, &filter, after.as_ref()),

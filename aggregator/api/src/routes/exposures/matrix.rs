@@ -12,12 +12,10 @@ use wardmesh_analysis::exposures::{Counts, Lead, Selection, Standing, Survey, Ta
 use super::super::advisories::{cvss, severity};
 use super::view::GroupView;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::Groupings;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 
 /// Devices at one site, by how they stand to an advisory; those without any are left out.
@@ -95,14 +93,15 @@ fn row(survey: &Survey, lead: &Lead) -> Option<MatrixRow> {
     params(("group" = inline(Option<Groupings>), Query, description = "One row for each software with five or more CVEs."),
         ("software" = Option<Vec<String>>, Query, description = "Only the advisories of a software, with or without its version."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<MatrixRow>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn matrix(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["group", "software"])?;
+    responses((status = 200, body = List<MatrixRow>)))]
+pub(super) async fn matrix(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let selection = super::selection(&api, &asked, &parameters).await?;
-    let paging = Paging::read(&asked, &parameters)?;
     let after = paging.after(|key| Some(str::from_utf8(key).ok()?.to_owned()))?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let meta = fresh.meta(&api.view(&asked));
     let (principal, limit) = (asked.principal.clone(), paging.limit);

@@ -19,9 +19,9 @@ use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::choices::Dispositions;
 use crate::http::consistency::{ReadParameters, applied_at};
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
 
 /// Bytes of a vendor, model or firmware.
@@ -128,12 +128,12 @@ pub(in crate::routes) fn read_model(
 /// Sorted by advisory. Expired and outdated dispositions are left out.
 #[utoipa::path(get, path = "/dispositions", tag = "advisories", operation_id = "list_dispositions",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<ModelDisposition>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<ModelDisposition>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let taken = paging.take(
         api.view(&asked).model_dispositions(),
@@ -162,8 +162,7 @@ pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Respons
 /// A device's own disposition takes precedence.
 #[utoipa::path(post, path = "/dispositions", tag = "advisories", operation_id = "set_disposition",
     request_body = ModelDispositionRequest,
-    responses((status = 200, body = DispositionScope),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DispositionScope)))]
 pub(super) async fn set(
     State(api): State<Api>,
     asked: Asked,
@@ -183,7 +182,7 @@ pub(super) async fn set(
     let remedy = request.state.as_deref().map(read_remedy).transpose()?;
     let (until, why) =
         (request.until.as_deref().map(read_time).transpose()?, reason(&request.reason, true)?);
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     if let Some(until) = until.filter(|until| *until <= api.view(&asked).at()) {
         return Err(Problem::field("/until", format!("{until} is in the past")));
     }

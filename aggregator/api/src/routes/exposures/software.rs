@@ -9,11 +9,9 @@ use wardmesh_domain::state::device_dispositions::Treatments;
 
 use super::coverage;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 
 /// A firmware, operating system, server, toolkit or component.
@@ -79,16 +77,13 @@ impl SoftwareView {
 #[utoipa::path(get, path = "/devices/{id}/software", tag = "devices",
     operation_id = "list_device_software",
     params(("id" = String, Path, description = "Device ID, or the `asset_` ID of a CMMS entry."), PageParameters, ReadParameters),
-    responses((status = 200, body = List<SoftwareView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<SoftwareView>)))]
 pub(super) async fn list(
     State(api): State<Api>,
     Path(name): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let ListRequest { asked, paging, fresh } = request;
     let catalogue = api.catalogue(&asked.principal).await?;
     let entry = Unseen::parse_reference(&name);
     let device = match entry {

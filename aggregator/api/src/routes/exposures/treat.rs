@@ -17,7 +17,7 @@ use crate::http::body::Body;
 use crate::http::choices::{Dispositions, not_among};
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
 
 /// The disposition of an exposure.
@@ -43,15 +43,13 @@ pub(super) struct TreatmentRequest {
     operation_id = "treat",
     request_body = TreatmentRequest,
     params(("id" = String, Path, description = "Exposure ID.")),
-    responses((status = 200, body = ExposureView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ExposureView)))]
 pub(super) async fn treat(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(request): Body<TreatmentRequest>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let no_such = || Problem::no_such("exposure", id.chars().take(120).collect::<String>());
     let (device, advisory) = id.split_once('~').ok_or_else(no_such)?;
     let catalogue = api.catalogue(&asked.principal).await?;

@@ -60,8 +60,7 @@ pub(super) struct FindingChange {
             description = "`precondition-required`: the If-Match header is missing."),
         (status = 503, body = ProblemBody, content_type = "application/problem+json",
             description = "After `timed-out` the update may still take effect; check before \
-                retrying."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+                retrying.")))]
 pub(super) async fn change(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -69,7 +68,6 @@ pub(super) async fn change(
     asked: Asked,
     Body(change): Body<FindingChange>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let id = read_id(&id)?;
     let expected = expected(&headers)?;
     let Triage { status, assignee, note, .. } = change.read(vec![id])?;

@@ -13,7 +13,7 @@ use crate::http::choices::{FindingStatuses, Rules, Severities, Verdicts};
 use crate::http::consistency::ReadParameters;
 use crate::http::page::Paging;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 
 /// Counts of the findings that pass the filters.
 #[derive(Default, Serialize, ToSchema)]
@@ -44,13 +44,12 @@ struct FindingCounts {
         ("q" = Option<String>, Query, description = "Search the title, the hosts' names and addresses, and the notes."),
         ("since" = Option<String>, Query, description = "Only findings raised or last seen at or after this time."),
         ReadParameters),
-    responses((status = 200, body = FindingCounts),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = FindingCounts)))]
 pub(super) async fn counts(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&super::FILTERS)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let parameters = asked.parameters();
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
-    let query = super::query(&parameters, &Paging::read(&asked, &parameters)?, state.at())?;
+    let query = super::query(&parameters, &Paging::read(&asked)?, state.at())?;
     let mut counts = FindingCounts::default();
     let (mut acknowledged, mut resolved) = (Vec::new(), Vec::new());
     for finding in state.select_findings(&query) {

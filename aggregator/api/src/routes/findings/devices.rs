@@ -9,13 +9,11 @@ use wardmesh_domain::state::finding_devices::Role;
 
 use super::read_id;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::FindingRoles;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 
 /// A device of a finding.
 #[derive(Debug, Serialize, ToSchema)]
@@ -43,17 +41,15 @@ pub(super) struct FindingDevice {
     params(("id" = String, Path, description = "Finding ID."),
         ("role" = inline(Option<Vec<FindingRoles>>), Query, description = "Filter by role."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<FindingDevice>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<FindingDevice>)))]
 pub(super) async fn list(
     State(api): State<Api>,
     Path(id): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&["role"])?;
-    let paging = Paging::read(&asked, &parameters)?;
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let (id, wanted) = (read_id(&id)?, parameters.all_of("role", &FindingRoles::words())?);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let state = api.view(&asked);
     let (finding, _) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
     let roles =

@@ -17,7 +17,7 @@ use crate::http::body::{Body, Change, given};
 use crate::http::choices::{FindingStatuses, Verdicts, not_among};
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::refused;
 
 /// A change to several findings. Omitted fields are unchanged.
@@ -57,14 +57,12 @@ pub(super) struct Triaged {
 #[utoipa::path(post, path = "/findings/triage", tag = "findings",
     operation_id = "triage_findings",
     request_body = BulkTriage,
-    responses((status = 200, body = Triaged),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Triaged)))]
 pub(super) async fn triage(
     State(api): State<Api>,
     asked: Asked,
     Body(body): Body<BulkTriage>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let BulkTriage { ids, status, assignee, note, verdict } = body;
     if !(1..=TRIAGE_MAX).contains(&ids.len()) {
         return Err(Problem::field(

@@ -19,13 +19,11 @@ use super::span;
 use super::view::{HostView, Hosts, direction};
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::Consistency;
 use crate::http::choices::FlowAxes;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Meta, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{FullPageParameters, List, ListRequest, Meta};
+use crate::http::problem::Problem;
 use crate::http::reuse::ReuseParameters;
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
@@ -95,18 +93,16 @@ struct CellView {
     operation_id = "get_flow_matrix",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
         SpanParameters, FullPageParameters, ReuseParameters, ReadParameters),
-    responses((status = 200, body = List<CellView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn matrix(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["by", "site", "since", "until", "max_age"])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
+    responses((status = 200, body = List<CellView>)))]
+async fn matrix(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     parameters.all_of("by", &FlowAxes::words())?;
     let by = parameters.one("by")?;
     let axis = Axis::ALL
         .into_iter()
         .find(|(word, _)| Some(*word) == by)
         .map_or(Axis::Class, |(_, axis)| axis);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let query = span(&api, &asked, &parameters, &paging)?;
     let (since, until, meta) = (query.since, query.until, fresh.meta(&api.view(&asked)));
     let scan = scan_matrix(api.clone(), asked.principal.clone(), axis, query, meta);
@@ -179,18 +175,16 @@ struct DependentView {
         ("contacted" = Option<bool>, Query, description = "Also list the devices that the server \
             connects to, as when it polls them."),
         SpanParameters, FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<DependentView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<DependentView>)))]
 async fn dependents(
     State(api): State<Api>,
     Path(id): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&["contacted", "site", "since", "until"])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let id: DeviceId = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let with_contacted = parameters.read("contacted")?.unwrap_or(false);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let mut query = span(&api, &asked, &parameters, &paging)?;
     let server = api.view(&asked).device(id).ok_or_else(|| Problem::no_such("device", id))?.id;
     // The filter is on the dependent's site, whichever sensor saw the traffic.

@@ -16,12 +16,10 @@ use super::groups::TotalsView;
 use super::span;
 use super::view::{HostView, Hosts};
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::FlowAxes;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 use crate::http::reuse::{ReuseParameters, reused};
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
@@ -66,16 +64,17 @@ struct Pairs {
         ("peer" = Option<String>, Query, description = "The address of either host, or a part of an external server's name."),
         ("port" = Option<u16>, Query, description = "The server's port."),
         SpanParameters, PageParameters, ReuseParameters, ReadParameters),
-    responses((status = 200, body = List<PairView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    reused(api, asked, answer).await
+    responses((status = 200, body = List<PairView>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    reused(api, request, answer).await
 }
 
-async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[
-        "by", "from", "to", "group", "peer", "port", "site", "since", "until", "max_age",
-    ])?;
-    let paging = Paging::read(&asked, &parameters)?;
+async fn answer(api: Api, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let by = parameters.all_of("by", &FlowAxes::words())?;
     let axis = Axis::ALL
         .into_iter()
@@ -86,7 +85,6 @@ async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
         (text("from")?, text("to")?, text("group")?, parameters.read::<u16>("port")?);
     let peer =
         text("peer")?.map(|text| (text.parse::<std::net::IpAddr>().ok(), text.to_lowercase()));
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let query = span(&api, &asked, &parameters, &paging)?;
     let folded = api.fold_traffic(
         &asked.principal,

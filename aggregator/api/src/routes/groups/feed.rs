@@ -15,7 +15,7 @@ use super::{find, members, notice};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 use crate::query::segmentation::refusal;
 
@@ -32,14 +32,13 @@ const NOTICE: HeaderName = HeaderName::from_static("wardmesh-notice");
     operation_id = "fetch_group",
     params(("name" = String, Path, description = "Group name."),
         ("format" = Option<String>, Query, description = "`pan-os` (the default), `fortigate`, `macs`, `check-point` or `ise`.")),
-    responses((status = 200, content((String = "text/plain"), (Object = "application/json"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, content((String = "text/plain"), (Object = "application/json")))))]
 pub(super) async fn fetch(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let format = asked.known(&["format"])?.read("format")?.unwrap_or(ListFormat::PanOs);
+    let format = asked.parameters().read("format")?.unwrap_or(ListFormat::PanOs);
     api.catch_up().await?;
     let group = find(&api, &asked, &name)?;
     // Every caller gets the list that the firewall gets.

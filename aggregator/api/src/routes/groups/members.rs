@@ -40,7 +40,7 @@ pub(in crate::routes) async fn matching(
     let asked = Asked::with_query(principal, query)?;
     let parameters = asked.known(&filter::names(&[]))?;
     let now = api.view(&asked).at();
-    let mut filter = filter::read(&parameters, &Paging::read(&asked, &parameters)?, now)?;
+    let mut filter = filter::read(&parameters, &Paging::read(&asked)?, now)?;
     filter.external = Some(false);
     let names = asked.names();
     let found = api.search(

@@ -12,7 +12,7 @@ use crate::http::choices::{Audiences, Rules};
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{List, PageParameters, Paging};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::routes::contacts::SiteContact;
 
 /// The subject of a response guide.
@@ -79,12 +79,10 @@ struct GuideCards {
 #[utoipa::path(get, path = "/guides", tag = "findings",
     operation_id = "list_guides",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<GuideSummary>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<GuideSummary>)))]
 pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Local).await?;
+    let paging = Paging::read(&asked)?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let taken = paging.take(
         guides::rules(),
         |rule| rule.as_bytes().to_vec(),
@@ -108,16 +106,15 @@ pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Respons
         ("site" = Option<String>, Query, description = "Include this site's contacts."),
         ("audience" = inline(Option<Vec<Audiences>>), Query, description = "Filter by staff group."),
         ReadParameters),
-    responses((status = 200, body = GuideCards),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = GuideCards)))]
 pub(super) async fn of_rule(
     State(api): State<Api>,
     Path(rule): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&["site", "audience"])?;
+    let parameters = asked.parameters();
     let wanted = parameters.all_of("audience", &Audiences::words())?;
-    let fresh = api.freshen(&parameters, Consistency::Local).await?;
+    let fresh = api.freshen(&asked, Consistency::Local).await?;
     let guide =
         GuideSummary::of(&rule).ok_or_else(|| Problem::no_such("guide", format!("{rule:.80}")))?;
     let cards = cards::of(&rule)

@@ -19,7 +19,7 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::view::View;
 
 /// The units of each site and firmware whose traffic is read.
@@ -111,11 +111,11 @@ fn rules(view: &View<'_>, units: &[DeviceId]) -> Vec<(String, SiteId, bool, Rule
 /// A unit's traffic counts from the time that it first reported its present firmware.
 #[utoipa::path(get, path = "/models/traffic", tag = "devices", operation_id = "compare_model_traffic",
     params(ModelParameters, ("since" = Option<String>, Query, description = "Start time. Defaults to `-14d`."), ReadParameters),
-    responses((status = 200, body = ModelTraffic), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = ModelTraffic)))]
 pub(super) async fn compare(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["model", "vendor", "since"])?;
+    let parameters = asked.parameters();
     let named = Named::read(&parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let now = api.view(&asked).at();
     let since = parameters.time("since", now)?.unwrap_or(now.minus(DAY * 14));
     let found = api.search(&asked.principal, named.query(false), |_, inventory, query| {

@@ -17,7 +17,7 @@ use crate::Api;
 use crate::http::body::Table;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::http::table::{TableLayout, TableParameters};
 use crate::query::exposures::aside;
@@ -48,14 +48,13 @@ struct NetworksImported {
     params(("site" = Option<String>, Query, description = "Site of the rows that name none."),
         ("dry_run" = Option<bool>, Query, description = "Validate and count only."),
         TableParameters),
-    responses((status = 200, body = NetworksImported),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = NetworksImported)))]
 pub(super) async fn networks(
     State(api): State<Api>,
     asked: Asked,
     Table(text): Table,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&["site", "dry_run", "column", "sheet"])?;
+    let parameters = asked.parameters();
     let choices = TableParameters::read(&parameters)?;
     let dry_run = parameters.read("dry_run")?.unwrap_or(false);
     let sites = Sites::for_change(&api, &asked, parameters.one("site")?).await?;
@@ -106,14 +105,13 @@ pub(super) struct SkippedEntry {
             IPv4 addresses is skipped as proxy ARP. Defaults to 4."),
         ("dry_run" = Option<bool>, Query, description = "Validate and count only."),
         TableParameters),
-    responses((status = 200, body = AddressesImported),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = AddressesImported)))]
 pub(super) async fn addresses(
     State(api): State<Api>,
     asked: Asked,
     Table(text): Table,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&["site", "max_per_mac", "dry_run", "column", "sheet"])?;
+    let parameters = asked.parameters();
     let choices = TableParameters::read(&parameters)?;
     let dry_run = parameters.read("dry_run")?.unwrap_or(false);
     let per_mac = parameters.read("max_per_mac")?.map_or(PER_MAC_DEFAULT, NonZeroUsize::get);

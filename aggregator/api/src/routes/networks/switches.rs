@@ -15,14 +15,13 @@ use wardmesh_domain::state::switches::{Poll, SwitchLocation};
 use super::change::Sites;
 use super::import::SkippedEntry;
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::body::{Body, Table};
 use crate::http::consistency::ReadParameters;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{commit, decided, label};
 use crate::query::exposures::aside;
 
@@ -50,12 +49,12 @@ pub(super) struct SwitchView {
 #[utoipa::path(get, path = "/networks/switches", tag = "networks",
     operation_id = "list_switches",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<SwitchView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<SwitchView>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let state = api.view(&asked);
     let taken = paging.take(
         all(&state).into_iter(),
@@ -119,8 +118,7 @@ pub(super) struct NewSwitchLocation {
 #[utoipa::path(post, path = "/networks/switches", tag = "networks",
     operation_id = "locate_switch",
     request_body = NewSwitchLocation,
-    responses((status = 204, description = "The location is set."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The location is set.")))]
 pub(super) async fn locate(
     State(api): State<Api>,
     asked: Asked,
@@ -168,14 +166,13 @@ struct PortsImported {
     params(("site" = Option<String>, Query, description = "Site of the switches. Optional if there is only one."),
         ("switch" = Option<String>, Query, description = "Name or address of the switch, for rows that follow no prompt."),
         ("dry_run" = Option<bool>, Query, description = "Validate and count only.")),
-    responses((status = 200, body = PortsImported),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PortsImported)))]
 pub(super) async fn import(
     State(api): State<Api>,
     asked: Asked,
     Table(text): Table,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&["site", "switch", "dry_run"])?;
+    let parameters = asked.parameters();
     let (dry_run, switch) =
         (parameters.read("dry_run")?.unwrap_or(false), label("switch", parameters.one("switch")?)?);
     let site = Sites::for_change(&api, &asked, parameters.one("site")?)

@@ -14,7 +14,7 @@ use super::export::{ExportParameters, Prepared, Request};
 use super::rollout::approved;
 use crate::Api;
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 use crate::query::segmentation::refusal;
 use crate::routes::groups::matching;
@@ -51,14 +51,13 @@ async fn selected(
         ("vlan" = Option<Vec<u16>>, Query, description = "Only devices in these VLANs."),
         ("device" = Option<Vec<String>>, Query, description = "Only these devices."),
         ExportParameters),
-    responses((status = 200, content((String = "text/plain"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, content((String = "text/plain")))))]
 async fn combine(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&[Request::PARAMETERS, &["vlan", "device"]].concat())?;
+    let parameters = asked.parameters();
     let request = Request::read(&api, &asked, &parameters)?;
     api.prepare_policies(&asked).await?;
     let (site, selected) =

@@ -16,7 +16,7 @@ use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
 use crate::query::view::View;
 
@@ -46,14 +46,13 @@ impl DoNotBlock {
 #[utoipa::path(get, path = "/sites/{id}/do-not-block", tag = "policies",
     operation_id = "get_do_not_block",
     params(("id" = String, Path, description = "Site ID."), ReadParameters),
-    responses((status = 200, body = DoNotBlock),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DoNotBlock)))]
 async fn get(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let site = api.site_named(&asked, &id)?;
     let state = api.view(&asked);
     Ok(fresh.one(state.applied(), DoNotBlock::of(&state, &site)))
@@ -81,15 +80,13 @@ struct ChangeDoNotBlock {
     operation_id = "change_do_not_block",
     request_body = ChangeDoNotBlock,
     params(("id" = String, Path, description = "Site ID.")),
-    responses((status = 200, body = DoNotBlock),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = DoNotBlock)))]
 async fn change(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(new): Body<ChangeDoNotBlock>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let site = api.site_named(&asked, &id)?;
     if let Some(all) = new.add.iter().find(|prefix| prefix.0.prefix_len() == 0) {

@@ -26,7 +26,7 @@ use super::rollout::{enforceable, flaws_of};
 use crate::Api;
 use crate::http::format::time;
 use crate::http::parameters::{Asked, Parameters};
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 use crate::query::segmentation::refusal;
 
@@ -110,18 +110,6 @@ impl Prepared {
 }
 
 impl Request {
-    pub(super) const PARAMETERS: &[&str] = &[
-        "format",
-        "enforce",
-        "network",
-        "list",
-        "max_entries",
-        "family",
-        "precede",
-        "header",
-        "consistency",
-    ];
-
     pub(super) fn read(
         api: &Api,
         asked: &Asked,
@@ -248,14 +236,13 @@ impl Request {
         ("site" = String, Query, description = "Site ID."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
         ExportParameters),
-    responses((status = 200, content((String = "text/plain"), (String = "application/mud+json"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, content((String = "text/plain"), (String = "application/mud+json")))))]
 async fn export(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.known(&[Request::PARAMETERS, &["site", "revision"]].concat())?;
+    let parameters = asked.parameters();
     let (site, request) =
         (required("site", parameters.one("site")?)?, Request::read(&api, &asked, &parameters)?);
     api.prepare_policies(&asked).await?;
@@ -310,15 +297,15 @@ struct PolicyProbes {
 #[utoipa::path(get, path = "/policies/{name}/probes", tag = "policies",
     operation_id = "get_policy_probes",
     params(("name" = String, Path, description = "Policy name."),
-        ("site" = String, Query, description = "Site ID.")),
-    responses((status = 200, body = PolicyProbes),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+        ("site" = String, Query, description = "Site ID."),
+        ("consistency" = Option<String>, Query, description = "Ignored: the read is always linearizable.")),
+    responses((status = 200, body = PolicyProbes)))]
 async fn list_probes(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let site = required("site", asked.known(&["site", "consistency"])?.one("site")?)?;
+    let site = required("site", asked.parameters().one("site")?)?;
     api.prepare_policies(&asked).await?;
     let found =
         at_site((&api, &asked), api.policy(&asked, &name, None)?, site, |policy, history| {

@@ -27,7 +27,7 @@ use super::view::PolicyView;
 use crate::Api;
 use crate::http::body::Body;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::segmentation::refusal;
 
 const BLOCK_DEFAULT: Duration = Duration::from_hours(24);
@@ -64,15 +64,13 @@ struct LearnPolicy {
     operation_id = "learn_policy",
     request_body = LearnPolicy,
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn learn(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(new): Body<LearnPolicy>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let extent =
         api.extent(&asked, new.site.as_deref(), [new.since.as_deref(), new.until.as_deref()])?;
@@ -156,14 +154,12 @@ fn assess(catalogue: &Catalogue, wanted: &str) -> Result<(String, Vec<String>), 
 #[utoipa::path(post, path = "/patches", tag = "policies",
     operation_id = "create_patch",
     request_body = NewPatch,
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn create_patch(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewPatch>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let extent =
         api.extent(&asked, new.site.as_deref(), [new.since.as_deref(), new.until.as_deref()])?;
@@ -232,15 +228,13 @@ struct NewBlock {
     operation_id = "propose_block",
     request_body = NewBlock,
     params(("id" = String, Path, description = "Finding ID.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn block(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(new): Body<NewBlock>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let lifetime = new
         .duration

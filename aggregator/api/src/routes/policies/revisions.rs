@@ -15,9 +15,9 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{FullPageParameters, List, Paging};
+use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::segmentation::refusal;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -31,16 +31,13 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
     operation_id = "list_policy_revisions",
     params(("name" = String, Path, description = "Policy name."),
         FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<PolicyView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<PolicyView>)))]
 async fn list(
     State(api): State<Api>,
     Path(name): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let ListRequest { asked, paging, fresh } = request;
     api.policy(&asked, &name, None)?;
     let state = api.view(&asked);
     let taken = paging.take(
@@ -71,15 +68,14 @@ struct PolicyDiff {
         ("from" = Option<u64>, Query, description = "By default the revision before `to`."),
         ("to" = Option<u64>, Query, description = "By default the latest revision."),
         ReadParameters),
-    responses((status = 200, body = PolicyDiff),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyDiff)))]
 async fn compare(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&["from", "to"])?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let parameters = asked.parameters();
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let new = api.policy(&asked, &name, parameters.read("to")?)?;
     let from = parameters.read::<u64>("from")?.unwrap_or(new.number - 1);
     let (removed, added) = match from {
@@ -104,15 +100,13 @@ struct PolicyRollback {
     operation_id = "roll_back_policy",
     request_body = PolicyRollback,
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn roll_back(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(to): Body<PolicyRollback>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let latest = api.policy(&asked, &name, None)?.number;
     if latest == 1 {

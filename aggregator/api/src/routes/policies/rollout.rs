@@ -27,7 +27,7 @@ use crate::Api;
 use crate::http::body::Body;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::segmentation::refusal;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -103,15 +103,13 @@ struct ApprovePolicy {
     operation_id = "approve_policy",
     request_body = ApprovePolicy,
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn approve(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(wanted): Body<ApprovePolicy>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let revision = api.policy(&asked, &name, wanted.revision)?.number;
     let mut simulated = api.view(&asked).rollouts(&name);
@@ -182,15 +180,13 @@ struct ConfirmPolicy {
     operation_id = "confirm_policy",
     request_body = ConfirmPolicy,
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn confirm(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(mut loaded): Body<ConfirmPolicy>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let policy = api.policy(&asked, &name, loaded.revision)?;
     loaded.format = loaded.format.or_else(|| {
@@ -286,15 +282,13 @@ struct WithdrawPolicy {
     operation_id = "withdraw_policy",
     request_body = WithdrawPolicy,
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn withdraw(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(unloaded): Body<WithdrawPolicy>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     api.policy(&asked, &name, None)?;
     let step = Step::Withdraw(api.site_named(&asked, &unloaded.site)?);

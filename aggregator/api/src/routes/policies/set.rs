@@ -22,7 +22,7 @@ use crate::Api;
 use crate::http::body::LargeBody;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
 use crate::query::exposures::{aside, visible_devices};
 
@@ -146,15 +146,13 @@ pub(super) async fn check_selector(
     operation_id = "set",
     request_body = NewPolicy,
     params(("name" = String, Path, description = "Policy name, at most 80 bytes.")),
-    responses((status = 200, body = PolicyView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicyView)))]
 async fn set(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     LargeBody(new, _turn): LargeBody<NewPolicy>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     if !(1..=NAME_LENGTH_MAX).contains(&name.len()) {
         return Err(Problem::parameter(
             "name",

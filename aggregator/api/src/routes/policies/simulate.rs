@@ -22,7 +22,7 @@ use crate::http::body::Body;
 use crate::http::consistency::applied_at;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::summary::DeviceSummarySchema;
 
 /// Blocked conversations in one answer, which then stays below 8 MB.
@@ -190,15 +190,13 @@ impl SiteSimulation {
     operation_id = "simulate_policy",
     request_body = SimulatePolicy,
     params(("name" = String, Path, description = "Policy name.")),
-    responses((status = 200, body = PolicySimulation),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = PolicySimulation)))]
 async fn run(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(wanted): Body<SimulatePolicy>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     api.prepare_policies(&asked).await?;
     let extent = api.extent(
         &asked,

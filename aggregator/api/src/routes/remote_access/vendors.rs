@@ -22,9 +22,9 @@ use crate::http::body::Body;
 use crate::http::choices::{RemoteTools, not_among};
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
+use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
 
 /// Items in each list of a vendor.
@@ -153,12 +153,9 @@ fn key(api: &Api, asked: &Asked, name: &str, site: Option<SiteId>) -> Result<Ven
 #[utoipa::path(get, path = "/remote-access/vendors", tag = "remote-access",
     operation_id = "list_remote_vendors",
     params(PageParameters, ReadParameters),
-    responses((status = 200, body = List<VendorView>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<VendorView>)))]
+async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let current = view.vendor_approvals().filter(|one| one.until.is_none());
     let taken = paging.take(current, |one| one.index.to_be_bytes(), |one| VendorView::of(one))?;
@@ -172,15 +169,13 @@ async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem>
     operation_id = "set_remote_vendor",
     params(("name" = String, Path, description = "Vendor name.")),
     request_body = NewRemoteVendor,
-    responses((status = 200, body = VendorView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = VendorView)))]
 async fn set(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
     Body(new): Body<NewRemoteVendor>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     if new.sources.is_empty() {
         return Err(Problem::field("/sources", "at least one source is required"));
     }
@@ -221,14 +216,13 @@ async fn set(
     operation_id = "delete_remote_vendor",
     params(("name" = String, Path, description = "Vendor name."),
         ("site" = Option<String>, Query, description = "The site that it was approved for, if any.")),
-    responses((status = 204, description = "The approval has ended."),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 204, description = "The approval has ended.")))]
 async fn remove(
     State(api): State<Api>,
     Path(name): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let key = key(&api, &asked, &name, asked.known(&["site"])?.read("site")?)?;
+    let key = key(&api, &asked, &name, asked.parameters().read("site")?)?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::RemoveVendor(key)).await?;
     decided(receipt, "vendor", name).map_err(|problem| {
         problem.hint("A vendor of one site is removed by naming that site too.")

@@ -7,12 +7,10 @@ use utoipa::ToSchema;
 use wardmesh_domain::state::site_rates::{SiteCounts, SiteRates};
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{FullPageParameters, List, ListRequest};
+use crate::http::problem::Problem;
 
 /// The change of one site's rates, in percentage points. A change is null if either day had no such device.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -65,11 +63,12 @@ impl SiteChange {
 /// Omits a site until it was measured on two days.
 #[utoipa::path(get, path = "/risks/site-changes", tag = "risks", operation_id = "list_site_changes",
     params(FullPageParameters, ReadParameters),
-    responses((status = 200, body = List<SiteChange>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&[])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<SiteChange>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
     let view = api.view(&asked);
     let changes = view.rows::<SiteRates>().filter_map(SiteChange::of);
     let taken = paging.take(changes, |one| one.site.clone().into_bytes(), |one| one.clone())?;

@@ -13,12 +13,10 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 use crate::query::search::Query;
 use crate::query::view::View;
 
@@ -63,18 +61,19 @@ impl RiskDay {
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("days" = Option<u64>, Query, description = "Length of the period that ends today, from 1 to 400 (default 30)."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<RiskDay>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["site", "days"])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
+    responses((status = 200, body = List<RiskDay>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let period = parameters.read("days")?.unwrap_or(DAYS_DEFAULT);
     if !(1..=DAYS_MAX).contains(&period) {
         return Err(Problem::parameter("days", format!("must be from 1 to {DAYS_MAX}")));
     }
     let named = Some(parameters.all_read::<SiteId>("site")?).filter(|sites| !sites.is_empty());
     let sites = named.or_else(|| asked.principal.sites.clone());
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
 
     let (mut query, chosen) = (Query::default(), sites.clone());
     query.filter.external = Some(false);

@@ -15,7 +15,7 @@ use crate::http::body::Body;
 use crate::http::choices::not_among;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::query::view::View;
 
@@ -23,10 +23,9 @@ use crate::query::view::View;
 #[utoipa::path(get, path = "/risks/weights", tag = "risks",
     operation_id = "get_risk_weights",
     params(ReadParameters),
-    responses((status = 200, body = BTreeMap<String, u8>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = BTreeMap<String, u8>)))]
 pub(super) async fn get(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let fresh = api.freshen(&asked.read(&[])?, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     Ok(fresh.one(view.applied(), current(&view)))
 }
@@ -37,14 +36,12 @@ pub(super) async fn get(State(api): State<Api>, asked: Asked) -> Result<Response
 #[utoipa::path(patch, path = "/risks/weights", tag = "risks",
     operation_id = "update_risk_weights",
     request_body = BTreeMap<String, Option<u8>>,
-    responses((status = 200, body = BTreeMap<String, u8>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = BTreeMap<String, u8>)))]
 pub(super) async fn change(
     State(api): State<Api>,
     asked: Asked,
     Body(members): Body<BTreeMap<String, Value>>,
 ) -> Result<Response, Problem> {
-    asked.write()?;
     let change =
         members.iter().map(|(name, value)| weight(name, value)).collect::<Result<_, _>>()?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::ChangeWeights(change)).await?;

@@ -14,7 +14,7 @@ use crate::backend::Consistency;
 use crate::http::body::Body;
 use crate::http::consistency::WAIT_DEFAULT;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
 use crate::query::site_health::Watch;
 
@@ -56,8 +56,7 @@ pub(super) struct SiteReason {
     operation_id = "set_site_end_date",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteEndDate,
-    responses((status = 200, body = SiteView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SiteView)))]
 pub(super) async fn set_end(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -76,8 +75,7 @@ pub(super) async fn set_end(
     operation_id = "retire_site",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteReason,
-    responses((status = 200, body = SiteView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SiteView)))]
 pub(super) async fn retire(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -94,8 +92,7 @@ pub(super) async fn retire(
     operation_id = "reopen_site",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteReason,
-    responses((status = 200, body = SiteView),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = SiteView)))]
 pub(super) async fn reopen(
     State(api): State<Api>,
     Path(id): Path<String>,
@@ -111,13 +108,12 @@ async fn change(
     (id, why): (&str, &str),
     intent: impl FnOnce(SiteId) -> Intent,
 ) -> Result<Response, Problem> {
-    let parameters = asked.write()?;
     let unknown = || Problem::no_such("site", id);
     let site: SiteId = id.parse().map_err(|_| unknown())?;
     let (receipt, index) = api.decide(asked, reason(why, false)?, intent(site.clone())).await?;
     decided(receipt, "site", id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(asked, Consistency::Leader).await?;
     let state = api.view(asked);
     let row = state.sites().find(|row| row.id == site).ok_or_else(unknown)?;
     let health = Watch::of(&state, fresh.now(&state)).health(&site);

@@ -16,7 +16,7 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 use crate::query::utilisation::Unit;
 
@@ -109,15 +109,14 @@ fn reason(signal: Option<Signal>, is_hidden: bool, hours: &[HourOfUse]) -> &'sta
 #[utoipa::path(get, path = "/devices/{id}/utilisation", tag = "devices",
     operation_id = "get_utilisation",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), CalendarParameters, ReadParameters),
-    responses((status = 200, body = Utilisation),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Utilisation)))]
 pub(super) async fn one(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let parameters = asked.read(&["days", "until", "tz"])?;
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let parameters = asked.parameters();
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (id, packs) = (api.resolve_device(&asked, &id).await?, api.packs(&asked).await?);
     let (now, applied, device, last_seen, unit) = {
         let view = api.view(&asked);

@@ -13,13 +13,11 @@ use wardmesh_domain::state::evidence::Field;
 
 use super::{CalendarParameters, NamedUnit, calendar};
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::FleetAxes;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{FullPageParameters, List, Meta, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{FullPageParameters, List, ListRequest, Meta};
+use crate::http::problem::Problem;
 use crate::http::reuse::{ReuseParameters, reused};
 use crate::query::exposures::{aside, visible_devices};
 use crate::query::traffic::ranked;
@@ -75,19 +73,20 @@ fn site_of(device: &Device) -> Option<&SiteId> {
         ("site" = Option<String>, Query, description = "Only units that were last seen at this site."),
         ("class" = Option<String>, Query, description = "Only this class and its subclasses."),
         CalendarParameters, FullPageParameters, ReuseParameters, ReadParameters),
-    responses((status = 200, body = List<FleetUse>),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    reused(api, asked, answer).await
+    responses((status = 200, body = List<FleetUse>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    reused(api, request, answer).await
 }
 
-async fn answer(api: Api, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["by", "site", "class", "days", "until", "tz", "max_age"])?;
-    let paging = Paging::read_full(&asked, &parameters)?;
+async fn answer(api: Api, request: ListRequest) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
     let by =
         parameters.all_of("by", &FleetAxes::words())?.first().map_or("model", |by| by).to_owned();
     let (site, class) = (parameters.read::<SiteId>("site")?, parameters.read::<String>("class")?);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let (packs, meta) = (api.packs(&asked).await?, fresh.meta(&api.view(&asked)));
     if let Some(site) =
         site.as_ref().filter(|site| api.view(&asked).sites().all(|known| known.id != **site))

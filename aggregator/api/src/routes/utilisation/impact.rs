@@ -25,7 +25,7 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::query::exposures::aside;
 use crate::query::search;
 use crate::query::utilisation::Unit;
@@ -274,10 +274,9 @@ impl Reach {
         ("at" = Option<String>, Query, description = "Time of the outage. Defaults to now."),
         ("hours" = Option<u32>, Query, description = "Length of the quiet windows, from 1 to 24. Defaults to 2."),
         CalendarParameters, ReadParameters),
-    responses((status = 200, body = Impact),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = Impact)))]
 pub(super) async fn impact(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.read(&["of", "site", "at", "hours", "days", "until", "tz"])?;
+    let parameters = asked.parameters();
     let name = parameters
         .one("of")?
         .map(str::trim)
@@ -287,7 +286,7 @@ pub(super) async fn impact(State(api): State<Api>, asked: Asked) -> Result<Respo
     if !(1..=24).contains(&length) {
         return Err(Problem::parameter("hours", "must be from 1 to 24"));
     }
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let site: Option<SiteId> = parameters.read("site")?;
     let preferred = Vec::from_iter(site.as_ref().map(SiteId::as_str));
     let (resolved, packs) =

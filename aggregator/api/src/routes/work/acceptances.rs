@@ -8,12 +8,10 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::device_dispositions::Remedy;
 
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::{time, time_of};
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 
 /// A decision to accept or mitigate an exposure.
 #[derive(Debug, Serialize, ToSchema)]
@@ -50,15 +48,14 @@ struct AcceptanceView {
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("within" = Option<String>, Query, description = "Only those that have expired or expire within this span, such as `90d`."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<AcceptanceView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
-pub(super) async fn list(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.list(&["site", "within"])?;
-    let (paging, sites, within) = (
-        Paging::read(&asked, &parameters)?,
-        parameters.all_read::<SiteId>("site")?,
-        parameters.span("within")?,
-    );
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
+    responses((status = 200, body = List<AcceptanceView>)))]
+pub(super) async fn list(
+    State(api): State<Api>,
+    request: ListRequest,
+) -> Result<Response, Problem> {
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
+    let (sites, within) = (parameters.all_read::<SiteId>("site")?, parameters.span("within")?);
     let view = api.view(&asked);
     let wanted = view.acceptances().into_iter().filter(|one| {
         (sites.is_empty()

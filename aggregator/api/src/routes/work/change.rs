@@ -25,7 +25,7 @@ use crate::backend::Consistency;
 use crate::http::body::{Body, Change, given, text};
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody, kinds};
+use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, label, refused};
 use crate::query::search::Query;
 use crate::query::segmentation::refusal;
@@ -235,13 +235,13 @@ async fn describe(api: &Api, asked: &Asked, task: &mut Task) -> Result<String, P
 /// Its units are the equipment that needs the work, including what appears later. Returns 409 before apply version 3.
 #[utoipa::path(post, path = "/work-items", tag = "work", operation_id = "create_work",
     request_body = NewWorkItem,
-    responses((status = 201, body = WorkView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 201, body = WorkView)))]
 pub(super) async fn create(
     State(api): State<Api>,
     asked: Asked,
     Body(new): Body<NewWorkItem>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let subjects = [
         (Origin::Advisory, new.advisory),
         (Origin::Recall, new.recall),
@@ -325,14 +325,14 @@ pub(super) async fn create(
 #[utoipa::path(patch, path = "/work-items/{id}", tag = "work", operation_id = "update_work",
     params(("id" = String, Path, description = "Number of the work item.")),
     request_body = WorkUpdate,
-    responses((status = 200, body = WorkView), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = WorkView)))]
 pub(super) async fn update(
     State(api): State<Api>,
     Path(id): Path<String>,
     asked: Asked,
     Body(update): Body<WorkUpdate>,
 ) -> Result<Response, Problem> {
-    api.freshen(&asked.write()?, Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let number = number(&id)?;
     let change = {
         let view = api.view(&asked);

@@ -12,13 +12,11 @@ use wardmesh_domain::state::work::{Progress, Unit};
 
 use super::{given, number};
 use crate::Api;
-use crate::backend::Consistency;
 use crate::http::choices::UnitStates;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
-use crate::http::page::{List, PageParameters, Paging};
-use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, ProblemBody};
+use crate::http::page::{List, ListRequest, PageParameters};
+use crate::http::problem::Problem;
 use crate::query::exposures::aside;
 use crate::query::utilisation;
 
@@ -71,17 +69,17 @@ struct UnitView {
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("tz" = Option<String>, Query, description = "IANA time zone of the idle times. Defaults to UTC."),
         PageParameters, ReadParameters),
-    responses((status = 200, body = List<UnitView>), (status = "default", body = ProblemBody, content_type = "application/problem+json")))]
+    responses((status = 200, body = List<UnitView>)))]
 pub(super) async fn list(
     State(api): State<Api>,
     Path(id): Path<String>,
-    asked: Asked,
+    request: ListRequest,
 ) -> Result<Response, Problem> {
-    let parameters = asked.list(&["state", "site", "tz"])?;
-    let (paging, number) = (Paging::read(&asked, &parameters)?, number(&id)?);
+    let ListRequest { asked, paging, fresh } = request;
+    let parameters = asked.parameters();
+    let number = number(&id)?;
     let (states, sites) =
         (parameters.all_of("state", &UnitStates::words())?, parameters.all_read::<SiteId>("site")?);
-    let fresh = api.freshen(&parameters, Consistency::Leader).await?;
     let (packs, survey) = (api.packs(&asked).await?, api.survey(&asked).await?);
     let (taken, meta, calendar) = {
         let view = api.view(&asked);
