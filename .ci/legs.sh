@@ -348,8 +348,11 @@ leg_soak() {
     PYTHONPATH=$PWD/tests/system/upgrade within 4800 unshare --net --pid --kill-child --mount-proc python3 tests/system/soak/check.py "$WARDMESH_BIN/../release"
 }
 
+# Rolls a cluster from the latest release. UPGRADE_RELEASES holds the commits of other releases to roll from instead.
 leg_upgrade() {
-    programs && within 5400 tests/system/upgrade/run
+    local releases
+    read -ra releases <<<"${UPGRADE_RELEASES:-}"
+    programs && within 5400 tests/system/upgrade/run "${releases[@]}"
 }
 
 # The harness detects each injected fault, and a normal build contains none.

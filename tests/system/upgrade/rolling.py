@@ -1,7 +1,7 @@
 """Rolls three loaded nodes from a release to this build, back and forward, then upgrades the cluster.
 
 Usage: rolling.py APPLY_VERSION RELEASED_BINARIES CURRENT_BINARIES.
-The apply version, the sensors, the CLI and all tokens are the release's.
+The apply version, the sensors, all tokens and, except for backups, the CLI are the release's.
 """
 
 import signal
@@ -9,12 +9,24 @@ import socket
 import sys
 import tempfile
 from functools import partial
+from http.server import ThreadingHTTPServer
 from pathlib import Path
+from threading import Thread
+from typing import Any
 
 from load import Sensor
 from nodes import TIMEOUT, Client, Node, check_digests, run, until
 from writes import write_everything
 from writes_v2 import Writes
+from writes_v3 import EquipmentList, WritesV3
+
+# The apply version from which a cluster records its latest backup.
+BACKUPS_SINCE = 4
+
+
+def latest_backup(node: Node) -> dict[str, Any]:
+    """Return the cluster's record of its latest backup, or an empty one."""
+    return node.get("cluster", consistency="linearizable").get("latest_backup") or {}
 
 
 class Scenario:
@@ -25,10 +37,15 @@ class Scenario:
         *self.nodes, self.spare = [Node(folder, number) for number in range(1, 5)]
         *self.sensors, self.late = [Sensor(old, folder, site, self.nodes) for site in "abc"]
         self.cli = self.viewer = Client(old)
+        self.current_cli = Client(new)
+        self.rounds: list[WritesV3] = []
         self.tokens: dict[str, str] = {}
+        self.backup: dict[str, Any] = {}
         # The receiver of all sinks. Nothing reads it: the kernel drops what its buffer cannot hold.
         self.syslog = socket.socket(type=socket.SOCK_DGRAM)
         self.syslog.bind(("127.0.0.1", 0))
+        self.cmms = ThreadingHTTPServer(("127.0.0.1", 0), EquipmentList)
+        Thread(target=self.cmms.serve_forever, daemon=True).start()
 
     def initialise(self) -> None:
         first = self.nodes[0]
@@ -38,7 +55,8 @@ class Scenario:
             node.start(self.new if node is first else self.old, "livez")
         self.cli.refused(first, init, "older build", "(n2,", "(n3,")
         first.start(self.old, "livez")
-        self.cli = Client(self.old, self.cli(first, init)["admin_token"])
+        token = self.cli(first, init)["admin_token"]
+        self.cli, self.current_cli = Client(self.old, token), Client(self.new, token)
         self.viewer = Client(self.old, self.cli(first, "credentials create --role viewer --for reports")["token"])
         for site in "abc":
             self.cli(first, f"sites add {site} --title {site}")
@@ -50,8 +68,30 @@ class Scenario:
     def write(self, node: Node) -> None:
         """Send every kind of write that the release accepts to `node`."""
         write_everything(self.cli, node, self.folder)
-        if self.apply_version >= 2:
-            Writes(self.cli, node, self.folder, f"127.0.0.1:{self.syslog.getsockname()[1]}").write_all()
+        syslog = f"127.0.0.1:{self.syslog.getsockname()[1]}"
+        if self.apply_version >= 3:
+            self.rounds.append(WritesV3(self.cli, node, self.folder, syslog, f"127.0.0.1:{self.cmms.server_port}"))
+            self.rounds[-1].write_all()
+        elif self.apply_version == 2:
+            Writes(self.cli, node, self.folder, syslog).write_all()
+
+    def back_up(self, apply_version: int) -> None:
+        """Save and verify a backup through a follower, and check that only a cluster that can record it does."""
+        leader = self.nodes[0].get("cluster", consistency="linearizable")["leader"]
+        follower = next(node for node in self.nodes if node.name != f"n{leader}")
+        file = self.folder / "backup.snapshot"
+        size = self.current_cli(follower, "snapshot save", file)["bytes"]
+        run(self.new / "wardmesh", "snapshot", "verify", file)
+        if apply_version >= BACKUPS_SINCE:
+            until("the record of a backup", lambda: latest_backup(follower).get("bytes") == size)
+            self.backup = latest_backup(follower)
+            assert self.backup["at"], self.backup
+        self.check_backup()
+
+    def check_backup(self) -> None:
+        for node in self.nodes:
+            recorded = latest_backup(node)
+            assert recorded == self.backup, f"{node.name} has the latest backup {recorded}, not {self.backup}"
 
     def restart(self, node: Node, build: Path) -> None:
         """Restart a node from a snapshot and a log tail, make it the leader, and write through it."""
@@ -91,11 +131,14 @@ class Scenario:
         self.cli.refused(first, "cluster upgrade", "older build", "(n4,")
         self.cli(first, "cluster remove 4 --yes")
         self.spare.kill()
+        self.back_up(self.apply_version)
         check_digests(self.nodes)
 
         upgraded = self.cli(first, "cluster upgrade")
         print(f"upgraded: {upgraded}")
         assert upgraded["was"] == self.apply_version < upgraded["apply_version"]
+        self.check_backup()
+        self.back_up(upgraded["apply_version"])
         check_digests(self.nodes)
 
         print("the released build can neither join nor start on an upgraded volume")
@@ -118,9 +161,12 @@ class Scenario:
         for sensor in sensors:
             sensor.drain()
         check_digests(self.nodes)
+        self.check_backup()
         for node in self.nodes:
             for sensor in sensors:
                 sensor.check_stored(node)
+            for writes in self.rounds:
+                writes.check_stored(node)
             until("the nodes' own digest comparison", partial(compared_both_peers, node))
             assert "\nwardmesh_state_digest_mismatches 0\n" in node.probe("metrics")
             assert "state digests differ" not in node.log.read_text()
@@ -132,6 +178,8 @@ class Scenario:
         for node in (*self.nodes, self.spare):
             node.kill()
         self.syslog.close()
+        self.cmms.shutdown()
+        self.cmms.server_close()
 
 
 def main(apply_version: str, old: str, new: str) -> None:

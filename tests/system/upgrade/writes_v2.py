@@ -70,8 +70,8 @@ class Writes:
     def device(self, site: str, hostname: str) -> str:
         return str(self.node.rows("devices", site=site, hostname=hostname)[0]["id"])
 
-    def announcements(self) -> str:
-        url = f"http://{self.node.http}/api/v1/stream?topics=exposures&since=-1h&duration=0s"
+    def announcements(self, topic: str) -> str:
+        url = f"http://{self.node.http}/api/v1/stream?topics={topic}&since=-1h&duration=0s"
         with HTTP.open(url, timeout=TIMEOUT) as response:
             return str(response.read(), "utf-8")
 
@@ -104,8 +104,8 @@ class Writes:
         self.run(f"contacts remove {tag} --role security --name {self.removed}")
 
     def enrolment(self) -> None:
-        sensor = Sensor(self.cli.program.parent, self.folder, self.tag, [self.node])
-        sensor.enrol(self.run(f"token create --site {self.tag}")["token"])
+        self.sensor = Sensor(self.cli.program.parent, self.folder, self.tag, [self.node])
+        self.sensor.enrol(self.run(f"token create --site {self.tag}")["token"])
 
     def networks(self) -> None:
         site = f"--site {self.tag}"
@@ -151,7 +151,7 @@ class Writes:
         document["document"]["tracking"]["id"] = self.advisory
         self.run("advisories import", self.file("csaf.json", json.dumps(document)))
         # Before the dispositions, which leave nothing to announce.
-        until("the announcement of an exposure", lambda: self.advisory in self.announcements())
+        until("the announcement of an exposure", lambda: self.advisory in self.announcements("exposures"))
         check = json.dumps({"cursor": tag, "complete": True})
         self.send("PUT", "/api/v1/feeds/kev", check, {"Content-Type": "application/json"}, 200)
         self.run(f"exposures set {self.advisory} --state accepted --site b --reason {tag} --model", MODEL)
