@@ -5,6 +5,7 @@
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash, Hasher};
+use std::sync::{Arc, OnceLock};
 
 use indexmap::IndexMap;
 use siphasher::sip::SipHasher13;
@@ -63,24 +64,34 @@ impl Hasher for Folded {
     }
 }
 
-/// Parts of a [`Lookup`]: a table that grows moves all that it holds. In one of 917,504 entries that was
-/// 35 ms for one command; the parts come to it one after the other, 7 ms of them for 4,096 new entries.
-const PARTS: usize = 64;
+/// Parts of a [`Lookup`]. A write may have to grow one or copy it, which is a thousand entries of a million.
+const PARTS: usize = 1_024;
 
 /// A large map that is only ever asked for a key: its order, which differs between processes, is never
-/// seen, so that it may stand in replicated state.
-#[derive(Clone, Debug)]
+/// seen, so that it may stand in replicated state. A clone shares the parts until they are written to.
+#[derive(Debug)]
 pub struct Lookup<K, V, S = HashKey> {
     key: S,
-    parts: Box<[HashMap<K, V, S>; PARTS]>,
+    parts: Box<[Arc<HashMap<K, V, S>>; PARTS]>,
+    /// Copies a shared part. `clone` sets it, because the released `insert` has no `Clone` bounds.
+    copy: OnceLock<CopyPart<K, V, S>>,
+}
+
+type CopyPart<K, V, S> = fn(&HashMap<K, V, S>) -> HashMap<K, V, S>;
+
+impl<K: Clone, V: Clone, S: Clone> Clone for Lookup<K, V, S> {
+    fn clone(&self) -> Self {
+        self.copy.get_or_init(|| HashMap::clone);
+        Self { key: self.key.clone(), parts: self.parts.clone(), copy: self.copy.clone() }
+    }
 }
 
 impl<K: Hash + Eq, V, S: BuildHasher + Clone> Lookup<K, V, S> {
     /// An empty one.
     #[must_use]
     pub fn new(key: S) -> Self {
-        let part = |_| HashMap::with_hasher(key.clone());
-        Self { parts: Box::new(std::array::from_fn(part)), key }
+        let part = |_| Arc::new(HashMap::with_hasher(key.clone()));
+        Self { parts: Box::new(std::array::from_fn(part)), key, copy: OnceLock::new() }
     }
 
     /// The value under a key.
@@ -91,14 +102,25 @@ impl<K: Hash + Eq, V, S: BuildHasher + Clone> Lookup<K, V, S> {
 
     /// Puts a value in place of what was there.
     pub fn insert(&mut self, key: K, value: V) {
-        let part = self.part(&key);
-        self.parts[part].insert(key, value);
+        if let Some(part) = self.part_mut(&key) {
+            part.insert(key, value);
+        }
     }
 
     /// Takes a key out.
     pub fn remove(&mut self, key: &K) {
-        let part = self.part(key);
-        self.parts[part].remove(key);
+        if let Some(part) = self.part_mut(key) {
+            part.remove(key);
+        }
+    }
+
+    /// A key's part, copied first if a clone shares it. Never `None`: only `clone` shares parts.
+    fn part_mut(&mut self, key: &K) -> Option<&mut HashMap<K, V, S>> {
+        let part = &mut self.parts[self.part(key)];
+        if let Some(copy) = self.copy.get().filter(|_| Arc::strong_count(part) > 1) {
+            *part = Arc::new(copy(part));
+        }
+        Arc::get_mut(part)
     }
 
     /// By bits that the tables do not use themselves: they take the lowest, and the seven highest.
@@ -113,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_lookup_finds_what_was_put_last_and_grows_in_parts() {
-        const KEYS: u64 = 64_000;
+        const KEYS: u64 = 256_000;
         let hash = |key: u64| {
             let mut hasher = HashKey([7; 16]).build_hasher();
             hasher.write_u64(key);
@@ -128,9 +150,22 @@ mod tests {
         lookup.remove(&hash(7));
         assert_eq!(lookup.get(&hash(7)), None);
         lookup.insert(hash(7), 8);
-        let held = lookup.parts.iter().map(HashMap::len);
+        let held = lookup.parts.iter().map(|part| part.len());
         assert_eq!(held.clone().sum::<usize>(), KEYS as usize);
         let share = KEYS as usize / PARTS;
         assert!(held.clone().all(|held| (share / 2..share * 2).contains(&held)));
+    }
+
+    #[test]
+    fn a_clone_and_its_original_do_not_see_each_others_writes() {
+        let mut original = Lookup::new(HashKey::default());
+        (0..100).for_each(|key| original.insert(key, key));
+        let mut clone = original.clone();
+        original.insert(1, 10);
+        clone.remove(&2);
+        assert_eq!([1, 2].map(|key| original.get(&key).copied()), [Some(10), Some(2)]);
+        assert_eq!([1, 2].map(|key| clone.get(&key).copied()), [Some(1), None]);
+        let pairs = original.parts.iter().zip(clone.parts.iter());
+        assert_eq!(pairs.filter(|(one, other)| !Arc::ptr_eq(one, other)).count(), 2);
     }
 }
