@@ -1,10 +1,13 @@
 //! Traffic between groups of hosts: by class, zone, VLAN or site.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
+use std::hash::{BuildHasher, Hash};
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use hashbrown::HashTable;
 use wardmesh_common::id::SiteId;
+use wardmesh_common::map::HashKey;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::networks::Network;
@@ -83,55 +86,142 @@ impl Place {
 /// The flows that one group opened to another.
 #[derive(Debug, Default)]
 pub struct Cell {
-    pub initiators: HashSet<Host>,
-    pub responders: HashSet<Host>,
+    /// Distinct hosts.
+    pub initiators: usize,
+    pub responders: usize,
     pub services: Services,
     pub is_answered: bool,
-    /// By the sites of both ends, and then by the site that saw the traffic.
-    seen: BTreeMap<[SiteId; 2], BTreeMap<SiteId, Counts>>,
+    /// By the numbers of both ends' home sites, and of the site that saw it.
+    seen: BTreeMap<([u32; 2], u32), Counts>,
 }
 
 impl Cell {
-    /// Traffic between two sites is seen at both, so the site that saw most of it counts.
+    /// Traffic between two sites is seen at both, so the larger view of each pair counts.
     pub fn counts(&self) -> Counts {
-        let mut total = Counts::default();
-        let most = self
-            .seen
-            .values()
-            .filter_map(|seen| seen.values().max_by_key(|counts| counts.total_bytes()));
-        most.for_each(|counts| total.add(counts));
+        let (mut total, all) = (Counts::default(), Vec::from_iter(&self.seen));
+        let pairs = all.chunk_by(|(one, _), (other, _)| one.0 == other.0);
+        let most =
+            pairs.filter_map(|seen| seen.iter().max_by_key(|(_, counts)| counts.total_bytes()));
+        most.for_each(|(_, counts)| total.add(counts));
         total
     }
 }
 
+/// Numbers distinct values in the order of their first use.
+#[derive(Debug)]
+struct Numbers<T>(HashMap<T, u32>);
+
+impl<T> Default for Numbers<T> {
+    fn default() -> Self {
+        Self(HashMap::new())
+    }
+}
+
+impl<T: Hash + Eq> Numbers<T> {
+    fn of(&mut self, value: T) -> u32 {
+        let next = self.0.len() as u32;
+        *self.0.entry(value).or_insert(next)
+    }
+}
+
+/// One end of a flow, with the number of the site that saw it and the frame's VLAN.
+type Sighting = (u32, End, Option<u16>);
+
+/// The numbers of an end's group, home site and host.
+#[derive(Clone, Copy, Debug)]
+struct Numbered {
+    group: u32,
+    home: u32,
+    host: u32,
+}
+
+/// A row costs two lookups of its ends. All else compares numbers.
 #[derive(Debug, Default)]
 pub struct Matrix {
-    pub cells: BTreeMap<[Arc<str>; 2], Cell>,
-    places: HashMap<(SiteId, End, Option<u16>), Place>,
+    cells: Vec<Cell>,
+    /// The position of each cell, by the numbers of its groups.
+    positions: BTreeMap<[u32; 2], u32>,
+    groups: Numbers<Arc<str>>,
+    sites: Numbers<SiteId>,
+    hosts: Numbers<Host>,
+    /// The site of the previous row, which most rows share.
+    last_site: Option<(SiteId, u32)>,
+    ends: HashTable<(Sighting, Numbered)>,
+    key: HashKey,
+    /// For each host, the sorted cells that count it, each with whether it responded there.
+    counted: Vec<Vec<(u32, bool)>>,
 }
 
 impl Matrix {
-    /// `place` is called once for each distinct host.
+    pub fn new(key: HashKey) -> Self {
+        Self { key, ..Self::default() }
+    }
+
+    /// `place` is called once for each distinct end.
     pub fn add(&mut self, row: &Row, place: impl Fn(&End) -> Place) {
-        if self.places.len() > TOTALS_MAX {
-            self.places.clear();
+        if self.ends.len() > TOTALS_MAX {
+            self.ends.clear();
         }
-        let [from, to] = [row.initiator, row.responder].map(|end| {
-            self.places
-                .entry((row.site.clone(), end, row.vlan))
-                .or_insert_with(|| place(&end))
-                .clone()
+        self.last_site.take_if(|(site, _)| *site != row.site);
+        let site = self
+            .last_site
+            .get_or_insert_with(|| (row.site.clone(), self.sites.of(row.site.clone())))
+            .1;
+        let [from, to] =
+            [row.initiator, row.responder].map(|end| self.number((site, end, row.vlan), &place));
+        let position = *self.positions.entry([from.group, to.group]).or_insert_with(|| {
+            self.cells.push(Cell::default());
+            self.cells.len() as u32 - 1
         });
-        let cell = self.cells.entry([from.group, to.group]).or_default();
-        cell.initiators.insert(Host::from(&row.initiator));
-        cell.responders.insert(Host::from(&row.responder));
+        let cell = &mut self.cells[position as usize];
+        for (end, count, responds) in
+            [(from, &mut cell.initiators, false), (to, &mut cell.responders, true)]
+        {
+            let counted = &mut self.counted[end.host as usize];
+            if let Err(at) = counted.binary_search(&(position, responds)) {
+                counted.insert(at, (position, responds));
+                *count += 1;
+            }
+        }
         cell.services.add(row);
         cell.is_answered |= row.is_answered();
-        cell.seen
-            .entry([from.home, to.home])
-            .or_default()
-            .entry(row.site.clone())
-            .or_default()
-            .add(&row.counts);
+        cell.seen.entry(([from.home, to.home], site)).or_default().add(&row.counts);
     }
+
+    /// Each cell with the names of its groups.
+    pub fn cells(&self) -> impl Iterator<Item = ([&str; 2], &Cell)> {
+        let names: HashMap<_, _> =
+            self.groups.0.iter().map(|(name, number)| (*number, &**name)).collect();
+        self.positions
+            .iter()
+            .map(move |(groups, at)| (groups.map(|one| names[&one]), &self.cells[*at as usize]))
+    }
+
+    fn number(&mut self, sighting: Sighting, place: impl Fn(&End) -> Place) -> Numbered {
+        let hash = |sighting: &Sighting| hash(self.key, sighting);
+        if let Some((_, known)) = self.ends.find(hash(&sighting), |(own, _)| *own == sighting) {
+            return *known;
+        }
+        let (Place { group, home }, host) = (place(&sighting.1), Host::from(&sighting.1));
+        let new = Numbered {
+            group: self.groups.of(group),
+            home: self.sites.of(home),
+            host: self.hosts.of(host),
+        };
+        self.counted.resize(self.hosts.0.len(), Vec::new());
+        self.ends.insert_unique(hash(&sighting), (sighting, new), |(own, _)| hash(own));
+        new
+    }
+}
+
+/// Only the address needs hashing: a device's ID ends in a keyed hash, and sites and VLANs are few.
+fn hash(key: HashKey, (site, end, vlan): &Sighting) -> u64 {
+    let address = match end.ip {
+        IpAddr::V4(ip) => u128::from(ip.to_bits()),
+        IpAddr::V6(ip) => ip.to_bits(),
+    };
+    let place = u64::from(*site) << 16 | u64::from(vlan.unwrap_or(0));
+    key.hash_one(address)
+        ^ end.device.map_or(0, |id| id.0.0 as u64)
+        ^ place.wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }

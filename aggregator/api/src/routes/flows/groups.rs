@@ -132,20 +132,21 @@ async fn scan_matrix(
     query: Query,
     meta: Meta,
 ) -> Result<ScannedMatrix, Problem> {
+    let key = api.view_of(&principal).hash_key();
     let folding = api.fold_traffic(
         &principal,
         query.clone(),
-        Matrix::default(),
+        Matrix::new(key),
         move |matrix, row, caller| {
-            matrix.add(row, |end| caller.view().place_of(axis, row, end));
+            matrix.add(row, |end| caller.place_of(axis, row, end));
         },
     );
     let (matrix, scanned) = folding.await?;
-    let cells = matrix.cells.iter().map(|([from, to], cell)| CellView {
+    let cells = matrix.cells().map(|([from, to], cell)| CellView {
         from: from.to_string(),
         to: to.to_string(),
-        clients: cell.initiators.len(),
-        servers: cell.responders.len(),
+        clients: cell.initiators,
+        servers: cell.responders,
         answered: cell.is_answered,
         totals: TotalsView::of(&cell.services, &cell.counts()),
     });
