@@ -122,7 +122,7 @@ const API: Layers = &[
     ("routes", &["access", "backend", "drill_scripts", "http", "metrics", "query"]),
     ("http", &["access", "backend", "denials", "drill_scripts", "metrics", "query", "routes"]),
     ("startup", &["access", "http"]),
-    ("follow_up", &["access", "backend", "http", "query", "routes"]),
+    ("shared", &["access", "backend", "http", "query"]),
 ];
 
 const NODE: Layers = &[

@@ -50,20 +50,7 @@ pub enum Facet {
     Mac(MacAddress),
 }
 
-impl Facet {
-    pub(crate) fn describes(&self, device: &Device) -> bool {
-        match self {
-            Self::Site(site) => device.is_at(site),
-            Self::Class(class) => device.has_value(Field::Class, class),
-            Self::Vendor(vendor) => {
-                device.has_value(Field::Vendor, vendor)
-                    || respelt_vendor(device).is_some_and(|name| name.eq_ignore_ascii_case(vendor))
-            }
-            Self::Ip(ip) => device.has_ip(*ip),
-            Self::Mac(mac) => device.macs().any(|own| own == *mac),
-        }
-    }
-}
+impl Facet {}
 
 /// What has changed since the index was brought up to date.
 #[derive(Debug, Default)]
@@ -143,12 +130,13 @@ impl Facets {
         if devices.is_empty() {
             return;
         }
-        self.journal.lock().record(devices.iter().map(|(_, id)| *id));
+        self.journal.lock().record(devices.iter().cloned());
         let mut touched = self.touched.lock();
-        if touched.devices.len() + devices.len() > TOUCHED_MAX {
+        if touched.all || touched.devices.len() + devices.len() > TOUCHED_MAX {
             *touched = Touched { all: true, ..Touched::default() };
+        } else {
+            touched.devices.extend(devices.iter().cloned());
         }
-        touched.devices.extend(devices.iter().cloned());
     }
 
     /// Notes which devices are there no more, as they were.
@@ -156,10 +144,10 @@ impl Facets {
         if devices.is_empty() {
             return;
         }
-        self.journal.lock().record(devices.iter().map(|device| device.id));
+        self.journal.lock().record(devices.iter().map(|one| (one.tenant.clone(), one.id)));
         let mut touched = self.touched.lock();
         // Where nobody asks for long, building anew costs less than to hold them.
-        if touched.gone.len() + devices.len() > TAKEN_MAX {
+        if touched.all || touched.gone.len() + devices.len() > TAKEN_MAX {
             *touched = Touched { all: true, ..Touched::default() };
         } else {
             touched.gone.extend(devices);
@@ -168,7 +156,7 @@ impl Facets {
 
     /// Advances a cursor and returns the devices that were touched or lost meanwhile; `None` if that is unknown.
     #[doc(hidden)]
-    pub fn changes(&self, cursor: &mut Option<u64>) -> Option<Vec<DeviceId>> {
+    pub fn changes(&self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
         self.journal.lock().read(cursor)
     }
 

@@ -47,6 +47,7 @@ pub use advised::Advised;
 pub use catalogue::{Catalogue, Catalogues};
 pub use installed::Installed;
 pub use matcher::Matcher;
+pub(crate) use matcher::{Placement, Traits};
 pub(crate) use part::CVSS_DEFAULT;
 pub use priority::{Priority, Term};
 pub(crate) use reach::Reach;
@@ -54,7 +55,7 @@ pub(crate) use software::names_software;
 pub use survey::{Counts, InstalledCount, Survey, Surveyed, Surveyor};
 #[doc(hidden)]
 pub use {
-    coverage::{Checked, Coverage, Feeds, Gap, OTHER_FILE, Question},
+    coverage::{Checked, Coverage, Feeds, Gap, OTHER_FILE, Question, coverage_print},
     matcher::{Assessed, Equipment, Rated},
     part::{Hit, Part},
     priority::Rank,

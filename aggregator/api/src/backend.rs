@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::ops::Deref;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -22,9 +23,12 @@ use crate::access::oidc::Oidc;
 
 mod backup;
 mod members;
+mod pins;
 
 pub use backup::{Backup, ReadAt};
 pub use members::{ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole};
+#[doc(hidden)]
+pub use pins::{Pins, renewed};
 
 /// The state to read from, for as long as one answer is made and never across an await.
 pub type Reading<'a> = Box<dyn Deref<Target = State> + 'a>;
@@ -44,12 +48,24 @@ pub trait Backend: Send + Sync + 'static {
     /// The applied state. A lock behind it is held for one page at most.
     fn state(&self) -> Reading<'_>;
 
-    /// The cache of compiled packs. By default the API has its own.
-    fn library(&self) -> std::sync::Arc<Library> {
-        std::sync::Arc::default()
+    /// A copy-on-write clone with everything that is applied now, for work that no page size bounds. It may block briefly.
+    #[doc(hidden)]
+    fn pinned(&self) -> Arc<State> {
+        Arc::new(self.state().clone())
     }
 
-    /// By what devices are found; `None` where that is to be looked for in the state.
+    /// Told before a derived value is built anew, for the metrics.
+    #[doc(hidden)]
+    fn rebuilding(&self, value: &'static str) {
+        let _ = value;
+    }
+
+    /// The cache of compiled packs. By default the API has its own.
+    fn library(&self) -> Arc<Library> {
+        Arc::default()
+    }
+
+    /// The journal of changed devices. Without one, the search index is built again after every change.
     fn facets(&self) -> Option<&Facets> {
         None
     }

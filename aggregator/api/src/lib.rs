@@ -19,11 +19,11 @@ pub mod access;
 pub mod backend;
 pub mod denials;
 mod drill_scripts;
-mod follow_up;
 pub mod http;
 pub mod metrics;
 mod query;
 mod routes;
+mod shared;
 pub mod startup;
 #[cfg(test)]
 mod tests;
@@ -31,20 +31,16 @@ mod tests;
 use std::sync::Arc;
 
 use tokio::sync::Semaphore;
-use wardmesh_analysis::exposures::Catalogues;
 use wardmesh_domain::profiling::Library;
 
-#[doc(hidden)]
-pub use follow_up::FollowUp;
-pub use query::risk_trend;
-#[doc(hidden)]
-pub use routes::connectors::sync::run as sync_connector;
+pub use shared::NodeApi;
 
 use access::SignInSettings;
 use backend::Backend;
 use denials::Refusals;
 use http::layers::{REQUESTS_MAX, RequestIds};
-use query::exposures::cache::Surveys;
+use query::derived::Derived;
+use query::upkeep::Upkeep;
 
 /// Scans of the event archive at once: each reads files and expands batches on a thread.
 const SCANS_MAX: usize = 16;
@@ -64,14 +60,8 @@ struct Api {
     strangers: Arc<wardmesh_common::quota::Shares>,
     memory: Arc<http::budget::Budget>,
     unpacking: http::unpacking::Unpacking,
-    catalogues: Arc<Catalogues>,
-    surveys: Arc<Surveys>,
-    answers: Arc<query::traffic::Recent<http::reuse::Answer, 128>>,
-    matrices: Arc<query::traffic::Recent<routes::ScannedMatrix>>,
-    seen: Arc<query::traffic::Recent<routes::SeenBySite>>,
-    scopes: Arc<query::search::Scopes>,
-    /// Set until a starting node has built its first search index.
-    is_starting: Arc<std::sync::atomic::AtomicBool>,
+    derived: Arc<Derived>,
+    upkeep: Arc<Upkeep>,
     library: Arc<Library>,
     hunts: Arc<Semaphore>,
     sign_in: Arc<SignInSettings>,
@@ -85,7 +75,6 @@ impl Api {
         let permits = Arc::new(Semaphore::new(REQUESTS_MAX));
         let scans = Arc::new(Semaphore::new(SCANS_MAX));
         let waiting = Arc::new(Semaphore::new(http::consistency::WAITING_MAX));
-        let (catalogues, surveys, known) = Default::default();
         let telling = Arc::clone(&backend);
         let refusals = Refusals::told_by(move |action| {
             let backend = Arc::clone(&telling);
@@ -98,9 +87,8 @@ impl Api {
             sign_in: Arc::new(backend.sign_in()),
             library: backend.library(),
             backend,
-            scopes: Arc::default(),
-            answers: Arc::default(),
-            is_starting: Arc::default(),
+            derived: Arc::default(),
+            upkeep: Arc::default(),
             request_ids,
             permits,
             scans,
@@ -108,12 +96,8 @@ impl Api {
             strangers: wardmesh_common::quota::Shares::of(http::consistency::WAITING_MAX / 8),
             memory: http::budget::Budget::of_memory(),
             unpacking: http::unpacking::Unpacking::new(),
-            catalogues,
-            surveys,
-            matrices: Arc::default(),
-            seen: Arc::default(),
             hunts,
-            known,
+            known: Arc::default(),
             refusals,
         }
     }

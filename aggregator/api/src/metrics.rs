@@ -43,6 +43,14 @@ enum BatchResult {
 
 /// The label of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct ValueLabel {
+    value: &'static str,
+}
+
+/// Seconds. The election timeout is 0.8.
+const LOCK_WAITS: [f64; 8] = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 1.0];
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct PurposeLabel {
     purpose: &'static str,
 }
@@ -105,6 +113,9 @@ pub struct Metrics {
     /// What there was of them at the last scrape.
     found: Mutex<BTreeMap<FindingLabels, u64>>,
     requests: Family<AnswerLabels, Histogram, fn() -> Histogram>,
+    rebuilds: Family<ValueLabel, Counter>,
+    #[doc(hidden)]
+    pub lock_waits: Histogram,
     trust_loopback: Gauge<u64, AtomicU64>,
     apply_version: Gauge<u64, AtomicU64>,
     digest_peers: Gauge<u64, AtomicU64>,
@@ -244,6 +255,8 @@ impl Metrics {
             findings: Family::default(),
             found: Mutex::default(),
             requests: Family::new_with_constructor(|| Histogram::new(DURATIONS)),
+            rebuilds: Family::default(),
+            lock_waits: Histogram::new(LOCK_WAITS),
             trust_loopback: Gauge::default(),
             apply_version: Gauge::default(),
             digest_peers: Gauge::default(),
@@ -294,6 +307,12 @@ impl Metrics {
         registry.register("state_digest_peers", help, this.digest_peers.clone());
         let help = "Members whose state digest differed from this node's when last compared";
         registry.register("state_digest_mismatches", help, this.digest_mismatches.clone());
+        let help = "Derived values that were built anew, by value";
+        registry.register("derived_rebuilds", help, this.rebuilds.clone());
+        // A family without a member is not exported.
+        drop(this.rebuilds.get_or_create(&ValueLabel { value: "inventory" }));
+        let help = "Time that a log entry waited for readers of the state";
+        registry.register("apply_lock_wait_seconds", help, this.lock_waits.clone());
         this.history.register(&mut registry);
         this.raft.register(&mut registry);
         Self { registry, ..this }
@@ -368,6 +387,12 @@ impl Metrics {
         let (route, method) = (route.to_owned(), method.to_owned());
         let labels = AnswerLabels { route, method, status };
         self.requests.get_or_create(&labels).observe(elapsed.as_secs_f64());
+    }
+
+    /// Counts a rebuild of a derived value.
+    #[doc(hidden)]
+    pub fn rebuilt(&self, value: &'static str) {
+        self.rebuilds.get_or_create(&ValueLabel { value }).inc();
     }
 
     /// The Prometheus text format (OpenMetrics 1.0).

@@ -27,6 +27,7 @@ mod oidc;
 mod openapi;
 mod paging;
 mod permits;
+mod read_path;
 mod reads;
 mod risks;
 mod scope;

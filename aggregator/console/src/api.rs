@@ -28,6 +28,7 @@ pub struct Visitor {
     /// An earlier read of this request waited for the leader, so the others need not.
     pub(crate) is_caught_up: bool,
     is_stale: Arc<AtomicBool>,
+    is_updating: Arc<AtomicBool>,
     /// The log index of the latest change that this request made.
     changed: Arc<AtomicU64>,
 }
@@ -36,7 +37,8 @@ impl Visitor {
     /// A visitor whose forms must carry the token `csrf`.
     #[must_use]
     pub fn new(api: Arc<dyn Api>, csrf: String) -> Self {
-        Self { api, csrf, is_caught_up: false, is_stale: Arc::default(), changed: Arc::default() }
+        let (is_stale, is_updating, changed) = Default::default();
+        Self { api, csrf, is_caught_up: false, is_stale, is_updating, changed }
     }
 
     /// Sends any request. An error status becomes a [`Failure`].
@@ -83,7 +85,14 @@ impl Visitor {
     }
 
     async fn read(&self, link: &Link) -> Result<Value, Failure> {
-        json(self.call("GET", link, &[], Bytes::new()).await?).await
+        let answer = json(self.call("GET", link, &[], Bytes::new()).await?).await?;
+        self.is_updating.fetch_or(answer.pointer("/meta/updating").is_some(), Relaxed);
+        Ok(answer)
+    }
+
+    /// Whether a read returned an older result while a newer one was being computed.
+    pub(crate) fn is_updating(&self) -> bool {
+        self.is_updating.load(Relaxed)
     }
 
     /// Whether a read was not confirmed by a leader. Later reads do not wait for one again.

@@ -208,6 +208,9 @@ fn freshness(page: &Page) -> Markup {
     html! {
         div.freshness {
             span { "Data as of " (ui::time(&meta["as_of"])) }
+            @if page.is_updating() {
+                span { "An update is under way: some results are older. Reload to see it" }
+            }
             @if page.may_be_stale() {
                 span.signal.high { "The cluster has no leader or this node lags: data may be outdated and changes may fail" }
             } @else if staleness > STALE_MS {

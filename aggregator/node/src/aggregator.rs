@@ -10,6 +10,7 @@ use quinn::{Endpoint, VarInt};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
+use wardmesh_api::NodeApi;
 use wardmesh_api::access::oidc::Oidc;
 use wardmesh_api::access::tls::TlsFiles;
 use wardmesh_api::access::{AdminToken, SignInSettings};
@@ -33,7 +34,7 @@ use crate::ingest::{Ingest, Live};
 use crate::replica::Replica;
 use crate::tasks::renew_certificates::Identities;
 use crate::tasks::ship_history::Shipper;
-use crate::tasks::{Leader, Node, archive, backfill, compare_digests, compile_packs};
+use crate::tasks::{Leader, Node, archive, backfill, compare_digests, until_stopped};
 use crate::{backup, listener};
 
 /// How long sensors' connections may linger so that they learn of the end.
@@ -42,7 +43,7 @@ const GOODBYE_PATIENCE: Duration = Duration::from_millis(500);
 /// A running node.
 pub struct Aggregator {
     consensus: Arc<Consensus>,
-    backend: Arc<dyn Backend>,
+    api: NodeApi,
     ingest: Endpoint,
     tasks: Vec<JoinHandle<()>>,
     stop: watch::Sender<bool>,
@@ -80,13 +81,13 @@ impl Aggregator {
         let environment = environment(&config, extras.delivery, &extras.sign_in, &member);
         let store =
             open_store(&config, extras.rollups, (identities.node, member.clone()), &space).await?;
-        let replica = Arc::new(Replica::new(Arc::clone(&store)));
+        let metrics = Arc::new(Metrics::new());
+        let replica = Arc::new(Replica::new(Arc::clone(&store)).measured(Arc::clone(&metrics)));
         let settings =
             settings(&config, &identities, member, (Arc::clone(&store), Arc::clone(&space)));
         let machine = Arc::clone(&replica);
         let consensus = Consensus::start(settings, machine).await.context("consensus")?;
         consensus.serve_history(Arc::clone(&replica) as _);
-        let metrics = Arc::new(Metrics::new());
         let backend = NodeBackend::new(
             Arc::clone(&replica),
             Arc::clone(&consensus),
@@ -98,8 +99,8 @@ impl Aggregator {
             .taking_captures(extras.captures)
             .delivering(environment.clone())
             .with_history(history.clone());
-        let backend: Arc<dyn Backend> =
-            Arc::new(guarded(backend, &config.http, extras.sign_in, &metrics)?);
+        let shared =
+            NodeApi::new(Arc::new(guarded(backend, &config.http, extras.sign_in, &metrics)?));
         let (stop, stopping) = watch::channel(false);
         let ingest = Ingest {
             consensus: Arc::clone(&consensus),
@@ -133,14 +134,18 @@ impl Aggregator {
         });
         let leader = Leader {
             node: Node { replica: Arc::clone(&replica), consensus: Arc::clone(&consensus) },
-            backend: Arc::clone(&backend),
+            api: shared.clone(),
             environment,
             shipper: shipper.clone(),
         };
-        let (api_routes, probe_routes) = http::node_routers(Arc::clone(&backend));
+        let (api_routes, probe_routes) = shared.routers();
+        let upkeep = shared.clone();
         let mut tasks = vec![
             tokio::spawn(leader.run(stopping.clone())),
-            tokio::spawn(compile_packs::run(Arc::clone(&replica), stopping.clone())),
+            tokio::spawn(until_stopped(
+                stopping.clone(),
+                async move { upkeep.keep_current().await },
+            )),
             tokio::spawn(backfill.run(stopping.clone())),
             tokio::spawn(compare_digests::monitor(
                 Arc::clone(&replica),
@@ -174,7 +179,15 @@ impl Aggregator {
             "started"
         );
         let keeper = Some(keeper);
-        Ok(Self { consensus, backend, ingest: ingest_endpoint, tasks, stop, housekeeping, keeper })
+        Ok(Self {
+            consensus,
+            api: shared,
+            ingest: ingest_endpoint,
+            tasks,
+            stop,
+            housekeeping,
+            keeper,
+        })
     }
 
     /// The node's API for callers in this process.
@@ -183,7 +196,7 @@ impl Aggregator {
     /// Outside a Tokio runtime.
     #[must_use]
     pub fn api(&self) -> http::LocalApi {
-        http::LocalApi::new(Arc::clone(&self.backend))
+        self.api.local()
     }
 
     /// Whether the node's data directory has been admitted to a cluster.

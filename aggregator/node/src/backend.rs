@@ -22,6 +22,7 @@ use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_connectors::clickhouse::History;
 use wardmesh_connectors::sinks::Environment;
 use wardmesh_domain::profiling::Library;
+use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_raft::consensus::{self, Consensus, Status};
@@ -189,6 +190,14 @@ impl Backend for NodeBackend {
         Box::new(self.replica.state())
     }
 
+    fn pinned(&self) -> Arc<State> {
+        self.replica.pinned()
+    }
+
+    fn rebuilding(&self, value: &'static str) {
+        self.metrics.rebuilt(value);
+    }
+
     fn library(&self) -> Arc<Library> {
         Arc::clone(self.replica.library())
     }
@@ -329,7 +338,7 @@ impl Backend for NodeBackend {
         gauges.volume.set(&self.space.room());
         gauges.udp_errors.set(receive_buffer_errors().unwrap_or_default());
         gauges.store_bytes.set(self.replica.store().archive().bytes());
-        let state = self.replica.state();
+        let state = self.replica.pinned();
         self.metrics.set_apply_version(state.apply_version());
         gauges.devices.set(state.device_count() as u64);
         let (untaken, open) = state.open_findings();

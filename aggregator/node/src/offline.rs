@@ -9,6 +9,7 @@ use std::time::Duration;
 use parking_lot::{Mutex, RwLock};
 use wardmesh_analysis::behaviours::Monitor;
 use wardmesh_analysis::cmms::join;
+use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_api::http::LocalApi;
 use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
 use wardmesh_common::map::HashKey;
@@ -262,8 +263,13 @@ impl Offline {
     /// The traffic rollups cannot be read.
     pub fn check_policies(&mut self) -> std::io::Result<()> {
         let library = Arc::clone(&self.machine.profiler.lock().library);
+        let catalogue = |tenant: &TenantId| {
+            let state = self.state();
+            let knowledge = library.compile(tenant, state.packs(tenant)).knowledge.clone();
+            Ok(Arc::new(Catalogue::prepared(&state.published(), tenant, knowledge)))
+        };
         let actions =
-            PolicyMonitor::default().round(|| self.state(), &self.machine.rollups, &library)?;
+            PolicyMonitor::default().round(|| self.state(), &self.machine.rollups, catalogue)?;
         let tokens = crate::tasks::watch_groups::review(&self.state());
         for action in actions.into_iter().chain(tokens) {
             self.apply(action);
@@ -289,6 +295,6 @@ impl Offline {
     /// Follows work items and delivers saved views once, as a leader does.
     #[doc(hidden)]
     pub async fn follow_up(&self) {
-        wardmesh_api::FollowUp::new(Arc::clone(&self.machine) as _).step().await;
+        wardmesh_api::NodeApi::new(Arc::clone(&self.machine) as _).follow_up().await;
     }
 }

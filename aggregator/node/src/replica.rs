@@ -4,21 +4,24 @@
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
+use std::time::Instant;
 
-use parking_lot::{Mutex, RwLock, RwLockReadGuard};
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use wardmesh_analysis::device_index::Facets;
+use wardmesh_api::backend::{Pins, renewed};
+use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::message::Reason;
 use wardmesh_common::wire::v1::ArchivedEvent;
 use wardmesh_domain::profiling::Library;
+use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Command;
 use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::snapshot::Picture;
-use wardmesh_domain::state::{DEVICES_MAX, State};
 use wardmesh_raft::consensus::History;
 use wardmesh_raft::log_store::LogStore;
 use wardmesh_raft::rpc::{HistoryFile, HistoryName};
@@ -90,8 +93,8 @@ pub struct Replica<R = Store> {
     state: RwLock<State>,
     facets: Facets,
     library: Arc<Library>,
-    /// Devices that changed since the classifier last asked; `None` while it does not watch.
-    changed: Mutex<Option<Vec<(TenantId, DeviceId)>>>,
+    pins: Pins,
+    metrics: Option<Arc<Metrics>>,
     store: Arc<R>,
 }
 
@@ -103,7 +106,8 @@ impl<R> Replica<R> {
             state: RwLock::new(State::new()),
             facets: Facets::default(),
             library: Arc::default(),
-            changed: Mutex::default(),
+            pins: Pins::default(),
+            metrics: None,
             store,
         }
     }
@@ -111,6 +115,31 @@ impl<R> Replica<R> {
     /// The state as of the last applied entry; held only as long as a page takes.
     pub fn state(&self) -> RwLockReadGuard<'_, State> {
         self.state.read()
+    }
+
+    /// The same, reporting how long log entries wait for readers.
+    pub(crate) fn measured(self, metrics: Arc<Metrics>) -> Self {
+        Self { metrics: Some(metrics), ..self }
+    }
+
+    /// A clone of the state for a scan. Blocks.
+    pub(crate) fn pinned(&self) -> Arc<State> {
+        self.pins.get(|| self.state())
+    }
+
+    /// Pins for the steps of a long job.
+    pub(crate) fn pins(&self) -> impl Fn() -> Arc<State> {
+        renewed(|| self.pinned())
+    }
+
+    fn write(&self) -> RwLockWriteGuard<'_, State> {
+        self.pins.release();
+        let started = Instant::now();
+        let state = self.state.write();
+        if let Some(metrics) = &self.metrics {
+            metrics.lock_waits.observe(started.elapsed().as_secs_f64());
+        }
+        state
     }
 
     /// By what devices are found.
@@ -121,22 +150,6 @@ impl<R> Replica<R> {
 
     pub(crate) const fn library(&self) -> &Arc<Library> {
         &self.library
-    }
-
-    /// Starts or stops collecting changed devices.
-    pub(crate) fn watch_devices(&self, is_watching: bool) {
-        *self.changed.lock() = is_watching.then(Vec::new);
-    }
-
-    /// The devices that changed since the last call; `None` if some were missed.
-    pub(crate) fn changed_devices(&self) -> Option<Vec<(TenantId, DeviceId)>> {
-        self.changed.lock().as_mut().map(std::mem::take)
-    }
-
-    fn collect(&self, mut devices: Vec<(TenantId, DeviceId)>) {
-        let mut changed = self.changed.lock();
-        changed.take_if(|changed| changed.len() > DEVICES_MAX);
-        changed.iter_mut().for_each(|changed| changed.append(&mut devices));
     }
 
     /// The store.
@@ -159,15 +172,14 @@ impl<R: Rows> Replica<R> {
 impl<R: Rows> Machine for Replica<R> {
     fn apply(&self, index: u64, command: Option<&Command>) -> Receipt {
         let Some(command) = command else {
-            let mut state = self.state.write();
+            let mut state = self.write();
             self.recording(&mut state, |state| state.advance(index));
             self.store.commit(index, Vec::new());
             return Receipt::Done;
         };
-        let mut state = self.state.write();
+        let mut state = self.write();
         let effects = self.recording(&mut state, |state| state.apply(index, command));
         self.facets.touch(&effects.refaceted);
-        self.collect(effects.refaceted);
         self.facets.lose(effects.forgotten);
         // Before anybody can see that the entry is applied, or it would be archived without its rows.
         self.store.commit(index, effects.batches);
@@ -179,7 +191,7 @@ impl<R: Rows> Machine for Replica<R> {
     }
 
     fn reconfigure(&self, index: u64, gone: &[NodeId]) -> Receipt {
-        let mut state = self.state.write();
+        let mut state = self.write();
         self.recording(&mut state, |state| state.reconfigure(index, gone));
         self.store.commit(index, Vec::new());
         Receipt::Done
@@ -205,9 +217,8 @@ impl<R: Rows> Machine for Replica<R> {
             return Err(io::Error::new(io::ErrorKind::InvalidData, what));
         }
         self.store.restored(index);
-        let mut current = self.state.write();
+        let mut current = self.write();
         self.facets.reset();
-        self.watch_devices(false);
         let before = std::mem::replace(&mut *current, state);
         // Its rows are let go of while readers have the new ones.
         drop(current);

@@ -1,17 +1,17 @@
-//! The IDs of changed devices, for indexes that catch up when they are queried.
+//! The IDs of changed devices, for the inventory and the classifier.
 //!
 //! It records nothing before its first reader, and stops again when every reader has fallen too far behind.
 
 use std::collections::VecDeque;
 
-use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::{DeviceId, TenantId};
 
-/// 4 MB. A reader that has missed more changes rebuilds, which then costs about as much.
+/// A reader that has missed more changes rebuilds, which then costs about as much.
 const CHANGES_MAX: usize = 1 << 18;
 
 #[derive(Debug, Default)]
 pub(super) struct Journal {
-    changes: VecDeque<DeviceId>,
+    changes: VecDeque<(TenantId, DeviceId)>,
     /// The sequence number of the first change.
     start: u64,
     /// How far the latest reader has come; `None` while nothing is recorded.
@@ -19,7 +19,7 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub(super) fn record(&mut self, devices: impl Iterator<Item = DeviceId>) {
+    pub(super) fn record(&mut self, devices: impl Iterator<Item = (TenantId, DeviceId)>) {
         let Some(read) = self.read else { return };
         self.changes.extend(devices);
         let excess = self.changes.len().saturating_sub(CHANGES_MAX);
@@ -36,11 +36,11 @@ impl Journal {
     }
 
     /// Advances a cursor and returns the changes that it passed; `None` if some are missing.
-    pub(super) fn read(&mut self, cursor: &mut Option<u64>) -> Option<Vec<DeviceId>> {
+    pub(super) fn read(&mut self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
         let end = self.start + self.changes.len() as u64;
         self.read = Some(end);
         let known = cursor.replace(end)?.checked_sub(self.start)?;
-        Some(self.changes.iter().skip(known as usize).copied().collect())
+        Some(self.changes.iter().skip(known as usize).cloned().collect())
     }
 }
 
@@ -52,7 +52,9 @@ mod tests {
 
     #[test]
     fn records_only_while_a_reader_keeps_up() {
-        let ids = |count: usize| (0..count as u128).map(|id| DeviceId(MintedId(id)));
+        let ids = |count: usize| {
+            (0..count as u128).map(|id| (TenantId::default_tenant(), DeviceId(MintedId(id))))
+        };
         let (mut journal, mut fast, mut slow) = (Journal::default(), None, None);
         journal.record(ids(5));
         assert_eq!(journal.changes.capacity(), 0);

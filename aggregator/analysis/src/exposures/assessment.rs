@@ -50,7 +50,7 @@ impl Assessment {
                 let is_covered = is_named || covered.contains(&part.software);
                 (
                     Arc::clone(&part.software),
-                    part.check.with_csaf(&part.software, is_covered, is_named),
+                    catalogue.check(part).with_csaf(&part.software, is_covered, is_named),
                 )
             })
             .collect();

@@ -1,13 +1,11 @@
 //! A tenant's advisories, CVE records, SBOMs and recalls, prepared for matching. Each distinct software is matched once.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::advisories::Published;
 use wardmesh_domain::state::assets::Listed;
@@ -20,7 +18,7 @@ use wardmesh_domain::state::records::{Origin, StoredRecord};
 
 use super::assessment::Assessment;
 use super::components::ComponentIndex;
-use super::coverage::{Feeds, Gap};
+use super::coverage::{Check, Feeds, Gap};
 use super::memo::Memo;
 use super::recorded::index::{Index, watch_keys};
 use super::recorded::{derived, filter};
@@ -35,27 +33,30 @@ use crate::advisories::words::fold;
 #[derive(Debug)]
 pub struct Catalogue {
     /// Sorted by ID, as are the SBOMs and recalls.
-    pub(super) advisories: Vec<Advised>,
+    pub(super) advisories: Arc<Vec<Advised>>,
     #[doc(hidden)]
     pub sboms: Vec<Arc<StoredSbom>>,
     #[doc(hidden)]
     pub recalls: Vec<Arc<StoredRecall>>,
     pub(super) knowledge: Knowledge,
-    pub(super) vendors: Vec<Vendor>,
-    pub(super) components: OnceLock<ComponentIndex>,
-    pub(super) lexicon: Lexicon,
+    pub(super) vendors: Arc<Vec<Vendor>>,
+    pub(super) components: Arc<OnceLock<ComponentIndex>>,
+    pub(super) lexicon: Arc<Lexicon>,
     #[doc(hidden)]
     pub imports: Imports,
-    index: OnceLock<Index>,
+    index: Arc<OnceLock<Index>>,
     /// Every ID and CVE in lower case with its advisory's position, sorted.
-    ids: OnceLock<Vec<(Box<str>, u32)>>,
+    ids: Arc<OnceLock<SortedIds>>,
     /// The components of each SBOM.
-    listed: Vec<OnceLock<Vec<Arc<Software>>>>,
+    listed: Arc<[OnceLock<Vec<Arc<Software>>>]>,
     /// By a device's signature, and by the software that follows from it.
     signatures: Memo<Arc<Assessment>>,
     assessments: Memo<Arc<Assessment>, Vec<Software>>,
-    parts: Memo<Arc<Part>, Software>,
+    parts: Arc<Memo<Arc<Part>, Software>>,
+    checks: Memo<Check, Software>,
 }
+
+type SortedIds = Vec<(Box<str>, u32)>;
 
 impl Default for Catalogue {
     fn default() -> Self {
@@ -91,13 +92,13 @@ impl Catalogue {
         for advised in &mut advisories {
             advised.rate(&exploited, |cve| published.likelihood(tenant, cve));
         }
-        let vendors = vendors::group(&knowledge, &advisories, &sboms, &recalls);
-        let (components, index, ids, signatures, assessments, parts) = Default::default();
+        let vendors = vendors::group(&knowledge, &advisories, &sboms, &recalls).into();
+        let (components, index, ids, signatures, assessments, parts, checks) = Default::default();
         Self {
             listed: sboms.iter().map(|_| OnceLock::new()).collect(),
-            lexicon: Lexicon::of(&knowledge, ""),
+            lexicon: Lexicon::of(&knowledge, "").into(),
             imports: published.imports(tenant),
-            advisories,
+            advisories: advisories.into(),
             sboms,
             recalls,
             knowledge,
@@ -108,6 +109,38 @@ impl Catalogue {
             signatures,
             assessments,
             parts,
+            checks,
+        }
+    }
+
+    /// Prepares a tenant's documents and indexes them, which the first assessment would otherwise do.
+    #[doc(hidden)]
+    pub fn prepared(published: &Published, tenant: &TenantId, knowledge: Knowledge) -> Self {
+        let catalogue = Self::new(published, tenant, knowledge);
+        catalogue.index();
+        catalogue
+    }
+
+    /// The same documents and matches under another progress of imports, which decides coverage.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_imports(&self, imports: Imports) -> Self {
+        Self {
+            advisories: Arc::clone(&self.advisories),
+            sboms: self.sboms.clone(),
+            recalls: self.recalls.clone(),
+            knowledge: self.knowledge.clone(),
+            vendors: Arc::clone(&self.vendors),
+            components: Arc::clone(&self.components),
+            lexicon: Arc::clone(&self.lexicon),
+            imports,
+            index: Arc::clone(&self.index),
+            ids: Arc::clone(&self.ids),
+            listed: Arc::clone(&self.listed),
+            signatures: Memo::default(),
+            assessments: Memo::default(),
+            parts: Arc::clone(&self.parts),
+            checks: Memo::default(),
         }
     }
 
@@ -134,7 +167,7 @@ impl Catalogue {
     }
 
     fn sorted_ids(&self) -> Vec<(Box<str>, u32)> {
-        let each = (0..).zip(&self.advisories).flat_map(|(at, one)| {
+        let each = (0..).zip(self.advisories.iter()).flat_map(|(at, one)| {
             let ids: BTreeSet<_> =
                 one.ids().chain(&one.notice.cves).map(|id| id.to_ascii_lowercase()).collect();
             ids.into_iter().map(move |id| (id.into(), at))
@@ -184,6 +217,11 @@ impl Catalogue {
         self.parts.get(software, || Arc::new(Part::recorded(self, Arc::new(software.clone()))))
     }
 
+    /// How far the CVE records cover the software of a [`part`](Self::part).
+    pub(super) fn check(&self, Part { software, names, .. }: &Part) -> Check {
+        self.checks.get(&**software, || Check::of_records(self, software, names))
+    }
+
     /// The components of the SBOM at a position.
     pub(super) fn components_of(&self, sbom: usize) -> &[Arc<Software>] {
         self.listed[sbom].get_or_init(|| {
@@ -196,7 +234,7 @@ impl Catalogue {
     pub fn component_gaps(&self, sbom: usize, current: Feeds) -> Vec<Option<Gap>> {
         let gap = |software: &Arc<Software>| {
             let is_named = super::components::is_named(self, software);
-            self.part(software).check.with_csaf(software, is_named, is_named).gap(current)
+            self.check(&self.part(software)).with_csaf(software, is_named, is_named).gap(current)
         };
         self.components_of(sbom).iter().map(gap).collect()
     }
@@ -294,12 +332,10 @@ impl WatchList {
     }
 }
 
-/// Caches each tenant's catalogue until its inputs change.
+/// Caches each tenant's catalogue until its inputs change, for programs without a node.
 #[derive(Debug, Default)]
 pub struct Catalogues {
     cached: Mutex<HashMap<TenantId, (u64, Arc<Catalogue>)>>,
-    /// Held while one is prepared. A second copy would replace the first, and invalidate every index built on it.
-    preparing: Mutex<()>,
 }
 
 impl Catalogues {
@@ -313,36 +349,7 @@ impl Catalogues {
 
     /// Prepares and caches a tenant's catalogue without imported packs. Do not hold the state's lock.
     pub fn read(&self, published: &Published, tenant: &TenantId) -> Arc<Catalogue> {
-        self.prepare(published, tenant, Knowledge::built_in())
-    }
-
-    /// The tenant's current catalogue. `state` locks the state, which is released before any slow work.
-    #[doc(hidden)]
-    pub fn current<Locked: Deref<Target = State>>(
-        &self,
-        state: impl FnOnce() -> Locked,
-        library: &Library,
-        tenant: &TenantId,
-    ) -> Arc<Catalogue> {
-        let _preparing = self.preparing.lock();
-        let state = state();
-        if let Some(catalogue) = self.ready(&state, tenant) {
-            return catalogue;
-        }
-        let (published, packs) = (state.published(), state.packs(tenant));
-        drop(state);
-        self.prepare(&published, tenant, library.compile(tenant, packs).knowledge.clone())
-    }
-
-    fn prepare(
-        &self,
-        published: &Published,
-        tenant: &TenantId,
-        knowledge: Knowledge,
-    ) -> Arc<Catalogue> {
-        let catalogue = Arc::new(Catalogue::new(published, tenant, knowledge));
-        // Otherwise the first assessment builds it, perhaps under the state's lock.
-        catalogue.index();
+        let catalogue = Arc::new(Catalogue::prepared(published, tenant, Knowledge::built_in()));
         self.cached.lock().insert(tenant.clone(), (published.print(), Arc::clone(&catalogue)));
         catalogue
     }

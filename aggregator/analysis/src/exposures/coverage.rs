@@ -1,8 +1,12 @@
 //! Which devices were checked, which could not be, and why.
 
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
+use std::hash::BuildHasher;
 
+use wardmesh_common::map::HashKey;
 use wardmesh_domain::state::feeds::Feed;
+use wardmesh_domain::state::imports::Imports;
 use wardmesh_domain::state::records::{CveRecord, Product, ProductKind};
 
 use super::assessment::Assessment;
@@ -62,13 +66,40 @@ impl Gap {
 }
 
 /// A set of feeds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Feeds(u8);
 
 impl FromIterator<Feed> for Feeds {
     fn from_iter<I: IntoIterator<Item = Feed>>(feeds: I) -> Self {
         Self(feeds.into_iter().fold(0, |bits, feed| bits | 1 << feed as u8))
     }
+}
+
+/// All that coverage reads of the imported files: the generations of the watch list that filtered them.
+#[derive(Hash)]
+struct Progress<'a> {
+    /// By the file's name.
+    osv: BTreeMap<&'a str, u32>,
+    oldest_year: Option<u32>,
+    /// That of the oldest year of NVD, or else of its newest file.
+    nvd: Option<u32>,
+}
+
+impl<'a> Progress<'a> {
+    fn of(imports: &'a Imports) -> Self {
+        let years = imports.parts(Feed::Nvd).filter(|part| part.name.parse::<u16>().is_ok());
+        let oldest_year = years.map(|part| part.generation).min();
+        Self {
+            osv: imports.parts(Feed::Osv).map(|part| (&*part.name, part.generation)).collect(),
+            oldest_year,
+            nvd: oldest_year.or(imports.parts(Feed::Nvd).map(|part| part.generation).max()),
+        }
+    }
+}
+
+/// Changes when the progress of imports may change the coverage of a software.
+pub fn coverage_print(imports: &Imports) -> u64 {
+    HashKey::default().hash_one((imports.watched_print(), Progress::of(imports)))
 }
 
 /// How far one software could be checked.
@@ -85,9 +116,8 @@ impl Check {
     pub(super) fn of_records(catalogue: &Catalogue, software: &Software, names: &Names) -> Self {
         let (imports, keys) = (&catalogue.imports, exact_keys(software));
         let package = keys.iter().find_map(|key| Some((key, osv::ecosystem(key)?)));
-        let ecosystem =
-            package.and_then(|(_, name)| imports.parts(Feed::Osv).find(|part| part.name == name));
-        let years = || imports.parts(Feed::Nvd).filter(|part| part.name.parse::<u16>().is_ok());
+        let progress = Progress::of(imports);
+        let ecosystem = package.and_then(|(_, name)| progress.osv.get(name).copied());
         let is_in_osv = package.zip(ecosystem).is_some_and(|((key, _), _)| {
             let own =
                 software.identifiers.iter().find(|one| Identifier::is_distributed(&one.package));
@@ -106,7 +136,7 @@ impl Check {
         });
         let is_in_nvd = names.keys.keys().any(|key| !key.starts_with("pkg:"))
             || software.kind == Kind::Firmware && names.has_maker
-            || years().next().is_some()
+            || progress.oldest_year.is_some()
                 && (software.windows.is_some()
                     || software.known.is_some_and(|one| !one.cpe.is_empty()));
         let has_package_record =
@@ -115,16 +145,8 @@ impl Check {
         let feeds: Feeds =
             feeds.into_iter().filter(|(_, covers)| *covers).map(|(feed, _)| feed).collect();
         let filtered_at = match package {
-            Some(_) if ecosystem.is_some() => ecosystem.map(|part| part.generation),
-            Some(_) => imports
-                .parts(Feed::Osv)
-                .filter(|part| part.name == OTHER_FILE)
-                .map(|part| part.generation)
-                .min(),
-            None => years()
-                .map(|part| part.generation)
-                .min()
-                .or(imports.parts(Feed::Nvd).map(|part| part.generation).max()),
+            Some(_) => ecosystem.or(progress.osv.get(OTHER_FILE).copied()),
+            None => progress.nvd,
         };
         let is_catalogued = || match software.kind {
             Kind::Firmware => {

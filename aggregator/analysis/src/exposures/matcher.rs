@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::device_dispositions::{Treatment, Treatments};
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::dispositions::{Disposition, Target};
@@ -18,6 +19,7 @@ use super::coverage::{Checked, Feeds, Gap};
 use super::part::{Hit, Part};
 use super::priority::Rank;
 use super::reach::{Offered, Reach};
+use super::software::device;
 use super::{
     Advised, Catalogue, Exposure, Match, Priority, Software, Standing, Term, Unseen, priority,
 };
@@ -93,7 +95,60 @@ impl<'a> Rated<'a> {
     }
 }
 
-impl Equipment<'_> {
+/// All that matching and ranking read from a piece of equipment.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Traits {
+    signature: Vec<u8>,
+    offered: Offered,
+    /// `None` for listed equipment, whose class may follow from its model.
+    criticality: Option<u16>,
+    /// The labels that decide the criticality of listed equipment.
+    listed: [Option<String>; 3],
+}
+
+/// All that dispositions and retirement read from a piece of equipment.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Placement {
+    pub(crate) unit: Option<DeviceId>,
+    pub(crate) sites: Vec<SiteId>,
+    is_retired: bool,
+}
+
+impl<'a> Equipment<'a> {
+    /// A device, or the listed equipment that it stands in for.
+    pub(crate) fn of(device: &'a Device, unseen: Option<&'a Unseen>) -> Self {
+        unseen.map_or(Self::Seen(device), Self::Unseen)
+    }
+
+    pub(crate) fn traits(self) -> Traits {
+        match self {
+            Self::Seen(seen) => Traits {
+                signature: device::signature(seen),
+                offered: Offered::of(seen),
+                criticality: Some(priority::critical(seen).weight),
+                listed: Default::default(),
+            },
+            Self::Unseen(Unseen { listed, .. }) => Traits {
+                signature: device::listed_signature(listed),
+                offered: Offered::default(),
+                criticality: None,
+                listed: [Field::LifeSupport, Field::Criticality, Field::Class]
+                    .map(|field| listed.value(field).map(str::to_owned)),
+            },
+        }
+    }
+
+    pub(crate) fn placement(self, now: Timestamp) -> Placement {
+        let retired = Lifecycle::Retired.as_str();
+        let is_retired = match self {
+            Self::Seen(device) => {
+                now.since(device.last_seen) > RETIRED_AFTER && device.lifecycle() == retired
+            }
+            Self::Unseen(unseen) => unseen.listed.value(Field::Lifecycle) == Some(retired),
+        };
+        Placement { unit: Some(self.id()), sites: self.sites(), is_retired }
+    }
+
     pub(crate) const fn id(self) -> DeviceId {
         match self {
             Self::Seen(device) => device.id,
@@ -132,15 +187,22 @@ impl<'a> Matcher<'a> {
     where
         'a: 'd,
     {
-        let (catalogue, retired) = (self.catalogue, Lifecycle::Retired.as_str());
-        let (is_retired, offered) = match equipment {
-            Equipment::Seen(device) => {
-                let is_gone = self.treatments.at().since(device.last_seen) > RETIRED_AFTER;
-                (is_gone && device.lifecycle() == retired, Offered::of(device))
-            }
-            Equipment::Unseen(unseen) => {
-                (unseen.listed.value(Field::Lifecycle) == Some(retired), Offered::default())
-            }
+        self.assess_placed(tenant, equipment, &equipment.placement(self.treatments.at()))
+    }
+
+    pub(crate) fn assess_placed<'d>(
+        &self,
+        tenant: &TenantId,
+        equipment: Equipment<'d>,
+        &Placement { unit, ref sites, is_retired }: &Placement,
+    ) -> Assessed<'d>
+    where
+        'a: 'd,
+    {
+        let catalogue = self.catalogue;
+        let offered = match equipment {
+            Equipment::Seen(device) => Offered::of(device),
+            Equipment::Unseen(_) => Offered::default(),
         };
         let assessment = match equipment {
             _ if is_retired => Arc::clone(&NOTHING),
@@ -150,19 +212,21 @@ impl<'a> Matcher<'a> {
         let covers = |row: &Disposition| {
             let is_target = match &row.target {
                 Target::Model(model) => assessment.is_of(catalogue, &row.id, model),
-                Target::Entry(id) => *id == equipment.id(),
-                Target::Patch((_, devices)) => devices.binary_search(&equipment.id()).is_ok(),
+                Target::Entry(id) => Some(*id) == unit,
+                Target::Patch((_, devices)) => {
+                    unit.is_some_and(|id| devices.binary_search(&id).is_ok())
+                }
             };
             row.treatment.tenant == *tenant
                 && is_target
-                && row.site.as_ref().is_none_or(|site| equipment.sites().contains(site))
+                && row.site.as_ref().is_none_or(|site| sites.contains(site))
         };
         let mut treated = BTreeMap::new();
         if assessment.has_hits() {
             let shared = self.shared_for(&assessment);
             let shared = shared.iter().flat_map(|rows| rows.iter()).filter(|(_, row)| covers(row));
             treated.extend(shared.map(|(at, row)| (*at, (&row.treatment, Some(&row.target)))));
-            let own = self.treatments.of_device(tenant, equipment.id()).into_iter();
+            let own = unit.into_iter().flat_map(|id| self.treatments.of_device(tenant, id));
             let own = own.filter_map(|one| Some((self.in_force(one)?, (one, None))));
             treated.extend(own.filter(|(at, _)| assessment.find(*at).is_some()));
         }

@@ -6,7 +6,6 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use super::coverage::Check;
 use super::priority::signs_weight;
 use super::reach::Access;
 use super::recorded::evaluate::{Evaluator, Finding};
@@ -98,12 +97,11 @@ pub struct Part {
     pub(super) names: Names,
     /// The advisories that name the software and have no hit, because its version or its packages are not known.
     pub(super) undecided: Vec<u32>,
-    pub(super) check: Check,
 }
 
 impl Part {
     pub(super) fn new(software: Arc<Software>, name: String, hits: Vec<Hit>) -> Self {
-        let (buckets, fixed_version, names, undecided, check) = Default::default();
+        let (buckets, fixed_version, names, undecided) = Default::default();
         let mut part = Self {
             software,
             name,
@@ -113,7 +111,6 @@ impl Part {
             fixed_version,
             names,
             undecided,
-            check,
         };
         part.sort();
         part
@@ -147,16 +144,8 @@ impl Part {
         let fixed_version = newest.filter(|_| !software.is_from_sbom()).map(str::to_owned);
         hits.shrink_to_fit();
         let name = if hits.is_empty() { String::new() } else { catalogue.standard_name(&software) };
-        let check = Check::of_records(catalogue, &software, &names);
         let part = Self::new(Arc::clone(&software), name, hits);
-        Self {
-            is_folded: part.hits.len() >= FOLDED_FROM,
-            fixed_version,
-            names,
-            undecided,
-            check,
-            ..part
-        }
+        Self { is_folded: part.hits.len() >= FOLDED_FROM, fixed_version, names, undecided, ..part }
     }
 
     /// Fills the buckets.

@@ -171,6 +171,15 @@ impl Survey {
         &self.catalogue
     }
 
+    /// Its approximate size, without the catalogue.
+    #[doc(hidden)]
+    pub fn bytes(&self) -> usize {
+        let members: usize = self.groups.iter().map(|group| group.members.len()).sum();
+        members * size_of::<Member>()
+            + self.groups.len() * size_of::<Group>()
+            + self.unseen.len() * 512
+    }
+
     /// The products that the watch list lacks.
     #[doc(hidden)]
     pub fn unwatched(&self) -> Vec<String> {
@@ -244,11 +253,23 @@ impl<'a> Surveyor<'a> {
     }
 
     fn add(&mut self, assessed: &Assessed<'_>) {
-        if assessed.is_retired {
-            return;
+        if let Some(group) = self.group_of(assessed) {
+            let (equipment, sites) =
+                (assessed.equipment, self.site_set(assessed.equipment.sites()));
+            self.add_member(group, equipment.id(), sites, matches!(equipment, Equipment::Seen(_)));
         }
-        let (Survey { groups, site_sets, .. }, assessment) =
-            (&mut self.survey, &assessed.assessment);
+    }
+
+    pub(crate) const fn matcher(&self) -> &Matcher<'a> {
+        &self.matcher
+    }
+
+    /// The position of the group that ranks like some equipment; `None` if that is retired.
+    pub(crate) fn group_of(&mut self, assessed: &Assessed<'_>) -> Option<usize> {
+        if assessed.is_retired {
+            return None;
+        }
+        let (groups, assessment) = (&mut self.survey.groups, &assessed.assessment);
         let treated = assessed
             .treated
             .keys()
@@ -261,17 +282,23 @@ impl<'a> Surveyor<'a> {
             Arc::as_ptr(assessment).addr(),
             Context { offered, criticality, treated: treated.collect() },
         );
-        let at = *self.groups.entry(key).or_insert_with_key(|(_, context)| {
+        Some(*self.groups.entry(key).or_insert_with_key(|(_, context)| {
             let (assessment, context) = (Arc::clone(assessment), context.clone());
             groups.push(Group { assessment, context, members: Vec::new(), places: Vec::new() });
             groups.len() - 1
-        });
-        let sites = *self.site_sets.entry(assessed.equipment.sites()).or_insert_with_key(|sites| {
-            site_sets.push(sites.clone());
-            site_sets.len() as u32 - 1
-        });
-        let is_seen = matches!(assessed.equipment, Equipment::Seen(_));
-        groups[at].members.push(Member { id: assessed.equipment.id(), sites, is_seen });
+        }))
+    }
+
+    /// The position of a set of sites.
+    pub(crate) fn site_set(&mut self, sites: Vec<SiteId>) -> u32 {
+        *self.site_sets.entry(sites).or_insert_with_key(|sites| {
+            self.survey.site_sets.push(sites.clone());
+            self.survey.site_sets.len() as u32 - 1
+        })
+    }
+
+    pub(crate) fn add_member(&mut self, group: usize, id: DeviceId, sites: u32, is_seen: bool) {
+        self.survey.groups[group].members.push(Member { id, sites, is_seen });
     }
 
     /// What was found.

@@ -3,7 +3,6 @@
 
 use wardmesh_common::advisory::Versions;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::advisories::Notice;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::device_dispositions::Treat;
@@ -196,18 +195,11 @@ fn an_interface_engine_has_none_of_its_senders_products() {
 }
 
 #[test]
-fn concurrent_callers_share_one_catalogue() {
+fn a_catalogue_with_other_imports_keeps_its_documents() {
     let mut fleet = Fleet::at(&["east"]);
     fleet.apply(Action::Publish { tenant: tenant(), notice: notice("A", "OFFIS", "DCMTK", "1.0") });
-    let (catalogues, library, state) = (Catalogues::default(), Library::default(), &fleet.state);
-    let start = std::sync::Barrier::new(4);
-    let current = || {
-        start.wait();
-        catalogues.current(|| state, &library, &tenant())
-    };
-    let all = std::thread::scope(|scope| {
-        [(); 4].map(|()| scope.spawn(current)).map(|thread| thread.join().unwrap())
-    });
-    assert!(all.iter().all(|one| std::sync::Arc::ptr_eq(one, &all[0])));
-    assert_eq!(all[0].select(" cve-a"), [0]);
+    let first = Catalogue::of(&fleet.state.published(), &tenant());
+    let second = first.with_imports(fleet.state.imports(&tenant()));
+    assert!(std::sync::Arc::ptr_eq(&first.advisories, &second.advisories));
+    assert_eq!(second.select(" cve-a"), [0]);
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use wardmesh_common::net::Transport;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::devices::{Device, ServiceSeen};
+use wardmesh_domain::state::findings::Finding;
 use wardmesh_domain::state::profile::Category;
 use wardmesh_domain::state::weights::Factor;
 
@@ -13,10 +14,16 @@ use super::end_of_life::EndOfLife;
 use crate::exposures::{CVSS_DEFAULT, Rated, Reach, Standing};
 
 /// A finding that is neither resolved nor suppressed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct OpenFinding {
     pub rule: String,
     pub severity: Severity,
+}
+
+impl OpenFinding {
+    pub fn of(finding: &Finding) -> Self {
+        Self { rule: finding.rule.clone(), severity: finding.severity }
+    }
 }
 
 #[derive(Clone, Copy)]

@@ -49,7 +49,7 @@ pub(super) fn passed(os: &str, now: Timestamp) -> Option<EndOfLife> {
 }
 
 /// The number of dates that have passed. Results change only when it does.
-pub(super) fn count_passed(now: Timestamp) -> usize {
+pub fn count_passed(now: Timestamp) -> usize {
     TABLE.values().filter(|end| end.at < now).count()
 }
 

@@ -20,6 +20,8 @@ use crate::exposures::{Assessed, Catalogue, Checked, Equipment, Feeds, Matcher, 
 
 mod concerns;
 mod end_of_life;
+mod open_findings;
+mod profile;
 mod remedy;
 mod score;
 pub mod tally;
@@ -27,6 +29,9 @@ pub mod tally;
 pub use concerns::OpenFinding;
 use concerns::{Cause, Concern};
 use end_of_life::EndOfLife;
+pub use end_of_life::count_passed as ended_systems;
+pub use open_findings::{DeviceFindings, FindingCursor};
+pub use profile::{Named, Profile, ProfileKey};
 pub(crate) use remedy::Step;
 pub use remedy::{Kind, Remedy};
 use score::THREATS;
@@ -41,7 +46,8 @@ pub type OpenFindings = BTreeMap<DeviceId, Vec<Arc<OpenFinding>>>;
 pub struct Assessor {
     pub catalogue: Arc<Catalogue>,
     pub treatments: Treatments,
-    pub findings: Arc<OpenFindings>,
+    /// Those of the devices that are to be scored.
+    pub findings: OpenFindings,
     pub weights: Weights,
     /// The feeds that are complete and recent.
     pub current: Feeds,
@@ -64,12 +70,21 @@ impl Scorer<'_> {
         unseen: Option<&Unseen>,
         read: impl FnOnce(&Risk<'_>) -> T,
     ) -> T {
-        let Assessor { weights, findings, current, .. } = self.inputs;
-        let equipment = unseen.map_or(Equipment::Seen(device), Equipment::Unseen);
-        let assessed = self.matcher.assess_equipment(&device.tenant, equipment);
+        let assessed = self.matcher.assess_equipment(&device.tenant, Equipment::of(device, unseen));
+        let findings = self.inputs.findings.get(&device.id).map_or(&[][..], Vec::as_slice);
+        self.score(device, &assessed, findings, read)
+    }
+
+    fn score<T>(
+        &mut self,
+        device: &Device,
+        assessed: &Assessed<'_>,
+        findings: &[Arc<OpenFinding>],
+        read: impl FnOnce(&Risk<'_>) -> T,
+    ) -> T {
+        let Assessor { weights, current, .. } = self.inputs;
         let end_of_life =
             device.os().and_then(|os| Some(Cause::EndOfLife(os, self.end_of_life(os)?)));
-        let findings = findings.get(&device.id).into_iter().flatten();
         let leading = assessed.leading().into_iter();
         let mut concerns: Vec<_> = leading
             .filter_map(|rated| Concern::exposure(rated, assessed.reach(&rated), weights))
@@ -80,7 +95,7 @@ impl Scorer<'_> {
                 kept.extend(Some(one).filter(|one| !kept.iter().any(|other| one.repeats(other))));
                 kept
             });
-        concerns.extend(findings.map(|finding| Concern::finding(finding)));
+        concerns.extend(findings.iter().map(|finding| Concern::finding(finding)));
         concerns.extend(end_of_life.map(|cause| Concern { cause, strength: 1.0 }));
         concerns.extend(Concern::services(device).chain(Concern::internet(device)));
         concerns.sort_by(|a, b| b.strength.total_cmp(&a.strength));
@@ -91,7 +106,7 @@ impl Scorer<'_> {
             concerns,
             criticality,
             checked: assessed.checked(*current),
-            assessed: &assessed,
+            assessed,
         })
     }
 
@@ -107,34 +122,25 @@ impl Scorer<'_> {
 }
 
 impl Assessor {
+    /// The same for other devices, at the time of newer dispositions.
+    pub fn renewed(&self, treatments: Treatments, findings: OpenFindings) -> Self {
+        let (catalogue, weights) = (Arc::clone(&self.catalogue), self.weights.clone());
+        Self {
+            catalogue,
+            now: treatments.at(),
+            treatments,
+            findings,
+            weights,
+            current: self.current,
+        }
+    }
+
     pub fn scorer(&self) -> Scorer<'_> {
         Scorer {
             inputs: self,
             matcher: Matcher::new(&self.catalogue, &self.treatments),
             systems: BTreeMap::new(),
         }
-    }
-
-    /// Whether two assessors agree on every device, apart from its dispositions and findings.
-    pub fn has_basis_of(&self, earlier: &Self) -> bool {
-        Arc::ptr_eq(&self.catalogue, &earlier.catalogue)
-            && (&self.weights, self.current) == (&earlier.weights, earlier.current)
-            && end_of_life::count_passed(self.now) == end_of_life::count_passed(earlier.now)
-    }
-
-    pub fn has_dispositions_of(&self, earlier: &Self) -> bool {
-        self.treatments.print() == earlier.treatments.print()
-            && earlier.treatments.next_expiry().is_none_or(|expiry| self.now < expiry)
-    }
-
-    /// The devices whose open findings differ. Some may repeat.
-    pub fn changed_findings(&self, earlier: &Self) -> Vec<DeviceId> {
-        let (new, old) = (&self.findings, &earlier.findings);
-        if Arc::ptr_eq(new, old) {
-            return Vec::new();
-        }
-        let changed = new.iter().filter(|(id, open)| old.get(id) != Some(open)).map(|(id, _)| id);
-        changed.chain(old.keys().filter(|id| !new.contains_key(id))).copied().collect()
     }
 }
 

@@ -26,7 +26,7 @@ pub fn level(score: u8) -> &'static str {
 }
 
 /// A tenant's weights over the defaults.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Weights(pub BTreeMap<Factor, u8>);
 
 impl Weights {

@@ -56,11 +56,27 @@ impl Attribute {
         )
     }
 
-    /// Replaces `cell` with the values of a device, given its network, risk and score.
+    /// The attributes that depend on vulnerability data. They are kept for each profile, not for each device.
+    pub(super) const ASSESSED: [Self; 4] =
+        [Self::Risk, Self::Software, Self::Assessment, Self::Exposed];
+
+    /// Its position in [`Self::ASSESSED`].
+    pub(super) fn assessed(self) -> Option<usize> {
+        Self::ASSESSED.iter().position(|one| *one == self)
+    }
+
+    /// The cells of [`Self::ASSESSED`].
+    pub(super) fn assessed_values<'a>(risk: &'a Risk<'_>) -> [&'a str; 4] {
+        let exposed = risk.is_exposed().map_or("", |is| if is { "yes" } else { "no" });
+        [level(risk.score()), risk.assessed.software_titles(), risk.checked.as_str(), exposed]
+    }
+
+    /// Replaces `cell` with the values of a device. That of an assessed attribute stays empty.
     pub(super) fn write(
         self,
-        (device, network, around): (&Device, Option<&Network>, &Surroundings<'_>),
-        (risk, score): (&Risk<'_>, u8),
+        device: &Device,
+        network: Option<&Network>,
+        around: &Surroundings<'_>,
         cell: &mut String,
     ) {
         cell.clear();
@@ -98,8 +114,6 @@ impl Attribute {
             Self::Owner => push(cell, around.label(device, Field::Owner)),
             Self::Criticality => push(cell, device.value(Field::Criticality)),
             Self::Lifecycle => push(cell, [device.lifecycle()]),
-            Self::Risk => push(cell, [level(score)]),
-            Self::Software => cell.push_str(risk.assessed.software_titles()),
             Self::CareArea => push(cell, around.label(device, Field::CareArea)),
             Self::LifeSupport => push(cell, device.value(Field::LifeSupport)),
             Self::Switch => {
@@ -141,10 +155,7 @@ impl Attribute {
                     directions.into_iter().filter_map(|(applies, word)| applies.then_some(word)),
                 );
             }
-            Self::Exposed => {
-                cell.push_str(risk.is_exposed().map_or("", |is| if is { "yes" } else { "no" }))
-            }
-            Self::Assessment => cell.push_str(risk.checked.as_str()),
+            Self::Risk | Self::Software | Self::Assessment | Self::Exposed => {}
         }
     }
 }

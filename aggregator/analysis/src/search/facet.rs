@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use wardmesh_common::time::Timestamp;
 
 use super::group::Tally;
-use super::{Attribute, Filter, Index, Selection};
+use super::{Attribute, Filter, Search, Selection};
 
 /// The devices that pass a filter.
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub struct Breakdown<'a> {
     pub facets: Vec<Vec<(&'a str, Tally)>>,
 }
 
-impl Index {
+impl Search<'_> {
     /// An attribute is counted without the filter on itself, so that its other values stay on offer.
     pub fn breakdown(
         &self,
@@ -51,27 +51,25 @@ fn without(filter: &Filter, attribute: Attribute) -> Option<Filter> {
 impl<'a> Selection<'a> {
     fn breakdown(&self, by: &[Attribute], new_since: Timestamp) -> Breakdown<'a> {
         let (index, slots) = (self.index, || self.slots.iter().copied());
-        let scores: Vec<_> = slots().map(|slot| index.entry(slot).score).collect();
+        let scores: Vec<_> = slots().map(|slot| index.scored(slot).score).collect();
         let facet = |attribute: &Attribute| {
-            let cells = &index.cells[*attribute as usize];
-            let mut by_cell = vec![Tally::default(); index.columns[*attribute as usize].len()];
+            let mut by_cell = vec![Tally::default(); index.column(*attribute).len()];
             for (slot, score) in slots().zip(&scores) {
-                by_cell[cells[slot as usize] as usize].include(1, *score);
+                by_cell[index.code(slot, *attribute) as usize].include(1, *score);
             }
             self.values(*attribute, &by_cell)
         };
         Breakdown {
             total: self.slots.len(),
-            new: slots().filter(|slot| index.first_seen[*slot as usize] >= new_since).count(),
-            end_of_life: slots().filter(|slot| index.entry(*slot).is_end_of_life).count(),
+            new: slots().filter(|slot| index.index.first_seen[*slot as usize] >= new_since).count(),
+            end_of_life: slots().filter(|slot| index.scored(*slot).is_end_of_life).count(),
             facets: by.iter().map(facet).collect(),
         }
     }
 
     fn values(&self, attribute: Attribute, by_cell: &[Tally]) -> Vec<(&'a str, Tally)> {
         let used = (0..).zip(by_cell).filter(|(_, tally)| tally.count > 0);
-        let cells =
-            used.map(|(cell, tally)| (self.index.columns[attribute as usize].get(cell), tally));
+        let cells = used.map(|(cell, tally)| (self.index.column(attribute).get(cell), tally));
         let shown = cells.clone().flat_map(|(cell, _)| attribute.shown(cell));
         let mut values: BTreeMap<_, _> = shown.map(|value| (value, Tally::default())).collect();
         for (cell, tally) in cells {

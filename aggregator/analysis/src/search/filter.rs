@@ -1,14 +1,14 @@
 //! Selects devices. Different conditions combine with AND, the values of one with OR.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
 use ipnet::IpNet;
+use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
 
-use super::{Attribute, Index, Selection, Slot, UNKNOWN};
-use crate::device_index::Facet;
+use super::{Attribute, Search, Selection, Slot, UNKNOWN};
 
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
@@ -66,17 +66,14 @@ impl Test {
         }
     }
 
-    fn facet(&self, attribute: Attribute) -> Option<Facet> {
+    /// The only address that it accepts, as a cell has it.
+    fn address(&self, attribute: Attribute) -> Option<String> {
         match (attribute, self) {
-            (Attribute::Site, Self::Is(site)) => site.parse().ok().map(Facet::Site),
-            (_, Self::Is(value)) if value.eq_ignore_ascii_case(UNKNOWN) || !value.is_ascii() => {
-                None
+            (Attribute::Mac, Self::Is(mac)) => {
+                mac.parse::<MacAddress>().ok().map(|mac| mac.to_string())
             }
-            (Attribute::Class, Self::Is(class)) => Some(Facet::Class(class.clone())),
-            (Attribute::Vendor, Self::Is(vendor)) => Some(Facet::Vendor(vendor.clone())),
-            (Attribute::Mac, Self::Is(mac)) => mac.parse().ok().map(Facet::Mac),
-            (_, Self::Within(host)) if host.prefix_len() == host.max_prefix_len() => {
-                Some(Facet::Ip(host.addr()))
+            (Attribute::Ip, Self::Within(host)) if host.prefix_len() == host.max_prefix_len() => {
+                Some(host.addr().to_string())
             }
             _ => None,
         }
@@ -84,44 +81,45 @@ impl Test {
 }
 
 impl Filter {
-    /// The conditions as groups of facets; `None` if the filter needs the index.
-    pub fn facets(&self) -> Option<Vec<Vec<Facet>>> {
-        if self.search.is_some()
-            || !self.scores.is_empty()
-            || self.end_of_life.is_some()
-            || self.not_seen_since.is_some()
-            || self.first_seen_since.is_some()
-            || !self.remedies.is_empty()
-            || self.listed.or(self.vital).is_some()
-        {
-            return None;
-        }
-        let conditions = self.conditions.iter();
-        conditions.map(|(of, tests)| tests.iter().map(|test| test.facet(*of)).collect()).collect()
-    }
-
-    /// Whether a device passes a filter that has these [facets](Self::facets).
-    pub fn accepts(&self, groups: &[Vec<Facet>], device: &Device) -> bool {
-        self.seen_since.is_none_or(|since| device.last_seen >= since)
-            && self.external.is_none_or(|wanted| device.is_external() == wanted)
-            && groups.iter().all(|group| group.iter().any(|facet| facet.describes(device)))
+    /// The addresses of which a device needs one, if a condition lists nothing else.
+    pub(super) fn addresses(&self) -> Option<Vec<String>> {
+        let mut conditions = self.conditions.iter();
+        conditions.find_map(|(of, tests)| tests.iter().map(|test| test.address(*of)).collect())
     }
 }
 
-impl Index {
-    /// Narrows the devices by one condition at a time, so that only the tested columns are read.
+impl Search<'_> {
+    /// The devices that pass a filter.
     pub fn select(&self, filter: &Filter) -> Selection<'_> {
-        let mut slots = Vec::with_capacity(self.entries.len());
-        slots.extend(self.slots_where(|entry| {
-            (if entry.is_stand_in { filter.with_unseen } else { !filter.without_seen })
-                && !(filter.without_retired && entry.is_retired)
+        let Some(addresses) = filter.addresses() else {
+            return self.select_among(0..self.index.entries.len() as Slot, filter);
+        };
+        let slots: BTreeSet<_> =
+            addresses.iter().flat_map(|one| self.index.with_address(one)).collect();
+        self.select_among(slots.into_iter(), filter)
+    }
+
+    /// Narrows some rows by one condition at a time, so that only the tested columns are read.
+    pub(super) fn select_among(
+        &self,
+        among: impl Iterator<Item = Slot>,
+        filter: &Filter,
+    ) -> Selection<'_> {
+        let mut slots = Vec::with_capacity(among.size_hint().0);
+        slots.extend(among.filter(|slot| {
+            let entry = self.entry(*slot);
+            self.has(*slot)
+                && (if entry.is_stand_in { filter.with_unseen } else { !filter.without_seen })
                 && filter.external.is_none_or(|wanted| entry.is_external == wanted)
         }));
-        let (first, last) = (&self.first_seen, &self.last_seen);
+        if filter.without_retired {
+            slots.retain(|slot| !self.scored(*slot).is_retired);
+        }
+        let (first, last) = (&self.index.first_seen, &self.index.last_seen);
         narrow(&mut slots, filter.vital, |slot, wanted| self.entry(slot).is_vital == wanted);
         narrow(&mut slots, filter.listed, |slot, wanted| self.entry(slot).is_listed == wanted);
         narrow(&mut slots, filter.end_of_life, |slot, wanted| {
-            self.entry(slot).is_end_of_life == wanted
+            self.scored(slot).is_end_of_life == wanted
         });
         narrow(&mut slots, filter.seen_since, |slot, since| last[slot as usize] >= since);
         narrow(&mut slots, filter.not_seen_since, |slot, since| last[slot as usize] < since);
@@ -129,26 +127,25 @@ impl Index {
         if !filter.scores.is_empty() {
             let is_wanted =
                 |score| filter.scores.iter().any(|range| range.contains(&(score as u8)));
-            narrow_by_code(&mut slots, 256, |slot| self.entry(slot).score.into(), is_wanted);
+            narrow_by_code(&mut slots, 256, |slot| self.scored(slot).score.into(), is_wanted);
         }
         if !filter.remedies.is_empty() {
             narrow_by_code(
                 &mut slots,
-                self.plans.len(),
-                |slot| self.entry(slot).plan,
+                self.scores.plans.len(),
+                |slot| self.scored(slot).plan,
                 |plan| {
-                    let mut steps = self.plans[plan as usize].iter();
+                    let mut steps = self.scores.plans[plan as usize].iter();
                     steps.any(|step| filter.remedies.iter().any(|key| step.remedy.is_named(key)))
                 },
             );
         }
         for (attribute, tests) in &filter.conditions {
-            let (column, cells) =
-                (&self.columns[*attribute as usize], &self.cells[*attribute as usize]);
+            let column = self.column(*attribute);
             narrow_by_code(
                 &mut slots,
                 column.len(),
-                |slot| cells[slot as usize],
+                |slot| self.code(slot, *attribute),
                 |code| {
                     column
                         .get(code)
@@ -170,13 +167,16 @@ fn narrow<T: Copy>(slots: &mut Vec<Slot>, wanted: Option<T>, test: impl Fn(Slot,
     }
 }
 
-/// Runs `test` once for each of the `count` codes that occurs.
+/// Runs `test` once for each of the `count` codes that occurs, or for each slot if those are fewer.
 fn narrow_by_code(
     slots: &mut Vec<Slot>,
     count: usize,
     code_of: impl Fn(Slot) -> u32,
     test: impl Fn(u32) -> bool,
 ) {
+    if slots.len() < count {
+        return slots.retain(|slot| test(code_of(*slot)));
+    }
     let mut verdicts = vec![None; count];
     slots.retain(|slot| {
         let code = code_of(*slot);

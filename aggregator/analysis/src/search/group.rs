@@ -63,10 +63,10 @@ impl<'a> Selection<'a> {
             groups.insert(Vec::new(), Tally::default());
         }
         for (codes, tally) in
-            self.grouped(by, |tally: &mut Tally, slot| tally.include(1, index.entry(slot).score))
+            self.grouped(by, |tally: &mut Tally, slot| tally.include(1, index.scored(slot).score))
         {
             let keys = by.iter().zip(codes).fold(vec![Vec::new()], |keys, (attribute, code)| {
-                let values = attribute.shown(index.columns[*attribute as usize].get(code));
+                let values = attribute.shown(index.column(*attribute).get(code));
                 let extended =
                     |value| keys.iter().map(move |key| [key.as_slice(), &[value]].concat());
                 values.flat_map(extended).collect()
@@ -82,11 +82,11 @@ impl<'a> Selection<'a> {
 
     /// The scores of all devices, or the sum of those at each of some sites.
     pub fn risk(&self, sites: Option<&[SiteId]>) -> RiskTally {
-        let column = &self.index.columns[Attribute::Site as usize];
+        let column = self.index.column(Attribute::Site);
         let mut by_cell = vec![RiskTally::default(); column.len()];
         for &slot in &self.slots {
             let cell = self.index.code(slot, Attribute::Site);
-            tally::add(&mut by_cell[cell as usize], self.index.entry(slot).score);
+            tally::add(&mut by_cell[cell as usize], self.index.scored(slot).score);
         }
         let mut total = RiskTally::default();
         for (cell, tally) in (0..).zip(&by_cell) {
@@ -102,7 +102,7 @@ impl<'a> Selection<'a> {
     /// How far the devices were checked for vulnerabilities.
     pub fn coverage(&self) -> Coverage {
         let mut coverage = Coverage::default();
-        self.slots.iter().for_each(|slot| coverage.add(self.index.entry(*slot).checked, 1));
+        self.slots.iter().for_each(|slot| coverage.add(self.index.scored(*slot).checked, 1));
         coverage
     }
 
@@ -110,8 +110,8 @@ impl<'a> Selection<'a> {
     pub fn actions(&self) -> Vec<(&'a Remedy, Action<'a>)> {
         let (index, mut groups) = (self.index, BTreeMap::<_, (Tally, Vec<_>)>::new());
         for &slot in &self.slots {
-            let entry = index.entry(slot);
-            if index.plans[entry.plan as usize].is_empty() {
+            let entry = index.scored(slot);
+            if index.scores.plans[entry.plan as usize].is_empty() {
                 continue;
             }
             let (tally, examples) =
@@ -125,12 +125,12 @@ impl<'a> Selection<'a> {
         }
         let mut actions: BTreeMap<&Remedy, Action<'_>> = BTreeMap::new();
         for ((plan, class), (tally, examples)) in groups {
-            for step in index.plans[plan as usize].iter() {
+            for step in index.scores.plans[plan as usize].iter() {
                 let action = actions.entry(&step.remedy).or_default();
                 action.tally.include(tally.count, tally.max_score);
                 action.reduction += u64::from(step.reduction) * tally.count;
                 action.advisories.extend(&step.advisories);
-                action.classes.insert(index.columns[Attribute::Class as usize].get(class));
+                action.classes.insert(index.column(Attribute::Class).get(class));
                 action.examples.extend(&examples);
                 keep_first(&mut action.examples);
             }

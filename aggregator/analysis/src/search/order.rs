@@ -3,12 +3,13 @@
 use std::cell::Cell;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Bound;
 use std::str::FromStr;
 
 use wardmesh_common::id::{DeviceId, MintedId};
 use wardmesh_domain::state::evidence::Criticality;
 
-use super::{Attribute, Selection, Slot};
+use super::{Attribute, Filter, Scope, Search, Selection, Slot};
 
 /// Texts that agree in this many bytes are ordered by device ID.
 const KEY_LENGTH: usize = 64;
@@ -36,10 +37,6 @@ enum By {
 
 impl Order {
     pub const RISK: Self = Self { by: By::Attribute(Attribute::Risk), is_descending: true };
-
-    pub const fn uses_times(self) -> bool {
-        matches!(self.by, By::FirstSeen | By::LastSeen)
-    }
 }
 
 /// Reads `FIELD`, `-FIELD`, `FIELD:asc` or `FIELD:desc`. Only `risk` descends by default.
@@ -108,6 +105,33 @@ pub(crate) fn natural_key(text: &str) -> Key {
     key
 }
 
+impl Search<'_> {
+    /// A [page](Selection::page) of the devices that pass a filter. In discovery order it stops reading when the page is full.
+    pub fn page(
+        &self,
+        filter: &Filter,
+        order: Order,
+        after: Option<Position>,
+        limit: usize,
+    ) -> (Vec<DeviceId>, Option<Position>) {
+        // A text search matches single words only if no device at all has the phrase.
+        if order != Order::default() || filter.search.is_some() || filter.addresses().is_some() {
+            return self.select(filter).page(order, after, limit);
+        }
+        let from = after.map_or(Bound::Unbounded, |one| Bound::Excluded((one.1, Scope(u32::MAX))));
+        let mut rows =
+            self.index.slots.range((from, Bound::Unbounded)).map(|(_, slot)| *slot).peekable();
+        let (mut slots, mut step) = (Vec::new(), limit + 1);
+        while slots.len() <= limit && rows.peek().is_some() {
+            slots.extend(self.select_among(rows.by_ref().take(step), filter).slots);
+            step *= 2;
+        }
+        let last = slots.get(limit).and(slots.get(limit.saturating_sub(1)));
+        let last = last.map(|slot| Position([0; KEY_LENGTH], self.id(*slot)));
+        (slots.iter().take(limit).map(|slot| self.id(*slot)).collect(), last)
+    }
+}
+
 impl Selection<'_> {
     /// The first `limit` devices after a position, and the position of the last if more follow.
     pub fn page(
@@ -125,7 +149,7 @@ impl Selection<'_> {
             // Slots are roughly in discovery order. Starting at the likely winners spares the heap.
             let is_reversed = order.is_descending && order != Order::RISK;
             let slot = self.slots[if is_reversed { count - 1 - at } else { at }];
-            let (score, id) = (self.index.entry(slot).score, self.index.id(slot));
+            let (score, id) = (self.index.scored(slot).score, self.index.id(slot));
             if (Reverse(score), id) > bar.get() {
                 return None;
             }
@@ -160,9 +184,13 @@ impl Selection<'_> {
         let mut key = match by {
             By::Id if is_descending => padded(self.index.id(slot).0.0.to_be_bytes()),
             By::Id => [0; KEY_LENGTH],
-            By::FirstSeen => padded(self.index.first_seen[slot as usize].as_nanos().to_be_bytes()),
-            By::LastSeen => padded(self.index.last_seen[slot as usize].as_nanos().to_be_bytes()),
-            By::Attribute(Attribute::Risk) => padded([self.index.entry(slot).score]),
+            By::FirstSeen => {
+                padded(self.index.index.first_seen[slot as usize].as_nanos().to_be_bytes())
+            }
+            By::LastSeen => {
+                padded(self.index.index.last_seen[slot as usize].as_nanos().to_be_bytes())
+            }
+            By::Attribute(Attribute::Risk) => padded([self.index.scored(slot).score]),
             By::Attribute(attribute) => {
                 match (attribute, self.index.cell(slot, attribute).lines().next()) {
                     // Missing values come last in both directions.

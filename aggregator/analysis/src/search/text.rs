@@ -9,7 +9,7 @@ use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::surroundings::Surroundings;
 
 use super::attribute::push;
-use super::{Attribute, Index, Slot};
+use super::{Attribute, Search, Slot};
 use crate::summary::names;
 
 /// Searchable attributes that identify no single device.
@@ -65,7 +65,7 @@ fn notations(term: &str) -> Vec<String> {
     address.filter(|address| *address != term).into_iter().chain([term]).collect()
 }
 
-impl Index {
+impl Search<'_> {
     /// The devices that contain the query as a phrase or, if none does, each of its words.
     pub(super) fn search(&self, slots: Vec<Slot>, query: &str) -> Vec<Slot> {
         let words: Vec<_> = query.split_whitespace().collect();
@@ -89,7 +89,7 @@ impl Index {
     fn containing(&self, slots: impl Iterator<Item = Slot>, any: &[String]) -> Vec<Slot> {
         let finders: Vec<_> = any.iter().map(Finder::new).collect();
         let contains = |slot: &Slot| {
-            let text = self.texts.get(self.searchable[*slot as usize]).as_bytes();
+            let text = self.index.texts.get(self.index.searchable[*slot as usize]).as_bytes();
             finders.iter().any(|finder| finder.find(text).is_some())
         };
         slots.filter(contains).collect()

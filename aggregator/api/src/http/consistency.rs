@@ -16,10 +16,11 @@ use super::parameters::{Asked, Parameters};
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::backend::{Consistency, Freshness, ReadError};
+use crate::query::requester::Oldest;
 use crate::query::site_health::{Now, partial_sites};
 use crate::query::view::View;
 
-const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-applied-index");
+pub(super) const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-applied-index");
 const LEADER: HeaderName = HeaderName::from_static("wardmesh-leader");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("wardmesh-last-contact-ms");
 
@@ -44,6 +45,9 @@ pub(crate) struct ReadParameters {
     consistency: Option<Consistencies>,
     /// With `local`: maximum time since the last contact with the leader, such as `5s`.
     max_staleness: Option<String>,
+    /// Accept derived data (search results, scores, exposures, traffic totals) of up to this age, such
+    /// as `1m`, instead of waiting for a slow update. `min_index` still holds. `meta` states the age.
+    max_age: Option<String>,
     /// Wait until this node has applied this log index. To read your own write, pass its
     /// `Wardmesh-Applied-Index` header.
     min_index: Option<u64>,
@@ -53,8 +57,10 @@ pub(crate) struct ReadParameters {
 }
 
 /// What an answer may say of its freshness.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Fresh {
+    /// The derived values that the request reads may be older than the state.
+    pub(super) oldest: Oldest,
     consistency: Consistency,
     leader: Option<NodeId>,
     last_contact: Option<Duration>,
@@ -78,7 +84,7 @@ impl Api {
             return Err(Problem::new(&kinds::TOO_STALE, detail).at("max_staleness"));
         }
         self.await_index(parameters).await?;
-        Ok(Fresh { consistency, leader, last_contact })
+        Ok(Fresh { oldest: asked.oldest.clone(), consistency, leader, last_contact })
     }
 
     async fn await_index(&self, parameters: &Parameters<'_>) -> Result<(), Problem> {
@@ -162,6 +168,7 @@ impl Fresh {
         Meta {
             as_of: time(view.at()),
             applied_index: view.applied(),
+            updating: false,
             consistency: self.consistency.as_str(),
             staleness_ms: self.last_contact.map(millis),
             partial_sites: partial_sites(view, self.now(view)),
@@ -181,6 +188,7 @@ impl Fresh {
         page: Page,
         meta: Meta,
     ) -> Response {
+        let meta = self.dated(meta);
         let (applied, link) = (meta.applied_index, link(asked, &page));
         let mut response = self.one(applied, List { data, page, meta });
         if let Some(link) = link {
@@ -197,7 +205,7 @@ impl Fresh {
         page: &Page,
         meta: &Meta,
     ) -> Result<Response, Problem> {
-        let text = rows.into_list(page, meta);
+        let text = rows.into_list(page, &self.dated(meta.clone()));
         let text = text.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))?;
         let mut response = self.text(meta.applied_index, text);
         if let Some(link) = link(asked, page) {
@@ -217,7 +225,17 @@ impl Fresh {
         self.marked(applied, (kind, text).into_response())
     }
 
+    /// Gives `meta` the index and time of the oldest input.
+    fn dated(&self, mut meta: Meta) -> Meta {
+        let Some(stamp) = self.oldest.get() else { return meta };
+        if stamp.index < meta.applied_index {
+            (meta.applied_index, meta.as_of) = (stamp.index, time(stamp.at));
+        }
+        Meta { updating: stamp.is_updating, ..meta }
+    }
+
     fn marked(&self, applied: u64, mut response: Response) -> Response {
+        let applied = self.oldest.get().map_or(applied, |stamp| stamp.index.min(applied));
         let headers = response.headers_mut();
         headers.insert(APPLIED_INDEX, HeaderValue::from(applied));
         if let Some(leader) = self.leader {

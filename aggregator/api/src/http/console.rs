@@ -1,7 +1,9 @@
 //! Mounts the web console. Its pages call the API in process with the visitor's own credentials.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
@@ -13,19 +15,26 @@ use futures::future::BoxFuture;
 use tower::ServiceExt;
 use wardmesh_console::Visitor;
 
+use super::consistency::APPLIED_INDEX;
 use super::layers;
 use super::permits::permit;
 use super::problem::Problem;
 use super::session::{CSRF_HEADER, csrf_token, random_secret};
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::query::prewarm::Warmer;
+use crate::query::requester::Tolerance;
 
 pub(super) mod fuzzing;
 mod oidc;
 mod sign_in;
 
 const HOME: &str = "/console";
+
+/// A page shows derived data of up to this age, with a notice, instead of waiting for a rebuild.
+const MAX_AGE: Duration = Duration::from_mins(1);
+
+/// Carries the log index of a visitor's latest write to the pages after it, as their `min_index`.
+const WRITTEN_COOKIE: &str = "written";
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
                       connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
@@ -48,7 +57,7 @@ static LOOPBACK_SECRET: LazyLock<Result<String, Problem>> = LazyLock::new(random
 /// The console's routes, over those of the API.
 pub(super) fn router(api: Api, routes: Router) -> Router {
     wardmesh_console::pages()
-        .route_layer(from_fn_with_state((api.clone(), routes, Warmer::new(api.clone())), admit))
+        .route_layer(from_fn_with_state((api.clone(), routes), admit))
         .merge(wardmesh_console::assets())
         .merge(sign_in::routes().merge(oidc::routes()).with_state(api.clone()))
         .route("/", get(async || Redirect::to(HOME)))
@@ -58,24 +67,23 @@ pub(super) fn router(api: Api, routes: Router) -> Router {
 
 /// Passes a known visitor to the page, and sends others to sign in.
 async fn admit(
-    State((api, routes, warmer)): State<(Api, Router, Arc<Warmer>)>,
+    State((api, routes)): State<(Api, Router)>,
     mut request: Request,
     next: Next,
 ) -> Result<Response, Problem> {
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().copied();
-    let headers = request.headers();
+    let headers = &request.headers().clone();
     if !request.method().is_safe() {
         api.browser(headers).check_origin()?;
     }
     let principal = match api.who(headers, peer.map(|peer| peer.ip())).await {
         Ok(principal) => Principal { from: peer.map(|peer| peer.ip()), ..principal },
         Err(problem) if problem.kind().status == 401 => {
-            warmer.anticipate();
             return Ok(sign_in::redirect(&api, &request));
         }
         Err(problem) => return Err(problem),
     };
-    warmer.visit(&principal);
+    api.upkeep.note_use(&principal.tenant);
     let page = request
         .extensions()
         .get::<MatchedPath>()
@@ -101,11 +109,24 @@ async fn admit(
     if let Ok(csrf) = HeaderValue::from_str(&csrf) {
         credentials.insert(CSRF_HEADER, csrf);
     }
-    request
-        .extensions_mut()
-        .insert(Visitor::new(Arc::new(Caller { routes, credentials, peer }), csrf));
+    let min_index =
+        api.browser(headers).cookie(WRITTEN_COOKIE).and_then(|index| index.parse().ok());
+    let tolerance = Tolerance { max_age: MAX_AGE, min_index: min_index.unwrap_or(0) };
+    let tolerance = request.method().is_safe().then_some(tolerance);
+    let caller =
+        Arc::new(Caller { routes, credentials, peer, tolerance, written: AtomicU64::default() });
+    request.extensions_mut().insert(Visitor::new(Arc::clone(&caller) as _, csrf));
     let _memory = api.memory.admit(&principal, &request).await?;
-    Ok(next.run(request).await)
+    let mut response = next.run(request).await;
+    if let written @ 1.. = caller.written.load(Ordering::Relaxed) {
+        api.browser(headers).set_cookie(
+            &mut response,
+            WRITTEN_COOKIE,
+            &written.to_string(),
+            Some(MAX_AGE),
+        );
+    }
+    Ok(response)
 }
 
 /// `routes` already have their principal, and are only read.
@@ -115,7 +136,13 @@ pub(super) async fn digest(
     query: &str,
 ) -> Result<wardmesh_console::Digest, String> {
     let visitor = Visitor::new(
-        Arc::new(Caller { routes, credentials: HeaderMap::new(), peer: None }),
+        Arc::new(Caller {
+            routes,
+            credentials: HeaderMap::new(),
+            peer: None,
+            tolerance: None,
+            written: AtomicU64::default(),
+        }),
         String::new(),
     );
     wardmesh_console::digest(visitor, is_report, query).await
@@ -139,19 +166,31 @@ struct Caller {
     routes: Router,
     credentials: HeaderMap,
     peer: Option<ConnectInfo<SocketAddr>>,
+    /// The default `max_age` and `min_index` of its reads.
+    tolerance: Option<Tolerance>,
+    /// The log index of its latest write.
+    written: AtomicU64,
 }
 
 impl wardmesh_console::Api for Caller {
     fn call(&self, mut request: Request) -> BoxFuture<'_, Response> {
         request.headers_mut().extend(self.credentials.clone());
-        if !request.method().is_safe() {
+        let is_write = !request.method().is_safe();
+        if is_write {
             request.extensions_mut().insert(super::budget::Paid);
+        }
+        if let Some(tolerance) = self.tolerance {
+            request.extensions_mut().insert(tolerance);
         }
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(peer);
         }
-        Box::pin(async {
+        Box::pin(async move {
             let Ok(response) = self.routes.clone().oneshot(request).await;
+            let index = response.headers().get(APPLIED_INDEX).filter(|_| is_write);
+            if let Some(index) = index.and_then(|index| index.to_str().ok()?.parse().ok()) {
+                self.written.fetch_max(index, Ordering::Relaxed);
+            }
             response
         })
     }

@@ -75,3 +75,7 @@ pub(crate) fn hex(number: u64) -> String {
 pub(crate) fn given(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
+
+pub(crate) fn cvss(tenths: u8) -> f64 {
+    f64::from(tenths) / 10.0
+}

@@ -24,7 +24,11 @@ impl LocalApi {
     /// Requests run on the current Tokio runtime, which must be multi-threaded.
     #[doc(hidden)]
     pub fn new(backend: Arc<dyn Backend>) -> Self {
-        Self { router: super::router(backend), runtime: Handle::current() }
+        Self::of(super::router(backend))
+    }
+
+    pub(crate) fn of(router: Router) -> Self {
+        Self { router, runtime: Handle::current() }
     }
 
     /// Handles a `GET` without a token.

@@ -54,15 +54,7 @@ pub fn router(backend: Arc<dyn Backend>) -> Router {
     main_router(Api::new(backend))
 }
 
-/// Both routers of a starting node, whose readiness waits for the search index of a large inventory.
-#[doc(hidden)]
-pub fn node_routers(backend: Arc<dyn Backend>) -> (Router, Router) {
-    let is_starting = Arc::new(true.into());
-    let api = || Api { is_starting: Arc::clone(&is_starting), ..Api::new(Arc::clone(&backend)) };
-    (main_router(api()), probe_router(api()))
-}
-
-fn main_router(api: Api) -> Router {
+pub(crate) fn main_router(api: Api) -> Router {
     let (routes, _) = openapi::described().split_for_parts();
     let routes = fallen_back(routes.merge(docs::pages()));
     let routes =
@@ -89,7 +81,7 @@ pub fn metrics_router(backend: Arc<dyn Backend>) -> Router {
     probe_router(Api::new(backend))
 }
 
-fn probe_router(api: Api) -> Router {
+pub(crate) fn probe_router(api: Api) -> Router {
     let (routes, _) = routes::probes::routes().split_for_parts();
     enclosed(fallen_back(routes).layer(from_fn(auth::without_name)), api)
 }

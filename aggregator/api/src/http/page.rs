@@ -18,6 +18,7 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::query::history::MissingPeriod;
+use crate::query::requester::Requester;
 
 /// Items of a page where the request names no number.
 pub(crate) const LIMIT_DEFAULT: usize = 100;
@@ -52,10 +53,14 @@ pub(crate) struct Page {
 /// Freshness and completeness of the response.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub(crate) struct Meta {
-    /// Time of the latest applied command, by the leader's clock (RFC 3339 UTC, milliseconds).
+    /// Time of the command at `applied_index`, by the leader's clock (RFC 3339 UTC, milliseconds).
     pub(crate) as_of: String,
-    /// The Raft log index of the latest applied entry.
+    /// The Raft log index up to which all inputs of the response are current.
     pub(crate) applied_index: u64,
+    /// True if `max_age` allowed an older result while a newer one is being computed; else absent.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub(crate) updating: bool,
     /// Read consistency: `local`, `leader` or `linearizable`.
     pub(crate) consistency: &'static str,
     /// Milliseconds since this node's last contact with the leader; null if there was none.
@@ -110,6 +115,15 @@ pub(crate) struct ListRequest {
     pub(crate) asked: Asked,
     pub(crate) paging: Paging,
     pub(crate) fresh: Fresh,
+}
+
+impl ListRequest {
+    /// Returns the caller, and makes this a request for current data, whose response others may reuse.
+    pub(super) fn detach(&mut self) -> Requester {
+        let current = Requester::new(self.asked.principal.clone());
+        self.fresh.oldest = current.oldest.clone();
+        std::mem::replace(&mut self.asked.requester, current)
+    }
 }
 
 impl FromRequestParts<Api> for ListRequest {

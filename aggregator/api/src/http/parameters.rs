@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::hash::{BuildHasher, Hash, Hasher};
+use std::ops::Deref;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -15,12 +16,13 @@ use super::openapi::Described;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::query::requester::{Requester, Tolerance};
 
 /// Parameters in one request: more than any list of filters a person or a tool sends.
 const PARAMETERS_MAX: usize = 128;
 
 /// Parameters of every route that reads.
-const OF_READS: &[&str] = &["consistency", "max_staleness", "min_index", "wait"];
+const OF_READS: &[&str] = &["consistency", "max_staleness", "max_age", "min_index", "wait"];
 
 /// Parameters of every list.
 const OF_LISTS: &[&str] = &["limit", "cursor"];
@@ -28,7 +30,7 @@ const OF_LISTS: &[&str] = &["limit", "cursor"];
 /// What is asked and by whom.
 pub(crate) struct Asked {
     /// By whom.
-    pub(crate) principal: Principal,
+    pub(super) requester: Requester,
     /// The path as it was asked for.
     pub(crate) path: String,
     /// The query as it was written.
@@ -65,45 +67,72 @@ impl FromRequestParts<Api> for Asked {
         let described = Described::of(&parts.method, route)
             .ok_or_else(|| Problem::new(&kinds::INTERNAL, "The route has no description."))?;
         let path = uri.path().to_owned();
-        let asked = Self { principal, path, raw, pairs, limit: described.limit };
-        asked.known(&described.names)?;
-        Ok(asked)
+        let parameters = Parameters(&pairs);
+        parameters.check_names(&described.names)?;
+        let tolerance = tolerance(&parameters, parts.extensions.get().copied())?;
+        let requester = Requester { tolerance, ..Requester::new(principal) };
+        Ok(Self { requester, path, raw, pairs, limit: described.limit })
+    }
+}
+
+impl Deref for Asked {
+    type Target = Requester;
+
+    fn deref(&self) -> &Requester {
+        &self.requester
+    }
+}
+
+/// Reads `max_age` and `min_index`. The console passes defaults for both.
+fn tolerance(
+    parameters: &Parameters<'_>,
+    default: Option<Tolerance>,
+) -> Result<Option<Tolerance>, Problem> {
+    let max_age = parameters.span("max_age")?.or(default.map(|one| one.max_age));
+    let min_index =
+        parameters.read("min_index")?.max(default.map(|one| one.min_index)).unwrap_or(0);
+    Ok(max_age.map(|max_age| Tolerance { max_age, min_index }))
+}
+
+/// A filter that is stored as a query string, as those of device groups and saved views are.
+pub(crate) struct StoredQuery(Vec<(String, String)>);
+
+impl StoredQuery {
+    /// Fails for a parameter that is not among the known ones.
+    pub(crate) fn parse(query: &str, known: &[&str]) -> Result<Self, Problem> {
+        let pairs: Vec<_> = url::form_urlencoded::parse(query.as_bytes()).into_owned().collect();
+        if pairs.len() > PARAMETERS_MAX {
+            let detail = format!("the filter exceeds the limit of {PARAMETERS_MAX} parameters");
+            return Err(Problem::field("/filter", detail));
+        }
+        Parameters(&pairs).check_names(known)?;
+        Ok(Self(pairs))
+    }
+
+    pub(crate) fn parameters(&self) -> Parameters<'_> {
+        Parameters(&self.0)
     }
 }
 
 impl Asked {
-    /// A request that the node makes for a caller, such as with a stored filter.
-    pub(crate) fn with_query(principal: &Principal, query: &str) -> Result<Self, Problem> {
-        let pairs: Vec<_> = url::form_urlencoded::parse(query.as_bytes()).into_owned().collect();
-        if pairs.len() > PARAMETERS_MAX {
-            return Err(Problem::field(
-                "/filter",
-                format!("the filter exceeds the limit of {PARAMETERS_MAX} parameters"),
-            ));
-        }
-        Ok(Self {
-            principal: principal.clone(),
-            path: String::new(),
-            raw: query.to_owned(),
-            pairs,
-            limit: None,
-        })
-    }
-
-    pub(crate) fn names(&self) -> Vec<String> {
-        self.pairs.iter().map(|(name, _)| name.clone()).collect()
-    }
-
     /// The parameters. Those of a request are all in its operation's description.
     pub(crate) fn parameters(&self) -> Parameters<'_> {
         Parameters(&self.pairs)
     }
+}
+
+/// Parameters that the route knows.
+pub(crate) struct Parameters<'a>(&'a [(String, String)]);
+
+impl<'a> Parameters<'a> {
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.0.iter().map(|(name, _)| name.clone()).collect()
+    }
 
     /// Where a parameter is not among these, an error that names the nearest.
-    pub(crate) fn known(&self, known: &[impl AsRef<str>]) -> Result<Parameters<'_>, Problem> {
-        let strange =
-            self.pairs.iter().find(|(name, _)| known.iter().all(|one| one.as_ref() != name));
-        let Some((name, _)) = strange else { return Ok(Parameters(&self.pairs)) };
+    fn check_names(&self, known: &[impl AsRef<str>]) -> Result<(), Problem> {
+        let strange = self.0.iter().find(|(name, _)| known.iter().all(|one| one.as_ref() != name));
+        let Some((name, _)) = strange else { return Ok(()) };
         let known: &[&str] = &Vec::from_iter(known.iter().map(AsRef::as_ref));
         let name: String = name.chars().take(80).collect();
         let detail = format!("Unknown parameter '{name}'.");
@@ -114,12 +143,7 @@ impl Asked {
             (None, known) => problem.hint(format!("Expected one of {}.", known.join(", "))),
         })
     }
-}
 
-/// Parameters that the route knows.
-pub(crate) struct Parameters<'a>(&'a [(String, String)]);
-
-impl<'a> Parameters<'a> {
     /// All values of a parameter.
     pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &'a str> {
         self.0.iter().filter(move |pair| pair.0 == name).map(|pair| pair.1.as_str())

@@ -11,15 +11,15 @@ use wardmesh_domain::state::intents::{Decision, Intent, Note, REASON_LENGTH_MAX}
 use wardmesh_domain::state::receipt::Receipt;
 
 use super::consistency::RETRY;
-use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::ProposeError;
+use crate::query::requester::Requester;
 
 impl Api {
     /// Has a change that somebody asks for agreed on; its log index.
-    pub(crate) async fn propose(&self, asked: &Asked, action: Action) -> Result<u64, Problem> {
+    pub(crate) async fn propose(&self, asked: &Requester, action: Action) -> Result<u64, Problem> {
         match self.agree(&asked.principal, action).await? {
             (Receipt::Accepted | Receipt::Done, index) => Ok(index),
             (receipt, _) => Err(refused(receipt)),
@@ -60,7 +60,7 @@ impl Api {
     /// Has it remembered what somebody is about to do that is not agreed on in the state; without that it is not done.
     pub(crate) async fn note(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         what: &str,
         about: String,
     ) -> Result<(), Problem> {
@@ -70,7 +70,7 @@ impl Api {
     }
 
     /// Fails if an intent would need a cluster upgrade.
-    pub(crate) fn check_version(&self, asked: &Asked, intent: Intent) -> Result<(), Problem> {
+    pub(crate) fn check_version(&self, asked: &Requester, intent: Intent) -> Result<(), Problem> {
         self.view(asked).needs_upgrade(intent).map(refused).map_or(Ok(()), Err)
     }
 
@@ -102,7 +102,7 @@ impl Api {
     /// Has a decision of whoever asks agreed on; what it came to, and its log index.
     pub(crate) async fn decide(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         reason: String,
         intent: Intent,
     ) -> Result<(Receipt, u64), Problem> {
@@ -124,7 +124,7 @@ pub(crate) fn reason(text: &str, is_required: bool) -> Result<String, Problem> {
 /// Commits an intent, and answers 204 once this node has applied it. `thing` and `id` name what may turn out not to exist.
 pub(crate) async fn commit(
     api: &Api,
-    asked: &Asked,
+    asked: &Requester,
     why: &str,
     intent: Intent,
     (thing, id): (&str, String),

@@ -3,46 +3,46 @@
 use axum::body::{Bytes, to_bytes};
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
-use utoipa::IntoParams;
+use serde_json::Value;
 
 use super::page::ListRequest;
 use super::problem::{Problem, kinds};
 use crate::Api;
-use crate::access::principal::Principal;
+use crate::query::scans::Weighed;
 
-pub(crate) type Answer = (HeaderMap, Bytes);
+struct Answer(HeaderMap, Bytes);
 
-#[derive(IntoParams)]
-#[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "it only describes the parameter")]
-pub(crate) struct ReuseParameters {
-    /// Accept the result of an earlier, slow scan up to this age, such as `1h`. `meta.as_of` has its time.
-    max_age: Option<String>,
+impl Weighed for Answer {
+    fn bytes(&self) -> usize {
+        self.1.len()
+    }
 }
 
-/// `answer` must depend on the caller only through its tenant and sites.
 pub(crate) async fn reused<F>(
     api: Api,
-    request: ListRequest,
+    mut request: ListRequest,
     answer: fn(Api, ListRequest) -> F,
 ) -> Result<Response, Problem>
 where
     F: Future<Output = Result<Response, Problem>> + Send + 'static,
 {
-    let asked = &request.asked;
-    let Some(max_age) = asked.parameters().span("max_age")? else {
-        return answer(api, request).await;
-    };
-    let Principal { tenant, sites, .. } = &asked.principal;
-    let (key, answers) =
-        (format!("{tenant} {sites:?} {}?{}", asked.path, asked.raw), api.answers.clone());
+    let internal =
+        |cause: &dyn std::fmt::Display| Problem::new(&kinds::INTERNAL, cause.to_string());
+    let (requester, key) =
+        (request.detach(), format!("{}?{}", request.asked.path, request.asked.raw));
+    let answer = answer(api.clone(), request);
     let scan = async move {
-        let (parts, body) = answer(api, request).await?.into_parts();
-        let body = to_bytes(body, usize::MAX).await;
-        Ok((
+        let (parts, body) = answer.await?.into_parts();
+        Ok(Answer(
             parts.headers,
-            body.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))?,
+            to_bytes(body, usize::MAX).await.map_err(|cause| internal(&cause))?,
         ))
     };
-    Ok(Answer::clone(&*answers.get(key, max_age, scan).await?).into_response())
+    let Answer(headers, body) = &*api.reuse(&requester, &key, scan).await?;
+    if !requester.oldest.get().is_some_and(|stamp| stamp.is_updating) {
+        return Ok((headers.clone(), body.clone()).into_response());
+    }
+    let mut list: Value = serde_json::from_slice(body).map_err(|cause| internal(&cause))?;
+    list["meta"]["updating"] = true.into();
+    Ok((headers.clone(), list.to_string()).into_response())
 }

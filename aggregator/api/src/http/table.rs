@@ -20,17 +20,20 @@ pub(crate) struct TableParameters {
 
 impl TableParameters {
     pub(crate) fn read(parameters: &Parameters<'_>) -> Result<Choices, Problem> {
-        let columns = parameters.all("column").map(|text| match text.split_once('=') {
-            Some((field, heading)) => Ok((field.trim().to_owned(), heading.trim().to_owned())),
-            None => {
-                Err(Problem::parameter("column", format!("'{text:.80}' must be FIELD=HEADING")))
-            }
-        });
-        Ok(Choices {
-            columns: columns.collect::<Result<_, _>>()?,
-            worksheet: parameters.read("sheet")?,
-        })
+        choices(parameters.all("column"), parameters.read("sheet")?)
     }
+}
+
+/// Reads column mappings of the form `FIELD=HEADING`.
+pub(crate) fn choices<'a>(
+    columns: impl Iterator<Item = &'a str>,
+    worksheet: Option<String>,
+) -> Result<Choices, Problem> {
+    let columns = columns.map(|text| match text.split_once('=') {
+        Some((field, heading)) => Ok((field.trim().to_owned(), heading.trim().to_owned())),
+        None => Err(Problem::parameter("column", format!("'{text:.80}' must be FIELD=HEADING"))),
+    });
+    Ok(Choices { columns: columns.collect::<Result<_, _>>()?, worksheet })
 }
 
 /// A record of how a table was read.

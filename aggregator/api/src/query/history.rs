@@ -10,7 +10,7 @@ use wardmesh_connectors::clickhouse::coverage::{self, Cause, Missing};
 use wardmesh_connectors::clickhouse::{KeyFilter, Recall, Recalled};
 use wardmesh_store::{EventQuery, EventRef, Store, StoredEvent};
 
-use super::exposures::aside;
+use super::aside;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::consistency::RETRY;

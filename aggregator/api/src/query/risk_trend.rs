@@ -1,12 +1,13 @@
 //! Measures the points of the risk trend, and the counts behind the sites' rates.
 //!
 //! A site is scored as a caller limited to that site would see it, so its history tells nothing of other sites.
-//! The pass builds no search index and scores outside the state's lock.
+//! The pass reads pins and builds no search index, which a leader without readers does not keep.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use wardmesh_analysis::risk::{Assessor, tally};
+use wardmesh_analysis::exposures::Catalogue;
+use wardmesh_analysis::risk::tally;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
@@ -17,7 +18,10 @@ use wardmesh_domain::state::sites::Site;
 use wardmesh_domain::state::work::{Progress, Unit};
 use wardmesh_domain::state::{State, Stored};
 
-use super::exposures::{aside, device_within, visible_devices};
+use super::aside;
+use super::requester::Requester;
+use super::scans::device_within;
+use super::scans::visible_devices;
 use super::view::View;
 use crate::Api;
 use crate::access::principal::Principal;
@@ -25,10 +29,10 @@ use crate::backend::Backend;
 use crate::http::problem::Problem;
 
 /// Measures and commits the risk of each tenant that has no measurement in this clock hour.
-pub async fn record_due(backend: &Arc<dyn Backend>) {
-    let tenants = due(&backend.state());
+pub(crate) async fn record_due(api: &Api) {
+    let tenants = due(&api.backend.state());
     for tenant in tenants {
-        if let Err(cause) = record(Api::new(Arc::clone(backend)), tenant).await {
+        if let Err(cause) = record(api, tenant).await {
             tracing::warn!(?cause, "the risk trend was not recorded; retrying in a minute");
         }
     }
@@ -48,18 +52,11 @@ fn due(state: &State) -> BTreeSet<TenantId> {
         .collect()
 }
 
-async fn record(api: Api, tenant: TenantId) -> Result<(), Problem> {
-    let everywhere = Principal { tenant: tenant.clone(), ..Principal::anyone() };
-    let sites: Vec<_> =
-        api.view_of(&everywhere).sites().map(|site| Some(site.id.clone())).collect();
-    let mut assessors = BTreeMap::new();
-    for site in sites.into_iter().chain([None]) {
-        let scoped = Principal { sites: site.clone().map(|site| vec![site]), ..everywhere.clone() };
-        assessors.insert(site, api.assessor(&scoped).await?);
-        tokio::task::yield_now().await;
-    }
-    let reader = api.clone();
-    let (measurement, rates) = aside(move || measure(&reader, &everywhere, &assessors)).await?;
+async fn record(api: &Api, tenant: TenantId) -> Result<(), Problem> {
+    let everywhere = Requester::new(Principal::system(tenant.clone()));
+    let (reader, catalogue) = (api.clone(), api.catalogue(&everywhere).await?);
+    let (measurement, rates) =
+        aside(move || measure(&reader, &everywhere.principal, &catalogue)).await?;
     for intent in [Intent::RecordRates(rates), Intent::RecordRisk(measurement)] {
         let action = intent.into_action(tenant.clone());
         if api.backend.state().needs_upgrade(&action).is_none() {
@@ -94,8 +91,18 @@ fn add_protection(view: &View<'_>, site: &SiteId, counts: &mut SiteCounts) {
 fn measure(
     api: &Api,
     everywhere: &Principal,
-    assessors: &BTreeMap<Option<SiteId>, Assessor>,
+    catalogue: &Arc<Catalogue>,
 ) -> (Measurement, Vec<(SiteId, SiteCounts)>) {
+    let (pins, sites) = (
+        api.pins(),
+        Vec::from_iter(api.view_of(everywhere).sites().map(|site| Some(site.id.clone()))),
+    );
+    let assessor = |site: Option<SiteId>| {
+        let scoped = Principal { sites: site.clone().map(|site| vec![site]), ..everywhere.clone() };
+        let view = api.view_at(pins(), &scoped);
+        (site, view.assessor(Arc::clone(catalogue), view.open_findings_by_device()))
+    };
+    let assessors: BTreeMap<_, _> = sites.into_iter().chain([None]).map(assessor).collect();
     let mut scopes: BTreeMap<_, _> = assessors
         .iter()
         .map(|(site, one)| {
@@ -123,7 +130,7 @@ fn measure(
     }
     let rates = scopes.iter().filter_map(|(site, (.., counts))| {
         let (site, mut counts) = (site.clone().filter(|_| counts.devices > 0)?, counts.clone());
-        add_protection(&api.view_of(everywhere), &site, &mut counts);
+        add_protection(&api.view_at(pins(), everywhere), &site, &mut counts);
         Some((site, counts))
     });
     let rates = rates.collect();

@@ -1,146 +1,196 @@
-//! Keeps a search index and the open findings for each scope that callers have: a tenant, or some of its sites.
-//!
-//! Both are read through the scope's own `View`, so neither holds anything from another site.
+//! Queries of the search index within a caller's scope, and the devices behind their results.
 
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
-use wardmesh_analysis::risk::{Assessor, OpenFindings};
-use wardmesh_analysis::search::{Filter, Order};
-use wardmesh_common::id::{SiteId, TenantId};
+use parking_lot::RwLockReadGuard;
+use wardmesh_analysis::exposures::Unseen;
+use wardmesh_analysis::risk::{Assessor, Named, OpenFindings, Risk};
+use wardmesh_analysis::search::{Filter, Index, Order, Position, Scope, Scores, Search};
+use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::cmms::Lists;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::unseen::is_stand_in;
 
-use super::exposures::aside;
+use super::aside;
+use super::inventory::{listed, row_of, stand_in};
+use super::requester::Requester;
 use super::view::View;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::problem::Problem;
 
-mod inventory;
+/// The state's lock is released after this time. Every log entry waits for all readers.
+const HOLD_MAX: Duration = Duration::from_millis(1);
 
-pub(crate) use inventory::Inventory;
-
-/// Cached scopes: one for each site of a large group, and some for regions. The longest unused makes room.
-const SCOPES_MAX: usize = 128;
-
-/// A scope that is unused for this long is dropped by the next request of any other.
-const IDLE_MAX: Duration = Duration::from_secs(3_600);
-
-/// If collecting the open findings takes longer than this, detections may lag by [`LAG`] times as long.
-const SLOW: Duration = Duration::from_millis(5);
-const LAG: u32 = 20;
-
-/// Steps in which one background refresh reads the times of devices.
-const TIMES_STEPS: usize = 128;
-
-/// The scopes with their last use, the latest last.
-#[derive(Default)]
-pub(crate) struct Scopes(Mutex<Vec<(Instant, Arc<Scope>)>>);
-
-struct Scope {
-    tenant: TenantId,
-    sites: Option<Vec<SiteId>>,
-    findings: Mutex<Option<Findings>>,
-    inventory: Arc<tokio::sync::Mutex<Option<Inventory>>>,
+/// A caller's part of the index, with the inputs of its scores.
+pub(crate) struct Found<'a> {
+    pub(crate) index: Search<'a>,
+    pub(crate) assessor: &'a Assessor,
+    api: &'a Api,
+    principal: &'a Principal,
+    lists: Option<Arc<Lists>>,
+    /// The time of a past inventory.
+    at: Option<Timestamp>,
 }
 
-struct Findings {
-    open: Arc<OpenFindings>,
-    version: (u64, u64),
-    good_until: Instant,
-}
-
-impl Scopes {
-    fn of(&self, Principal { tenant, sites, .. }: &Principal) -> Arc<Scope> {
-        let mut scopes = self.0.lock();
-        let known =
-            scopes.iter().rposition(|(_, one)| one.tenant == *tenant && one.sites == *sites);
-        let scope = known.map(|at| scopes.remove(at).1).unwrap_or_else(|| {
-            let (findings, inventory) = Default::default();
-            Arc::new(Scope { tenant: tenant.clone(), sites: sites.clone(), findings, inventory })
-        });
-        let idle = scopes.iter().take_while(|(used, _)| used.elapsed() > IDLE_MAX).count();
-        let excess = usize::from(scopes.len() >= SCOPES_MAX);
-        scopes.drain(..idle.max(excess));
-        scopes.push((Instant::now(), Arc::clone(&scope)));
-        scope
-    }
-}
-
-impl Scope {
-    fn open_findings(&self, view: &View<'_>) -> Arc<OpenFindings> {
-        let (mut cached, version) = (self.findings.lock(), view.findings_version());
-        let started = Instant::now();
-        if let Some(known) = &*cached
-            && (known.version == version
-                || known.version.0 == version.0 && started < known.good_until)
-        {
-            return Arc::clone(&known.open);
-        }
-        let (open, took) = (Arc::new(view.open_findings_by_device()), started.elapsed());
-        let good_until = if took > SLOW { started + took * LAG } else { started };
-        *cached = Some(Findings { open: Arc::clone(&open), version, good_until });
-        open
-    }
-}
-
-#[derive(Default)]
-pub(crate) struct Query {
+/// One page of a device list.
+pub(crate) struct PageQuery {
     pub(crate) filter: Filter,
     pub(crate) order: Order,
-    /// Selects the inventory of a past time, which is indexed for this query alone.
-    pub(crate) at: Option<Timestamp>,
+    pub(crate) after: Option<Position>,
+    pub(crate) limit: usize,
+}
+
+impl PageQuery {
+    pub(crate) fn run(&self, index: &Search<'_>) -> (Vec<DeviceId>, Option<Position>) {
+        index.page(&self.filter, self.order, self.after, self.limit)
+    }
+}
+
+impl Found<'_> {
+    /// Passes devices and stand-ins to `show` in order, as they are now. Those that are gone are skipped.
+    pub(crate) fn show(
+        &self,
+        mut ids: &[DeviceId],
+        mut show: impl FnMut(&View<'_>, &Device, &Risk<'_>),
+    ) {
+        let Self { api, principal, .. } = *self;
+        let wanted: BTreeSet<_> = ids.iter().filter(|id| is_stand_in(**id)).collect();
+        let items = self.lists.iter().flat_map(|lists| listed(lists, principal));
+        let items: BTreeMap<_, _> =
+            items.filter(|(id, _)| wanted.contains(id)).take(wanted.len()).collect();
+        let findings = self.index.findings(ids);
+        let assessor = self.assessor.renewed(api.view_of(principal).treatments(), findings);
+        let mut scorer = assessor.scorer();
+        while !ids.is_empty() {
+            let (view, locked_at) = (api.view_of(principal), Instant::now());
+            while let Some(&id) = ids.split_off_first() {
+                let item = items.get(&id);
+                let device = match (item, self.at) {
+                    (Some(item), _) => {
+                        stand_in(api, &assessor.catalogue, &principal.tenant, id, item)
+                            .map(Cow::Owned)
+                    }
+                    (None, Some(at)) => {
+                        view.device(id).and_then(|now| now.as_of(at)).map(Cow::Owned)
+                    }
+                    (None, None) => view.device(id),
+                };
+                if let Some(device) = device.filter(|whole| whole.id == id) {
+                    scorer.assess(&device, item.map(Unseen::of).as_ref(), |risk| {
+                        show(&view, &device, risk)
+                    });
+                }
+                if locked_at.elapsed() > HOLD_MAX {
+                    break;
+                }
+            }
+        }
+    }
 }
 
 impl Api {
-    /// The current inputs of the risk score. Hold no `View` while calling this.
-    pub(crate) async fn assessor(&self, principal: &Principal) -> Result<Assessor, Problem> {
-        let catalogue = self.catalogue(principal).await?;
-        let (scope, view) = (self.scopes.of(principal), self.view_of(principal));
-        Ok(Assessor {
-            catalogue,
-            treatments: view.treatments(),
-            findings: scope.open_findings(&view),
-            weights: view.risk_weights(),
-            current: view.current_feeds(),
-            now: view.at(),
-        })
-    }
-
-    /// Builds or updates a scope's index ahead of its queries.
-    pub(crate) async fn warm_index(&self, principal: &Principal) -> Result<(), Problem> {
-        let filter = Filter { with_unseen: true, ..Filter::default() };
-        self.search(principal, Query { filter, ..Query::default() }, |_, _, _| ()).await?;
-        let (scope, api) = (self.scopes.of(principal), self.clone());
-        // Queries get the index between the steps.
-        let step = move || {
-            scope.inventory.blocking_lock().as_mut().is_some_and(|one| one.advance_times(&api))
-        };
-        aside(move || _ = (0..TIMES_STEPS).all(|_| step())).await
-    }
-
-    /// Brings the caller's index up to date for a query, then runs `read` on a blocking thread.
+    /// Runs `read` on a blocking thread, with the caller's devices and their scores.
     pub(crate) async fn search<T: Send + 'static>(
         &self,
-        principal: &Principal,
-        query: Query,
-        read: impl FnOnce(&Self, &Inventory, &Query) -> T + Send + 'static,
+        requester: &Requester,
+        read: impl FnOnce(&Found<'_>) -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let mut cached = Arc::clone(&self.scopes.of(principal).inventory).lock_owned().await;
-        let (api, assessor, principal) =
-            (self.clone(), self.assessor(principal).await?, principal.clone());
+        let (api, principal) = (self.clone(), requester.principal.clone());
+        self.upkeep.note_use(&principal.tenant);
+        let assessment =
+            self.assessment_of(&principal, self.need(requester)).await?.read_by(requester);
         aside(move || {
-            let mut inventory = match cached.take_if(|_| query.at.is_none()) {
-                Some(known) => known.updated(&api, assessor),
-                None => Inventory::build(&api, principal, assessor, query.at),
-            };
-            inventory.prepare(&api, &query);
-            let result = read(&api, &inventory, &query);
-            if query.at.is_none() {
-                *cached = Some(inventory);
+            let (assessor, lists) =
+                (&assessment.assessor, assessment.inventory.lists.lock().clone());
+            assessment.read(&principal, |index| {
+                read(&Found { index, assessor, api: &api, principal: &principal, lists, at: None })
+            })
+        })
+        .await?
+    }
+
+    /// Like [`Self::search`] for a query that reads no score, software or exposure. It never waits for a feed update.
+    pub(crate) async fn look_up<T: Send + 'static>(
+        &self,
+        requester: &Requester,
+        read: impl FnOnce(&Search<'_>) -> T + Send + 'static,
+    ) -> Result<T, Problem> {
+        let (principal, key) = (requester.principal.clone(), self.view(requester).hash_key());
+        self.upkeep.note_use(&principal.tenant);
+        let inventory =
+            self.inventory_of(&principal, self.need(requester)).await?.read_by(requester);
+        aside(move || {
+            Ok(read(&inventory.search(&inventory.index.read(), &Scores::new(key), &principal)?))
+        })
+        .await?
+    }
+
+    /// The inputs of some devices' risk scores.
+    pub(crate) async fn assessor(
+        &self,
+        requester: &Requester,
+        ids: Vec<DeviceId>,
+    ) -> Result<Assessor, Problem> {
+        let (principal, need) = (&requester.principal, self.need(requester));
+        let (catalogue, inventory) =
+            tokio::try_join!(self.catalogue(requester), self.inventory_of(principal, need))?;
+        let (inventory, scores) =
+            (inventory.read_by(requester), Scores::new(self.view(requester).hash_key()));
+        // For one device, a change of threads would take as long as the request.
+        let read = |index: RwLockReadGuard<'_, Index>| {
+            Ok(inventory.search(&index, &scores, principal)?.findings(&ids))
+        };
+        let at_once: Option<Result<_, Problem>> =
+            inventory.index.try_read().filter(|_| ids.len() == 1).map(read);
+        let findings = match at_once {
+            Some(findings) => findings?,
+            None => self.look_up(requester, move |index| index.findings(&ids)).await?,
+        };
+        Ok(self.view(requester).assessor(catalogue, findings))
+    }
+
+    /// Like [`Self::search`] for the inventory of a past time, which is indexed for this page alone.
+    pub(crate) async fn search_past<T: Send + 'static>(
+        &self,
+        requester: &Requester,
+        (at, page): (Timestamp, PageQuery),
+        read: impl FnOnce(&Found<'_>, &PageQuery) -> T + Send + 'static,
+    ) -> Result<T, Problem> {
+        let (api, principal) = (self.clone(), requester.principal.clone());
+        let catalogue = self.catalogue(requester).await?;
+        aside(move || {
+            let view = api.pinned(&principal);
+            let (assessor, findings) =
+                (view.assessor(catalogue, OpenFindings::new()), view.open_findings_by_device());
+            let named = Named::of(&assessor.treatments, &principal.tenant);
+            let (mut index, mut scores) =
+                (Index::new(view.hash_key()), Scores::new(view.hash_key()));
+            // In discovery order, the devices after the cursor are indexed only until the page is full.
+            let is_in_order = page.order == Order::default() && page.filter.search.is_none();
+            let after = page.after.filter(|_| is_in_order).map(|position| position.1);
+            let devices = view.devices(after).filter_map(|row| row.device?.as_of(at));
+            let (mut devices, mut step) = (devices.peekable(), page.limit + 1);
+            while devices.peek().is_some() {
+                for device in devices.by_ref().take(step) {
+                    let findings = findings.get(&device.id).cloned().unwrap_or_default();
+                    index.put(row_of(&view, Scope::TENANT, &device, findings, &named));
+                }
+                scores.missing(&index).into_iter().for_each(|new| scores.extend(new, &assessor));
+                if is_in_order
+                    && page.run(&Search::new(&index, &scores, Scope::TENANT, &[])).1.is_some()
+                {
+                    break;
+                }
+                step *= 2;
             }
-            result
+            let index = Search::new(&index, &scores, Scope::TENANT, &[]);
+            let (assessor, principal, at) = (&assessor, &principal, Some(at));
+            read(&Found { index, assessor, api: &api, principal, lists: None, at }, &page)
         })
         .await
     }

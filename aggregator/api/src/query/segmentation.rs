@@ -10,14 +10,14 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::segmentation::{PolicyChange, Revision, Step};
 use wardmesh_store::rollups::Query;
 
-use super::exposures::aside;
-use super::traffic::Held;
+use super::aside;
 use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::WAIT_DEFAULT;
-use crate::http::parameters::{Asked, moment_of};
+use crate::http::parameters::moment_of;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
+use crate::query::requester::Requester;
 
 /// The sites and the period to read. Only [`Api::extent`] makes one, so the caller may see all of it.
 #[derive(Clone)]
@@ -54,7 +54,7 @@ impl Api {
     }
 
     /// The same for a request that needs apply version 2.
-    pub(crate) async fn prepare_policies(&self, asked: &Asked) -> Result<(), Problem> {
+    pub(crate) async fn prepare_policies(&self, asked: &Requester) -> Result<(), Problem> {
         self.catch_up().await?;
         self.check_version(
             asked,
@@ -69,7 +69,7 @@ impl Api {
     /// A revision of a policy, by default the latest.
     pub(crate) fn policy(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         name: &str,
         number: Option<u64>,
     ) -> Result<Arc<Revision>, Problem> {
@@ -82,7 +82,7 @@ impl Api {
             .ok_or_else(|| Problem::no_such("revision", number))
     }
 
-    pub(crate) fn site_named(&self, asked: &Asked, name: &str) -> Result<SiteId, Problem> {
+    pub(crate) fn site_named(&self, asked: &Requester, name: &str) -> Result<SiteId, Problem> {
         let view = self.view(asked);
         let found = view.sites().find(|site| site.id.as_str() == name).map(|site| site.id.clone());
         found.ok_or_else(|| Problem::no_such("site", name))
@@ -91,7 +91,7 @@ impl Api {
     /// One site or all of the caller's, between two times.
     pub(crate) fn extent(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         site: Option<&str>,
         [since, until]: [Option<&str>; 2],
     ) -> Result<Extent, Problem> {
@@ -107,7 +107,11 @@ impl Api {
     }
 
     /// The present inventory of one of the caller's sites.
-    pub(crate) async fn inventory_at(&self, asked: &Asked, name: &str) -> Result<Site, Problem> {
+    pub(crate) async fn inventory_at(
+        &self,
+        asked: &Requester,
+        name: &str,
+    ) -> Result<Site, Problem> {
         let id = self.site_named(asked, name)?;
         self.inventories(asked, Some(&id))
             .await?
@@ -118,7 +122,7 @@ impl Api {
     /// The same of one site, or of all of the caller's.
     pub(crate) async fn inventories(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         only: Option<&SiteId>,
     ) -> Result<Vec<Site>, Problem> {
         let (api, tenant) = (self.clone(), asked.principal.tenant.clone());
@@ -128,13 +132,13 @@ impl Api {
             .map(|site| site.id.clone())
             .filter(|id| only.is_none_or(|own| own == id))
             .collect();
-        aside(move || Site::read(|| Held(api.backend.state()), &tenant, &ids)).await
+        aside(move || Site::read(api.pins(), &tenant, &ids)).await
     }
 
     /// Runs `work` on the traffic of the selected devices. Sites without any are left out, unless one site is read.
     pub(crate) async fn study<T: Send + 'static>(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         Extent { sites, since, until }: Extent,
         select: impl Fn(&Site) -> Devices + Send + 'static,
         work: impl FnOnce(&[History<'_>]) -> Result<T, String> + Send + 'static,
@@ -142,7 +146,7 @@ impl Api {
         let (api, principal) = (self.clone(), asked.principal.clone());
         aside(move || {
             let mut read = Vec::new();
-            for site in Site::read(|| Held(api.backend.state()), &principal.tenant, &sites) {
+            for site in Site::read(api.pins(), &principal.tenant, &sites) {
                 let (subjects, mut traffic) = (select(&site), Traffic::default());
                 if !subjects.is_empty() {
                     let (sites, devices) =
@@ -173,7 +177,7 @@ impl Api {
     /// Commits a step and waits until this node has applied it. Returns its log index.
     pub(crate) async fn change_policy(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         (name, expected): (&str, Option<u64>),
         step: Step,
         why: &str,

@@ -4,11 +4,10 @@ use utoipa::ToSchema;
 use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::DeviceId;
 
-use super::search::Query;
 use super::view::View;
 use crate::Api;
-use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
+use crate::query::requester::Requester;
 
 /// Devices that the error for an ambiguous name lists.
 const CANDIDATES_MAX: usize = 5;
@@ -41,7 +40,7 @@ impl Api {
     /// Reads a device ID, or finds the only visible device with this name, address, serial number or asset tag.
     pub(crate) async fn resolve_device(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         text: &str,
     ) -> Result<DeviceId, Problem> {
         self.resolve_device_at(asked, text, &[]).await
@@ -50,7 +49,7 @@ impl Api {
     /// The same, where devices at `sites` take precedence over namesakes elsewhere.
     pub(crate) async fn resolve_device_at(
         &self,
-        asked: &Asked,
+        asked: &Requester,
         text: &str,
         sites: &[&str],
     ) -> Result<DeviceId, Problem> {
@@ -60,9 +59,7 @@ impl Api {
             Err(cause) => Problem::parameter("id", cause),
         };
         let name = text.to_owned();
-        let found = self.search(&asked.principal, Query::default(), move |_, inventory, _| {
-            inventory.index.identified_by(&name)
-        });
+        let found = self.look_up(asked, move |index| index.identified_by(&name));
         let text: String = text.chars().take(80).collect();
         let mut found = found.await?;
         let is_here = |id: &DeviceId| {

@@ -1,46 +1,25 @@
 //! Traffic rollups within the caller's tenant and sites.
 
+use std::borrow::Cow;
+use std::cell::RefCell;
 use std::collections::HashMap;
-use std::ops::Deref;
+use std::sync::Arc;
 
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::State;
 use wardmesh_store::rollups::{Query, Rollups, Row, Scanned};
 
-use super::exposures::aside;
+use super::aside;
 use super::view::View;
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::Reading;
 use crate::http::consistency::RETRY;
 use crate::http::problem::{Problem, kinds};
 
 mod archive;
 mod lists;
-mod recent;
 
 pub(crate) use archive::ArchivedFlows;
 pub(crate) use lists::{SpanParameters, ranked, rebuilding, searched};
-pub(crate) use recent::Recent;
-
-/// Gives a visitor of rows the caller's view when it needs one.
-pub(crate) struct Caller(Api, Principal);
-
-impl Caller {
-    pub(crate) fn view(&self) -> View<'_> {
-        self.0.view_of(&self.1)
-    }
-}
-
-pub(crate) struct Held<'a>(pub(crate) Reading<'a>);
-
-impl Deref for Held<'_> {
-    type Target = State;
-
-    fn deref(&self) -> &State {
-        &self.0
-    }
-}
 
 impl Api {
     pub(crate) fn rollups(&self) -> Result<&Rollups, Problem> {
@@ -58,14 +37,13 @@ impl Api {
         principal: &Principal,
         query: Query,
         mut sum: T,
-        add: impl Fn(&mut T, &Row, &Caller) + Send + 'static,
+        add: impl Fn(&mut T, &Row, &View<'_>) + Send + 'static,
     ) -> Result<(T, Scanned), Problem> {
-        let caller = Caller(self.clone(), principal.clone());
+        let (api, principal) = (self.clone(), principal.clone());
         aside(move || {
-            caller
-                .0
-                .traffic(&caller.1, query, |row| add(&mut sum, row, &caller))
-                .map(|scanned| (sum, scanned))
+            let scanned =
+                api.scan_traffic(&principal, query, |row, view| add(&mut sum, row, view))?;
+            Ok((sum, scanned))
         })
         .await?
     }
@@ -75,48 +53,69 @@ impl Api {
         &self,
         principal: &Principal,
         query: Query,
-        visit: impl FnMut(&Row),
+        mut visit: impl FnMut(&Row),
     ) -> Result<Scanned, Problem> {
-        let rollups = self.rollups()?;
-        let (_permit, query) = (self.scanner()?, self.scoped(principal, query));
-        rollups.scan(&query, || Held(self.backend.state()), self.masked(principal, visit)).map_err(
-            |cause| {
-                Problem::new(
-                    &kinds::UNAVAILABLE,
-                    format!("The traffic rollups cannot be read: {cause}."),
-                )
-                .retry_after(RETRY)
-            },
-        )
+        self.scan_traffic(principal, query, |row, _| visit(row))
     }
 
-    fn scoped(&self, principal: &Principal, mut query: Query) -> Query {
-        query.tenant = principal.tenant.clone();
-        if let Some(own) = &principal.sites {
-            query.sites.get_or_insert_with(|| own.clone()).retain(|site| own.contains(site));
-            if let Some(devices) = &mut query.devices {
-                devices.retain(|id| self.view_of(principal).device(*id).is_some());
-            }
-        }
-        query
+    /// Visits the rows that a principal may see, without the devices that it may not. Blocks.
+    fn scan_traffic(
+        &self,
+        principal: &Principal,
+        query: Query,
+        mut visit: impl FnMut(&Row, &View<'_>),
+    ) -> Result<Scanned, Problem> {
+        let (rollups, _permit, pins) = (self.rollups()?, self.scanner()?, self.pins());
+        let query = scoped(&self.view_at(pins(), principal), principal, query);
+        // The scan asks for the state once for each batch of rows, which renews this view.
+        let view = RefCell::new(self.view_at(pins(), principal));
+        let state = || {
+            let pin = pins();
+            view.replace(self.view_at(Arc::clone(&pin), principal));
+            pin
+        };
+        let mut mask = Mask::default();
+        let scanned = rollups.scan(&query, state, |row| {
+            let view = view.borrow();
+            visit(&mask.apply(principal, row, |id| view.device(id).is_some()), &view);
+        });
+        scanned.map_err(|cause| {
+            let detail = format!("The traffic rollups cannot be read: {cause}.");
+            Problem::new(&kinds::UNAVAILABLE, detail).retry_after(RETRY)
+        })
     }
+}
 
-    /// A visitor for which a device of another site is only an address.
-    fn masked(&self, principal: &Principal, mut visit: impl FnMut(&Row)) -> impl FnMut(&Row) {
-        let mut visible = HashMap::<DeviceId, bool>::new();
-        move |row| {
-            if principal.sites.is_none() {
-                return visit(row);
-            }
-            let mut row = row.clone();
-            for end in [&mut row.initiator, &mut row.responder] {
-                end.device.take_if(|id| {
-                    !*visible
-                        .entry(*id)
-                        .or_insert_with(|| self.view_of(principal).device(*id).is_some())
-                });
-            }
-            visit(&row);
+/// Limits a query to the caller's tenant, sites and devices.
+fn scoped(view: &View<'_>, principal: &Principal, mut query: Query) -> Query {
+    query.tenant = principal.tenant.clone();
+    if let Some(own) = &principal.sites {
+        query.sites.get_or_insert_with(|| own.clone()).retain(|site| own.contains(site));
+        if let Some(devices) = &mut query.devices {
+            devices.retain(|id| view.device(*id).is_some());
         }
+    }
+    query
+}
+
+/// Removes the devices that a site-scoped caller may not see from rows. It asks once for each device.
+#[derive(Default)]
+struct Mask(HashMap<DeviceId, bool>);
+
+impl Mask {
+    fn apply<'r>(
+        &mut self,
+        principal: &Principal,
+        row: &'r Row,
+        is_visible: impl Fn(DeviceId) -> bool,
+    ) -> Cow<'r, Row> {
+        if principal.sites.is_none() {
+            return Cow::Borrowed(row);
+        }
+        let mut row = row.clone();
+        for end in [&mut row.initiator, &mut row.responder] {
+            end.device.take_if(|id| !*self.0.entry(*id).or_insert_with(|| is_visible(*id)));
+        }
+        Cow::Owned(row)
     }
 }

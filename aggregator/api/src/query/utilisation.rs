@@ -1,6 +1,11 @@
 //! Devices' hours of use, within the caller's tenant and sites.
 
-use wardmesh_analysis::utilisation::{Calendar, Signal, uses_tls};
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::summary::display_name;
+use wardmesh_analysis::utilisation::{
+    Calendar, DAYS, Load, Signal, WEEK_HOURS, quietest, uses_tls,
+};
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::devices::Device;
@@ -70,4 +75,56 @@ impl Api {
         }
         Ok(())
     }
+}
+
+const WINDOWS_MAX: usize = 5;
+
+/// A device by ID and name.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub(crate) struct NamedUnit {
+    /// Device ID.
+    pub(crate) id: String,
+    /// Its most recognisable name.
+    pub(crate) display_name: String,
+}
+
+impl NamedUnit {
+    pub(crate) fn of(device: &Device) -> Self {
+        Self { id: device.id.to_string(), display_name: display_name(device) }
+    }
+}
+
+/// A recurring span with little use.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct QuietWindow {
+    /// Day of the week on which it starts.
+    day: &'static str,
+    /// Local start time.
+    from: String,
+    /// Local end time.
+    to: String,
+    /// Devices that are usually in use in its busiest hour.
+    usually_in_use: f64,
+    /// Devices whose use in that hour is unknown.
+    unknown: u32,
+}
+
+pub(crate) fn windows(
+    calendar: &Calendar,
+    loads: &[Load; WEEK_HOURS],
+    devices: u32,
+    length: usize,
+) -> Vec<QuietWindow> {
+    let view = |(start, load): (usize, Load)| QuietWindow {
+        day: DAYS[start / 24],
+        from: calendar.clock(start),
+        to: calendar.clock(start + length),
+        usually_in_use: rounded(load.in_use),
+        unknown: load.unknown,
+    };
+    quietest(loads, devices, length, WINDOWS_MAX).into_iter().map(view).collect()
+}
+
+pub(crate) fn rounded(number: f64) -> f64 {
+    (number * 100.0).round() / 100.0
 }

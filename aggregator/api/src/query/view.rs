@@ -4,15 +4,13 @@
 
 use std::borrow::Cow;
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::ops::Deref;
 
-use wardmesh_analysis::device_index::{Facet, Facets};
 use wardmesh_analysis::summary::is_called;
 use wardmesh_common::id::{ClusterId, DeviceId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::advisories::Advisory;
-use wardmesh_domain::state::audit::Deed;
 use wardmesh_domain::state::credentials::Credential;
 use wardmesh_domain::state::device_dispositions::Treatments;
 use wardmesh_domain::state::devices::Device;
@@ -29,7 +27,7 @@ use wardmesh_domain::state::{Scoped, State, Stored};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Reading;
-use crate::http::parameters::Asked;
+use crate::query::requester::Requester;
 
 mod changes;
 mod documents;
@@ -39,6 +37,7 @@ mod findings;
 mod hunts;
 mod lists;
 mod networks;
+mod pinned;
 mod policies;
 mod risk;
 mod sessions;
@@ -49,13 +48,14 @@ mod vulnerabilities;
 pub(crate) mod work;
 mod write_scope;
 
+pub(crate) use pinned::Pinned;
+
 /// Devices that one list classifies ahead of the leader, in about 5 ms. Further ones show their committed answers.
 const UNANSWERED_MAX: usize = 256;
 
 /// What a principal may see of the state, for as long as one answer is made and never across an await.
 pub(crate) struct View<'a> {
     state: Reading<'a>,
-    facets: Option<&'a Facets>,
     principal: &'a Principal,
     library: &'a Library,
     /// Listed devices that the leader had not classified yet.
@@ -70,17 +70,9 @@ pub(crate) struct Row<'a> {
     pub(crate) device: Option<Cow<'a, Device>>,
 }
 
-impl Row<'_> {
-    /// The same as it was then.
-    pub(crate) fn then(self, at: Timestamp) -> Self {
-        let device = self.device.and_then(|device| device.as_of(at)).map(Cow::Owned);
-        Self { device, ..self }
-    }
-}
-
 impl Api {
     /// What whoever asks may see.
-    pub(crate) fn view<'a>(&'a self, asked: &'a Asked) -> View<'a> {
+    pub(crate) fn view<'a>(&'a self, asked: &'a Requester) -> View<'a> {
         self.view_of(&asked.principal)
     }
 
@@ -88,11 +80,19 @@ impl Api {
     pub(crate) fn view_of<'a>(&'a self, principal: &'a Principal) -> View<'a> {
         View {
             state: self.backend.state(),
-            facets: self.backend.facets(),
             principal,
             library: &self.library,
             unanswered: Cell::new(0),
         }
+    }
+
+    /// The same of a state that is locked or pinned already.
+    pub(super) fn view_in<'a>(
+        &'a self,
+        state: impl Deref<Target = State> + 'a,
+        principal: &'a Principal,
+    ) -> View<'a> {
+        View { state: Box::new(state), principal, library: &self.library, unanswered: Cell::new(0) }
     }
 }
 
@@ -142,12 +142,6 @@ impl View<'_> {
         self.rows()
     }
 
-    pub(crate) fn devices_by_site(&self) -> BTreeMap<SiteId, u64> {
-        let mut counts = self.state.devices_by_site(self.tenant());
-        counts.retain(|site, _| self.principal.sees(site));
-        counts
-    }
-
     pub(crate) fn sensors(&self) -> impl Iterator<Item = &Sensor> {
         self.rows()
     }
@@ -155,34 +149,6 @@ impl View<'_> {
     pub(crate) fn sensor(&self, id: SensorId) -> Option<&Sensor> {
         let sensor = self.state.sensor(id).filter(|sensor| sensor.tenant == *self.tenant());
         sensor.filter(|sensor| self.principal.sees(&sensor.site))
-    }
-
-    /// Devices in the order of their ids, after one, with those of the groups of facets among them.
-    pub(crate) fn devices(
-        &self,
-        after: Option<DeviceId>,
-        mut groups: Vec<Vec<Facet>>,
-    ) -> Box<dyn Iterator<Item = Row<'_>> + '_> {
-        if self.principal.sites.is_some() {
-            // The other facets describe whole devices, of which this caller may see a different part.
-            let is_own =
-                |one: &Facet| matches!(one, Facet::Site(site) if self.principal.sees(site));
-            groups.retain(|group| group.iter().all(is_own));
-        }
-        let own = self.principal.sites.iter();
-        groups.extend(own.map(|sites| sites.iter().cloned().map(Facet::Site).collect::<Vec<_>>()));
-        let state: &State = &self.state;
-        let facets = self.facets;
-        match facets.and_then(|facets| facets.narrowed(state, self.tenant(), &groups, after)) {
-            None => Box::new(state.devices(self.tenant(), after).map(|device| self.row(device))),
-            Some(ids) => Box::new(
-                ids.filter_map(|id| state.device(self.tenant(), id)).map(|device| self.row(device)),
-            ),
-        }
-    }
-
-    fn row<'d>(&'d self, device: &'d Device) -> Row<'d> {
-        Row { id: device.id, device: self.shown(device) }
     }
 
     /// A device with its parts; where the id is a part's, that of its whole.
@@ -279,11 +245,6 @@ impl View<'_> {
 
     pub(crate) fn newer_blocks(&self, blocks: Vec<Block>) -> Vec<Block> {
         self.state.newer_blocks(self.tenant(), blocks)
-    }
-
-    /// Who did what, the latest first, before the entry at a place.
-    pub(crate) fn deeds(&self, before: Option<u64>) -> impl Iterator<Item = &Deed> {
-        self.state.deeds(self.tenant(), before)
     }
 
     /// Credentials of the tenant that open no more than the principal's; who runs the cluster sees all tenants'.

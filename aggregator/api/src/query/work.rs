@@ -8,11 +8,10 @@ use wardmesh_analysis::work;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::work::{Origin, Progress, Task, Tracked, UNITS_MAX, Unit, WorkItem};
 
-use super::exposures::aside;
-use super::search::Query;
+use super::aside;
+use super::requester::Requester;
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 
 impl Api {
@@ -38,7 +37,7 @@ impl Api {
                     .collect()
             }
             Origin::Advisory | Origin::Recall => {
-                let survey = self.survey(&Asked::with_query(principal, "")?).await?;
+                let survey = self.survey(&Requester::new(principal.clone())).await?;
                 let (api, principal, task) = (self.clone(), principal.clone(), task.clone());
                 aside(move || {
                     let ids: Vec<DeviceId> = if task.origin == Origin::Advisory {
@@ -94,10 +93,10 @@ impl Api {
         principal: &Principal,
         task: &Task,
     ) -> Result<Vec<Unit>, Problem> {
-        let query = Query { filter: remedy_filter(task), ..Query::default() };
-        self.search(principal, query, |api, inventory, query| {
+        let filter = remedy_filter(task);
+        self.search(&Requester::new(principal.clone()), move |found| {
             let mut units = Vec::new();
-            inventory.show(api, &inventory.index.select(&query.filter).ids(), |view, _, risk| {
+            found.show(&found.index.select(&filter).ids(), |view, _, risk| {
                 units.push(work::unit(risk.assessed.equipment, view.at()))
             });
             units
@@ -113,8 +112,9 @@ impl Api {
     ) -> Result<Option<Tracked>, Problem> {
         let is_open = item.closed_at.is_none();
         let needed = if is_open { self.units_of(principal, &item.task).await? } else { Vec::new() };
-        let (api, assessor, principal) =
-            (self.clone(), self.assessor(principal).await?, principal.clone());
+        let ids = item.units.iter().chain(&needed).map(|unit| unit.device).collect();
+        let assessor = self.assessor(&Requester::new(principal.clone()), ids).await?;
+        let (api, principal) = (self.clone(), principal.clone());
         aside(move || {
             let mut needed: BTreeMap<_, _> = needed.into_iter().map(|unit| (unit.device, unit)).collect();
             let (advisories, mut scorer) = (assessor.catalogue.select(&item.task.subject), assessor.scorer());

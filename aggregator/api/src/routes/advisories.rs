@@ -23,7 +23,7 @@ mod details;
 mod import;
 mod records;
 
-pub(super) use details::{AdvisedView, cvss, severity};
+pub(super) use details::{AdvisedView, severity};
 use details::{AdvisoryPublication, AdvisoryRemediation, AdvisoryScore, AdvisoryVulnerability};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -136,7 +136,7 @@ async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, 
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let query = parameters.one("q")?.unwrap_or_default();
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     let taken = paging.take(
         catalogue.search(query),
         |one| one.notice.id.clone().into_bytes(),
@@ -173,11 +173,7 @@ async fn one(
     let coverage = coverage(&api, &asked.principal, &survey, &selection);
     let (at, advised) = found.ok_or_else(|| {
         let problem = Problem::no_such("advisory", format!("{id:.80}"));
-        match coverage
-            .notes
-            .first()
-            .filter(|_| catalogue.imports.was_filtered_out(&id.to_uppercase()))
-        {
+        match coverage.notes.first().filter(|_| api.view(&asked).was_filtered_out(&id)) {
             Some(note) => problem.hint(format!("{note}.")),
             None => problem,
         }

@@ -83,19 +83,21 @@ fn digits(hash: &[u8]) -> String {
     responses((status = 200, body = List<DeedView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
-    let [about, by, what] =
-        ["about", "by", "what"].map(|name| parameters.all(name).collect::<Vec<_>>());
-    let any = |wanted: &[&str], is: &str| wanted.is_empty() || wanted.contains(&is);
-    let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
-    let state = api.view(&asked);
-    let taken = take(
-        state.deeds(before),
-        (paging.limit, usize::MAX),
-        |deed| deed.place.to_be_bytes().to_vec(),
-        |deed| any(&about, &deed.about) && any(&by, &deed.by) && any(&what, &deed.what),
-        |deed| DeedView::of(deed),
-    );
-    let page = paging.page(taken.last, None, None);
-    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        let parameters = asked.parameters();
+        let [about, by, what] =
+            ["about", "by", "what"].map(|name| parameters.all(name).collect::<Vec<_>>());
+        let any = |wanted: &[&str], is: &str| wanted.is_empty() || wanted.contains(&is);
+        let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
+        let taken = take(
+            state.deeds(before),
+            (paging.limit, usize::MAX),
+            |deed| deed.place.to_be_bytes().to_vec(),
+            |deed| any(&about, &deed.about) && any(&by, &deed.by) && any(&what, &deed.what),
+            |deed| DeedView::of(deed),
+        );
+        let page = paging.page(taken.last, None, None);
+        Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
+    })
+    .await
 }

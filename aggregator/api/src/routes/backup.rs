@@ -27,7 +27,7 @@ use crate::http::consistency::{RETRY, ReadParameters, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::traffic::rebuilding;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -75,7 +75,7 @@ async fn save_rollups(State(api): State<Api>, asked: Asked) -> Result<Response, 
         Problem::new(&kinds::UNAVAILABLE, format!("The rollups cannot be written: {cause}."))
     };
     let bundle = aside(move || Bundle::of(node.rollups()?, cluster).map_err(failed)).await??;
-    tell(api, asked.principal, "the traffic rollups");
+    tell(api, asked.principal.clone(), "the traffic rollups");
     let length = bundle.length();
     let file = Arc::new(move |buffer: &mut [u8], offset| bundle.read_at(buffer, offset));
     Ok(download(Backup { index, length, file }, permit, || ()))
@@ -119,7 +119,7 @@ async fn save_archive(State(api): State<Api>, asked: Asked) -> Result<Response, 
     let file = file.map_err(|cause| later(format!("The archive file cannot be read: {cause}.")))?;
     tell(
         api,
-        asked.principal,
+        asked.principal.clone(),
         &format!("the archived entries {} to {}", found.first, found.through),
     );
     let file = Arc::new(move |buffer: &mut [u8], offset| file.read_at(buffer, offset));

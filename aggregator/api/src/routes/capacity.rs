@@ -45,13 +45,17 @@ struct TableUsage {
     responses((status = 200, body = Capacity)))]
 async fn capacity(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let state = api.view(&asked);
-    let view = |one: Usage| TableUsage {
-        name: one.name,
-        used: one.used,
-        limit: one.limit,
-        low: one.is_low(),
-    };
-    Ok(fresh
-        .one(state.applied(), Capacity { tables: state.usage().into_iter().map(view).collect() }))
+    api.read_pinned(asked, move |state, _| {
+        let view = |one: Usage| TableUsage {
+            name: one.name,
+            used: one.used,
+            limit: one.limit,
+            low: one.is_low(),
+        };
+        Ok(fresh.one(
+            state.applied(),
+            Capacity { tables: state.usage().into_iter().map(view).collect() },
+        ))
+    })
+    .await
 }

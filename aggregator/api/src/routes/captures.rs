@@ -21,7 +21,7 @@ use crate::http::body::Upload;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 const POLL: Duration = Duration::from_millis(100);
 const POLLS_MAX: usize = 200;

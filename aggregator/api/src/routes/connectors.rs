@@ -26,11 +26,9 @@ use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{commit, decided};
-use crate::query::exposures::aside;
+use crate::query::aside;
 
-pub(crate) mod sync;
-
-use sync::SyncResult;
+use crate::query::connectors::{self, SyncResult};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
@@ -259,7 +257,7 @@ async fn remove(
     )
     .await?;
     let alerts = Alerts { raise: Vec::new(), clear: vec![connector_key(&name)] };
-    api.record(alerts.into_action(asked.principal.tenant)).await?;
+    api.record(alerts.into_action(asked.principal.tenant.clone())).await?;
     Ok(removed)
 }
 
@@ -285,7 +283,7 @@ async fn preview(
             format!("Node {node} cannot sync connector '{name}': {cause}."),
         )
     };
-    sync::preview(api, connector).await.map(Json).map_err(failed)
+    connectors::preview(api, connector).await.map(Json).map_err(failed)
 }
 
 /// Request a sync

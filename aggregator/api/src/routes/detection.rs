@@ -29,8 +29,6 @@ mod coverage;
 mod expected;
 pub(super) mod packet_link;
 
-pub(crate) use coverage::SeenBySite;
-
 const LEARNING_MAX: Duration = Duration::from_hours(365 * 24);
 
 /// The shortest IPv4 and IPv6 prefixes. A wider one would switch detection off for whole departments.

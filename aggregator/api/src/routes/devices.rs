@@ -8,6 +8,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
+use wardmesh_analysis::exposures::Matcher;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::devices::Device;
 
@@ -27,7 +28,6 @@ mod change;
 mod classification;
 mod facets;
 mod fields;
-pub(crate) mod filter;
 mod history;
 pub(super) mod import;
 mod label_rules;
@@ -119,7 +119,10 @@ pub(super) fn find<'a>(state: &'a View<'_>, id: DeviceId) -> Result<Cow<'a, Devi
 
 /// A device's details and their version.
 async fn detail(api: &Api, asked: &Asked, id: DeviceId) -> Result<(DeviceDetail, Tag), Problem> {
-    let assessor = api.assessor(&asked.principal).await?;
+    let known = find(&api.view(asked), id)?.into_owned();
+    let assessor = api.assessor(asked, vec![known.id]).await?;
+    // New software takes long to match. The catalogue keeps the result, so that is not done under the lock.
+    drop(Matcher::new(&assessor.catalogue, &assessor.treatments).assess(&known));
     let state = api.view(asked);
     let device = find(&state, id)?;
     let detail =

@@ -13,7 +13,7 @@ use crate::http::consistency::ReadParameters;
 use crate::http::page::{LIMIT_MAX, List, ListRequest, Page, PageParameters};
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 mod coverage;
 mod equipment;
@@ -134,7 +134,7 @@ async fn of_device(
     let parameters = asked.parameters();
     let selection = Selection { is_folded: is_folded(&parameters)?, ..Selection::default() };
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     let id = api.resolve_device(&asked, &id).await?;
     let (device, treatments, meta) = {
         let state = api.view(&asked);

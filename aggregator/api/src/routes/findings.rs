@@ -17,7 +17,8 @@ use crate::backend::Consistency;
 use crate::http::choices::{FindingOrders, FindingStatuses, Rules, Severities, Verdicts};
 use crate::http::conditional::Tag;
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, ListRequest, PageParameters, Paging, take};
+use crate::http::page::Cursor;
+use crate::http::page::{List, ListRequest, PageParameters, take};
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::problem::Problem;
 use crate::query::view::View;
@@ -47,7 +48,7 @@ pub(super) const FILTERS: [&str; 9] =
 
 pub(super) fn query<'a>(
     parameters: &Parameters<'a>,
-    paging: &Paging,
+    cursor: Option<&Cursor>,
     now: Timestamp,
 ) -> Result<FindingQuery<'a>, Problem> {
     parameters.all_of("sort", &FindingOrders::words())?;
@@ -67,7 +68,7 @@ pub(super) fn query<'a>(
             .one("q")?
             .map(|text| text.trim().to_lowercase())
             .filter(|text| !text.is_empty()),
-        since: paging.cursor.as_ref().map_or(since, |cursor| cursor.since),
+        since: cursor.map_or(since, |cursor| cursor.since),
         by_severity: parameters.one("sort")? == Some("severity"),
     })
 }
@@ -97,21 +98,25 @@ pub(super) fn query<'a>(
     responses((status = 200, body = List<FindingView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
-    let state = api.view(&asked);
-    let query = query(&parameters, &paging, state.at())?;
-    let length = size_of::<FindingId>() + usize::from(query.by_severity);
-    let before = paging.after(|key| (key.len() == length).then(|| key.to_vec()))?;
-    let rows = state.select_findings(&query);
-    let taken = take(
-        rows.skip_while(|finding| before.as_ref().is_some_and(|key| query.key(finding) >= *key)),
-        (paging.limit, usize::MAX),
-        |finding| query.key(finding),
-        |_| true,
-        |finding| FindingView::for_devices(&state, finding, &query.devices),
-    );
-    let page = paging.page(taken.last, query.since, None);
-    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        let parameters = asked.parameters();
+        let query = query(&parameters, paging.cursor.as_ref(), state.at())?;
+        let length = size_of::<FindingId>() + usize::from(query.by_severity);
+        let before = paging.after(|key| (key.len() == length).then(|| key.to_vec()))?;
+        let rows = state.select_findings(&query);
+        let taken = take(
+            rows.skip_while(|finding| {
+                before.as_ref().is_some_and(|key| query.key(finding) >= *key)
+            }),
+            (paging.limit, usize::MAX),
+            |finding| query.key(finding),
+            |_| true,
+            |finding| FindingView::for_devices(state, finding, &query.devices),
+        );
+        let page = paging.page(taken.last, query.since, None);
+        Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
+    })
+    .await
 }
 
 /// Get a finding

@@ -23,14 +23,12 @@ use crate::http::format::time_of;
 use crate::http::page::{List, ListRequest, PageParameters, Paging};
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::traffic::ArchivedFlows;
 
 mod groups;
 mod pairs;
 pub(super) mod view;
-
-pub(crate) use groups::ScannedMatrix;
 
 /// The time for which one page reads the archive.
 const SCAN_MAX: Duration = Duration::from_secs(5);

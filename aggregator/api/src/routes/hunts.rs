@@ -21,7 +21,7 @@ use crate::http::page::{FullPageParameters, List, ListRequest, descending};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, reason};
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::view::View;
 
 mod request;
@@ -113,7 +113,7 @@ async fn start(
     })
     .await?;
     tokio::spawn(
-        Runner { api, principal: Principal { sites, ..asked.principal }, is_v1, keys }
+        Runner { api, principal: Principal { sites, ..asked.principal.clone() }, is_v1, keys }
             .run(scan, permit),
     );
     Ok(applied_at(id, (StatusCode::ACCEPTED, Json(view)).into_response()))

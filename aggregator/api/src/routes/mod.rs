@@ -53,9 +53,6 @@ mod utilisation;
 pub(crate) mod views;
 mod work;
 
-pub(crate) use detection::SeenBySite;
-pub(crate) use flows::ScannedMatrix;
-
 /// Below `/api/v1`, in the order of the documentation.
 pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
     sites::routes,

@@ -22,13 +22,14 @@ use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::http::propose::reason;
+use crate::query::networks::commit;
 use crate::query::view::View;
 
 pub(super) mod change;
 mod import;
 mod switches;
 
-use change::{Sites, commit, difference};
+use change::{Sites, difference};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()

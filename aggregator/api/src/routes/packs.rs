@@ -25,7 +25,8 @@ use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::{aside, visible_devices};
+use crate::query::aside;
+use crate::query::scans::visible_devices;
 
 /// A dry run lists the changes of this many devices and counts the rest.
 const LISTED_MAX: usize = 1_000;

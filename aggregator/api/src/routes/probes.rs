@@ -17,7 +17,7 @@ use crate::backend::Check;
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody};
 use crate::metrics::Metrics;
-use crate::query::prewarm;
+use crate::query::aside;
 
 pub(crate) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
@@ -57,7 +57,7 @@ async fn readyz(State(api): State<Api>, asked: Asked) -> Result<Response, Proble
     let verbose = asked.parameters().one("verbose")?;
     let verbose = verbose.is_some_and(|value| value != "false" && value != "0");
     let mut checks = api.backend.readiness();
-    if prewarm::is_pending(&api) {
+    if api.is_indexing() {
         let detail = "the search index is being built".to_owned();
         checks.push(Check { name: "index", ok: false, detail });
     }
@@ -94,8 +94,9 @@ async fn startupz(State(api): State<Api>) -> Response {
     operation_id = "metrics",
     responses((status = 200, body = String,
         content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8")))]
-async fn metrics(State(api): State<Api>) -> Response {
-    ([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], api.backend.render_metrics()).into_response()
+async fn metrics(State(api): State<Api>) -> Result<Response, Problem> {
+    let text = aside(move || api.backend.render_metrics()).await?;
+    Ok(([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], text).into_response())
 }
 
 /// Build information.

@@ -27,7 +27,7 @@ use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 /// Keeps a command below the size limit of a log entry, even if every text has its full length.
 const RECALLS_PER_COMMAND: usize = 200;

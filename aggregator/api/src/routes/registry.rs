@@ -18,7 +18,7 @@ use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::http::table::{TableLayout, TableParameters};
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(import))

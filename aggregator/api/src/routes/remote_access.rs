@@ -20,7 +20,7 @@ use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::problem::Problem;
-use crate::http::reuse::{ReuseParameters, reused};
+use crate::http::reuse::reused;
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
 mod vendors;
@@ -72,7 +72,7 @@ struct SessionView {
         ("tool" = inline(Option<Vec<RemoteTools>>), Query, description = "Filter by tool."),
         ("status" = inline(Option<Vec<SessionStatuses>>), Query, description = "Filter by status."),
         ("vendor" = Option<String>, Query, description = "Filter by vendor name."),
-        SpanParameters, PageParameters, ReuseParameters, ReadParameters),
+        SpanParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<SessionView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     reused(api, request, answer).await
@@ -93,7 +93,7 @@ async fn answer(api: Api, request: ListRequest) -> Result<Response, Problem> {
         query.clone(),
         Sessions::default(),
         |sessions, row, caller| {
-            sessions.add(row, |id| Target::of(&*caller.view().device(id)?));
+            sessions.add(row, |id| Target::of(&*caller.device(id)?));
         },
     );
     let (sessions, scanned) = folding.await?;

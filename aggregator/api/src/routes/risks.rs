@@ -4,16 +4,16 @@ use axum::extract::State;
 use axum::response::Response;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
+use wardmesh_analysis::search::Filter;
 use wardmesh_analysis::search::{Order, Position};
 
-use super::devices::filter::{self, FilterParameters};
 use crate::Api;
 use crate::http::consistency::ReadParameters;
 use crate::http::coverage::CoverageView;
 use crate::http::page::{List, ListRequest, PageParameters, Paging, Rows};
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
-use crate::query::search::Query;
+use crate::query::device_filter::{self, FilterParameters};
 
 mod rates;
 mod trend;
@@ -32,14 +32,15 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(weights::get, weights::change))
 }
 
-fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Query, Problem> {
+fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
     let parameters = asked.parameters();
-    let mut filter = filter::read(&parameters, paging, api.view(asked).at())?;
+    let mut filter =
+        device_filter::read(&parameters, paging.cursor.as_ref(), api.view(asked).at())?;
     filter.external.get_or_insert(false);
     let seen = parameters.read::<bool>("seen")?;
     (filter.with_unseen, filter.without_seen) = (seen != Some(true), seen == Some(false));
     filter.without_retired = true;
-    Ok(Query { filter, order: Order::RISK, at: None })
+    Ok(filter)
 }
 
 /// Rank devices by risk
@@ -52,15 +53,15 @@ fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Query, Problem> {
     responses((status = 200, body = List<RankedDevice>)))]
 async fn devices(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let query = read(&api, &asked, &paging)?;
+    let filter = read(&api, &asked, &paging)?;
     let after = paging.after(Position::from_bytes)?;
-    let ranked = api.search(&asked.principal, query, move |api, inventory, query| {
-        let selection = inventory.index.select(&query.filter);
+    let ranked = api.search(&asked, move |found| {
+        let selection = found.index.select(&filter);
         let coverage = selection.coverage();
-        let (ids, last) = selection.page(query.order, after, paging.limit);
+        let (ids, last) = selection.page(Order::RISK, after, paging.limit);
         let mut rows = Rows::default();
-        inventory.show(api, &ids, |_, device, risk| rows.push(&RankedDevice::of(device, risk)));
-        (rows, paging.page(last.map(Position::to_bytes), query.filter.seen_since, None), coverage)
+        found.show(&ids, |_, device, risk| rows.push(&RankedDevice::of(device, risk)));
+        (rows, paging.page(last.map(Position::to_bytes), filter.seen_since, None), coverage)
     });
     let (rows, page, coverage) = ranked.await?;
     let view = api.view(&asked);
@@ -80,21 +81,17 @@ async fn devices(State(api): State<Api>, request: ListRequest) -> Result<Respons
     responses((status = 200, body = List<RankedAction>)))]
 async fn actions(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let query = read(&api, &asked, &paging)?;
-    let ranked = api.search(&asked.principal, query, move |_, inventory, query| {
-        let selection = inventory.index.select(&query.filter);
+    let filter = read(&api, &asked, &paging)?;
+    let ranked = api.search(&asked, move |found| {
+        let selection = found.index.select(&filter);
         let actions = (0_u64..).zip(selection.actions());
         let taken = paging.take(
             actions,
             |(rank, _)| rank.to_be_bytes(),
-            |(_, (remedy, action))| RankedAction::of(remedy, action, &inventory.assessor.catalogue),
+            |(_, (remedy, action))| RankedAction::of(remedy, action, &found.assessor.catalogue),
         );
         taken.map(|taken| {
-            (
-                taken.items,
-                paging.page(taken.last, query.filter.seen_since, None),
-                selection.coverage(),
-            )
+            (taken.items, paging.page(taken.last, filter.seen_since, None), selection.coverage())
         })
     });
     let (rows, page, coverage) = ranked.await??;

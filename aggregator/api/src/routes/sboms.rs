@@ -21,7 +21,7 @@ use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(import)).routes(routes!(one, remove))

@@ -26,7 +26,7 @@ use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::view::View;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {

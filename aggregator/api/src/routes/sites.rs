@@ -104,26 +104,28 @@ impl SiteView {
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| str::from_utf8(key).ok()?.parse::<SiteId>().ok())?;
-    let state = api.view(&asked);
-    let rows = state.sites().filter(|site| after.as_ref().is_none_or(|after| site.id > *after));
-    let watch = Watch::of(&state, fresh.now(&state));
-    let devices = state.devices_by_site();
-    let taken = take(
-        rows,
-        (paging.limit, usize::MAX),
-        |site| site.id.as_str().as_bytes().to_vec(),
-        |_| true,
-        |site| {
-            SiteView::of(
-                &state,
-                site,
-                watch.health(&site.id),
-                devices.get(&site.id).copied().unwrap_or_default(),
-            )
-        },
-    );
-    let page = paging.page(taken.last, None, None);
-    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        let rows = state.sites().filter(|site| after.as_ref().is_none_or(|after| site.id > *after));
+        let watch = Watch::of(state, fresh.now(state));
+        let devices = state.devices_by_site();
+        let taken = take(
+            rows,
+            (paging.limit, usize::MAX),
+            |site| site.id.as_str().as_bytes().to_vec(),
+            |_| true,
+            |site| {
+                SiteView::of(
+                    state,
+                    site,
+                    watch.health(&site.id),
+                    devices.get(&site.id).copied().unwrap_or_default(),
+                )
+            },
+        );
+        let page = paging.page(taken.last, None, None);
+        Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
+    })
+    .await
 }
 
 /// A site to create or rename.

@@ -96,7 +96,7 @@ async fn stream(
     let reader = api.view(&asked).reader(filter, start, api.backend.delivery().link_url);
     let follower = Follower {
         until: parameters.span("duration")?.and_then(|span| Instant::now().checked_add(span)),
-        principal: asked.principal,
+        principal: asked.principal.clone(),
         draining: draining.map(|Extension(draining)| draining),
         opening: Some(opening),
         _place: place,

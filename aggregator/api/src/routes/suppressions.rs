@@ -25,7 +25,7 @@ use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
-use crate::query::view::View;
+use crate::query::view::Pinned;
 
 /// Titles that a preview shows.
 const SHOWN_MAX: usize = 20;
@@ -93,7 +93,7 @@ struct Preview {
 }
 
 impl SuppressionView {
-    fn of(state: &View<'_>, one: &Suppression) -> Self {
+    fn of(state: &Pinned<'_>, one: &Suppression) -> Self {
         let Scope { rule, site, device, subject } = one.what.scope.clone();
         let active = one.what.until > state.at();
         Self {
@@ -114,7 +114,7 @@ impl SuppressionView {
 
 /// The findings that somebody has yet to deal with and that a scope covers.
 fn covered<'a>(
-    state: &'a View<'_>,
+    state: &'a Pinned<'_>,
     scope: &'a Scope,
 ) -> impl Iterator<Item = Cow<'a, Finding>> + 'a {
     state.findings().filter(move |finding| finding.status.is_pending() && scope.covers(finding))
@@ -129,20 +129,22 @@ fn covered<'a>(
     responses((status = 200, body = List<SuppressionView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
-    // The cursor fixes the time, so that a suppression expiring between pages keeps its position.
-    let now = paging.cursor.as_ref().and_then(|cursor| cursor.until).unwrap_or(state.at());
-    let has_ended = |one: &Suppression| one.what.until <= now;
-    let (ended, active): (Vec<_>, Vec<_>) =
-        state.suppressions().rev().partition(|one| has_ended(one));
-    let mut taken = paging.take(
-        active.into_iter().chain(ended),
-        |one| (u128::from(has_ended(one)) << 64 | u128::from(!one.number)).to_be_bytes(),
-        |one| SuppressionView::of(&state, one),
-    )?;
-    taken.items.sort_unstable_by_key(|one| Reverse(one.id));
-    let page = paging.page(taken.last, None, Some(now));
-    Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        // The cursor fixes the time, so that a suppression expiring between pages keeps its position.
+        let now = paging.cursor.as_ref().and_then(|cursor| cursor.until).unwrap_or(state.at());
+        let has_ended = |one: &Suppression| one.what.until <= now;
+        let (ended, active): (Vec<_>, Vec<_>) =
+            state.suppressions().rev().partition(|one| has_ended(one));
+        let mut taken = paging.take(
+            active.into_iter().chain(ended),
+            |one| (u128::from(has_ended(one)) << 64 | u128::from(!one.number)).to_be_bytes(),
+            |one| SuppressionView::of(state, one),
+        )?;
+        taken.items.sort_unstable_by_key(|one| Reverse(one.id));
+        let page = paging.page(taken.last, None, Some(now));
+        Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
+    })
+    .await
 }
 
 /// Suppress findings temporarily
@@ -165,20 +167,24 @@ async fn create(
     let why = reason(&new.reason, true)?;
     let what = read(new, api.view(&asked).at())?;
     if is_preview {
-        let state = api.view(&asked);
-        let hidden = covered(&state, &what.scope).count();
-        let some = covered(&state, &what.scope).take(SHOWN_MAX);
-        let titles = some.map(|finding| finding.title.clone()).collect();
-        return Ok(Json(Preview { hidden, titles }).into_response());
+        let preview = api.read_pinned(asked, move |state, _| {
+            let hidden = covered(state, &what.scope).count();
+            let some = covered(state, &what.scope).take(SHOWN_MAX);
+            let titles = some.map(|finding| finding.title.clone()).collect();
+            Ok(Json(Preview { hidden, titles }).into_response())
+        });
+        return preview.await;
     }
     let (receipt, index) = api.decide(&asked, why, Intent::Suppress(what)).await?;
     decided(receipt, "suppression", index)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
-    let state = api.view(&asked);
-    let made = state.suppressions().rev().find(|one| one.number == index);
-    let made = made.ok_or_else(|| Problem::no_such("suppression", index))?;
-    let body = Json(SuppressionView::of(&state, made));
-    Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
+    api.read_pinned(asked, move |state, _| {
+        let made = state.suppressions().rev().find(|one| one.number == index);
+        let made = made.ok_or_else(|| Problem::no_such("suppression", index))?;
+        let body = Json(SuppressionView::of(state, made));
+        Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
+    })
+    .await
 }
 
 fn read(new: NewSuppression, now: Timestamp) -> Result<Suppress, Problem> {

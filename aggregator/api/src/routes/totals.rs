@@ -16,7 +16,6 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
-use crate::query::exposures::{aside, each_device};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(totals))
@@ -42,21 +41,20 @@ struct Totals {
     responses((status = 200, body = Totals)))]
 async fn totals(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    aside(move || {
+    api.read_pinned(asked, move |state, _| {
         let mut totals = Totals::default();
-        each_device(&api, &asked.principal, |device| {
+        for device in
+            state.devices(None).filter_map(|row| row.device).filter(|one| !one.is_external())
+        {
             totals.devices += 1;
-            *totals
-                .by_class
-                .entry(device.value(Field::Class).unwrap_or("unknown").to_owned())
-                .or_default() += 1;
-        });
-        let state = api.view(&asked);
+            let class = device.value(Field::Class).unwrap_or("unknown");
+            *totals.by_class.entry(class.to_owned()).or_default() += 1;
+        }
         for finding in state.findings().filter(|finding| state.status_of(finding) == Status::Open) {
             totals.findings_open += 1;
             *totals.by_severity.entry(finding.severity.as_str().to_owned()).or_default() += 1;
         }
-        fresh.one(state.applied(), totals)
+        Ok(fresh.one(state.applied(), totals))
     })
     .await
 }

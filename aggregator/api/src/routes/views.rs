@@ -19,13 +19,13 @@ use crate::http::body::Body;
 use crate::http::choices::Listings;
 use crate::http::consistency::{ReadParameters, WAIT_DEFAULT, applied_at};
 use crate::http::format::time_of;
-use crate::http::page::{FullPageParameters, List, ListRequest, Paging};
-use crate::http::parameters::Asked;
+use crate::http::page::{FullPageParameters, List, ListRequest};
+use crate::http::parameters::{Asked, StoredQuery};
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{commit, decided};
+use crate::query::device_filter;
+use crate::query::saved_views::{deliver, filters};
 use crate::query::view::View;
-
-pub(crate) mod delivery;
 
 const QUERY_BYTES_MAX: usize = 4_096;
 
@@ -125,28 +125,18 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<ViewView, Problem> {
         .ok_or_else(|| Problem::no_such("view", format!("{name:.80}")))
 }
 
-/// A view's query without the parameters that only shape its table.
-fn filters(query: &str) -> String {
-    let pairs = url::form_urlencoded::parse(query.as_bytes())
-        .filter(|(name, value)| !matches!(&**name, "columns" | "sort") && !value.is_empty());
-    url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
-}
-
 /// Fails for a filter that the list would refuse, or for an unknown site.
 fn check_query(api: &Api, asked: &Asked, listing: Listing, query: &str) -> Result<(), Problem> {
-    let (own, now) = (
-        Asked::with_query(&asked.principal, &filters(query).replace("status=any", "status=open"))?,
-        api.view(asked).at(),
-    );
-    let parameters = match listing {
-        Listing::Devices => own.known(&super::devices::filter::names(&[]))?,
-        Listing::Findings => own.known(&super::findings::FILTERS)?,
-        Listing::Report => own.known(&["site"])?,
+    let (query, now) = (filters(query).replace("status=any", "status=open"), api.view(asked).at());
+    let stored = match listing {
+        Listing::Devices => device_filter::stored(&query)?,
+        Listing::Findings => StoredQuery::parse(&query, &super::findings::FILTERS)?,
+        Listing::Report => StoredQuery::parse(&query, &["site"])?,
     };
-    let paging = Paging::read(&own)?;
+    let parameters = stored.parameters();
     match listing {
-        Listing::Devices => drop(super::devices::filter::read(&parameters, &paging, now)?),
-        Listing::Findings => drop(super::findings::query(&parameters, &paging, now)?),
+        Listing::Devices => drop(device_filter::read(&parameters, None, now)?),
+        Listing::Findings => drop(super::findings::query(&parameters, None, now)?),
         Listing::Report => drop(parameters.one("site")?),
     }
     parameters.all("site").try_for_each(|site| api.site_named(asked, site).map(drop))
@@ -346,7 +336,7 @@ async fn save(
     decided(receipt, "view", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
     if api.view(&asked).lacks_baseline(&name) {
-        delivery::deliver(&api, asked.principal.tenant.clone(), &name).await?;
+        deliver(&api, asked.principal.tenant.clone(), &name).await?;
     }
     Ok(applied_at(index, Json(find(&api, &asked, &name)?).into_response()))
 }

@@ -16,7 +16,7 @@ async fn what_cannot_be_read_is_named() {
             "/api/v1/sensors/x?limit=5",
             "unknown-parameter",
             "limit",
-            "Expected one of consistency, max_staleness, min_index, wait.",
+            "Expected one of consistency, max_staleness, max_age, min_index, wait.",
         ),
         ("/readyz?verbos", "unknown-parameter", "verbos", "Did you mean 'verbose'?"),
         ("/api/v1/devices?mac=zz", "invalid-parameter", "mac", ""),

@@ -42,23 +42,27 @@ pub(super) const TOKEN: &str = "correct-horse";
 
 /// What the node answers with; tests change it.
 pub(crate) struct Fake {
-    pub(super) state: Mutex<State>,
+    pub(crate) state: Mutex<State>,
     pub(crate) stored: Vec<StoredEvent>,
-    pub(super) rollups: Option<Rollups>,
-    pub(super) facets: Option<Facets>,
-    pub(super) leaderless: bool,
-    pub(super) last_contact: Option<Duration>,
-    pub(super) propose: Option<ProposeError>,
-    pub(super) panics: bool,
-    pub(super) ready: bool,
-    pub(super) founded: bool,
-    pub(super) founder: Option<[u8; 32]>,
-    pub(super) oidc: Option<Oidc>,
-    pub(super) sign_in: SignInSettings,
-    pub(super) asked: Mutex<Vec<EventQuery>>,
-    pub(super) changes: Mutex<Vec<MemberChange>>,
-    pub(super) changed: Result<MemberRole, ChangeFault>,
-    pub(super) answered: Mutex<Vec<(String, u16)>>,
+    pub(crate) rollups: Option<Rollups>,
+    pub(crate) facets: Option<Facets>,
+    /// The derived values that were built anew, in order.
+    pub(crate) rebuilt: Mutex<Vec<&'static str>>,
+    /// Rebuilds of this value wait until it is taken out.
+    pub(crate) blocked: Mutex<Option<&'static str>>,
+    pub(crate) leaderless: bool,
+    pub(crate) last_contact: Option<Duration>,
+    pub(crate) propose: Option<ProposeError>,
+    pub(crate) panics: bool,
+    pub(crate) ready: bool,
+    pub(crate) founded: bool,
+    pub(crate) founder: Option<[u8; 32]>,
+    pub(crate) oidc: Option<Oidc>,
+    pub(crate) sign_in: SignInSettings,
+    pub(crate) asked: Mutex<Vec<EventQuery>>,
+    pub(crate) changes: Mutex<Vec<MemberChange>>,
+    pub(crate) changed: Result<MemberRole, ChangeFault>,
+    pub(crate) answered: Mutex<Vec<(String, u16)>>,
 }
 
 /// Two sites with a sensor each; seven stations, one of which was at both.
@@ -96,6 +100,8 @@ pub(crate) fn fake() -> Fake {
         stored,
         rollups: Some(Rollups::default()),
         facets: None,
+        rebuilt: Mutex::default(),
+        blocked: Mutex::default(),
         leaderless: false,
         last_contact: Some(Duration::from_millis(420)),
         propose: None,
@@ -147,13 +153,13 @@ fn member(id: u64) -> Member {
 
 impl Fake {
     /// Moves the leader's clock forward.
-    pub(super) fn advance(&self, seconds: u64) {
+    pub(crate) fn advance(&self, seconds: u64) {
         let mut state = self.state.lock();
         let tick = Command::new(state.at().plus(Duration::from_secs(seconds)), Action::Tick);
         Profiler::following(&state).apply(&mut state, &tick);
     }
 
-    pub(super) fn apply(&self, action: Action) -> (Receipt, u64) {
+    pub(crate) fn apply(&self, action: Action) -> (Receipt, u64) {
         let mut state = self.state.lock();
         let (index, at) = (state.applied() + 1, state.at());
         let effects = Profiler::following(&state).apply(&mut state, &Command::new(at, action));
@@ -165,6 +171,13 @@ impl Fake {
 impl Backend for Fake {
     fn facets(&self) -> Option<&Facets> {
         self.facets.as_ref()
+    }
+
+    fn rebuilding(&self, value: &'static str) {
+        self.rebuilt.lock().push(value);
+        while *self.blocked.lock() == Some(value) {
+            std::thread::sleep(Duration::from_millis(5));
+        }
     }
 
     fn founder(&self) -> Option<[u8; 32]> {

@@ -258,10 +258,11 @@ async fn a_node_with_many_devices_is_ready_once_its_index_is_built() {
         fleet.hear(&mut feed, &macs.map(|mac| sighting(&mac, 5_000)).collect::<Vec<_>>());
     }
     *node.state.lock() = fleet.state;
-    let (_routes, probes) = crate::http::node_routers(std::sync::Arc::new(node));
-    let client = Client::on(probes);
+    let api = crate::NodeApi::new(std::sync::Arc::new(node));
+    let client = Client::on(api.routers().1);
     let waiting = "[-]index not ok the search index is being built\nnot ready\n";
     assert_eq!(client.fetch("/readyz").await.text, waiting);
+    tokio::spawn(async move { api.keep_current().await });
     let ready = async {
         while client.fetch("/readyz").await.status != 200 {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;

@@ -13,20 +13,20 @@ use wardmesh_domain::state::testkit::{Dice, Feed, Fleet, from_ip, says};
 use super::fake::{Answer, Client, Fake, fake};
 
 /// The sites `north` and `south` behind an API with facets.
-struct Hospital {
-    client: Client,
-    node: Arc<Fake>,
+pub(super) struct Hospital {
+    pub(super) client: Client,
+    pub(super) node: Arc<Fake>,
     feeds: [Feed; 2],
 }
 
-fn event(station: u64, seconds: u64, what: &[&str]) -> Event {
+pub(super) fn event(station: u64, seconds: u64, what: &[&str]) -> Event {
     from_ip(
         says(&format!("00:1b:21:00:ab:{station:02x}"), seconds, what),
         [10, 0, 0, station as u8],
     )
 }
 
-async fn rows(client: &Client, path: &str) -> Vec<Value> {
+pub(super) async fn rows(client: &Client, path: &str) -> Vec<Value> {
     let (mut rows, mut cursor) = (Vec::new(), String::new());
     loop {
         let page = client.fetch(&format!("/api/v1/{path}{cursor}")).await.json();
@@ -47,27 +47,27 @@ impl Hospital {
         Self { client, node, feeds }
     }
 
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self::of(Fleet::at(&["north", "south"]))
     }
 
-    fn hear(&mut self, site: usize, event: Event) {
+    pub(super) fn hear(&mut self, site: usize, event: Event) {
         let frame = self.feeds[site].batch(&[event]);
         self.node.apply(Action::Ingest(vec![self.feeds[site].submission(frame)]));
     }
 
-    async fn try_patch(&self, path: &str, body: Value) -> Answer {
+    pub(super) async fn try_patch(&self, path: &str, body: Value) -> Answer {
         let request = Request::patch(format!("/api/v1/{path}")).header("if-match", "*");
         let request = request.header("content-type", "application/json");
         self.client.send(request.body(Body::from(body.to_string())).unwrap()).await
     }
 
-    async fn patch(&self, path: &str, body: Value) {
+    pub(super) async fn patch(&self, path: &str, body: Value) {
         let answer = self.try_patch(path, body).await;
         assert_eq!(answer.status, 200, "{path}: {}", answer.text);
     }
 
-    async fn import(&self, document: Value) {
+    pub(super) async fn import(&self, document: Value) {
         let answer = self.client.post("/api/v1/advisories/import", &document.to_string()).await;
         assert!(answer.status < 300, "{}", answer.text);
     }
@@ -83,7 +83,7 @@ impl Hospital {
     }
 }
 
-fn advisory(number: u8, fixed: &str) -> Value {
+pub(super) fn advisory(number: u8, fixed: &str) -> Value {
     let range = json!({"category": "product_version_range", "name": format!("vers:generic/<{fixed}"),
         "product": {"name": "Acme Dripline", "product_id": "P"}});
     json!({
@@ -96,7 +96,7 @@ fn advisory(number: u8, fixed: &str) -> Value {
     })
 }
 
-fn pump(firmware: &str) -> Value {
+pub(super) fn pump(firmware: &str) -> Value {
     json!({"vendor": "Acme", "model": "Dripline", "class": "infusion-pump", "firmware": firmware, "criticality": "critical"})
 }
 

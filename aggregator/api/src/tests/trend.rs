@@ -7,6 +7,7 @@ use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory};
 
 use super::fake::{Client, fake};
+use crate::Api;
 use crate::backend::Backend;
 use crate::query::risk_trend::record_due;
 
@@ -27,7 +28,7 @@ async fn a_recorded_day_equals_what_each_scope_saw_and_gaps_stay_gaps() {
         assert_eq!(trend[0]["max_score"], ranked[0]["risk"]["score"]);
         seen.push((client, trend[0].clone()));
     }
-    record_due(&(Arc::clone(&node) as Arc<dyn Backend>)).await;
+    record_due(&Api::new(Arc::clone(&node) as _)).await;
     node.advance(3 * DAY);
     for (client, then) in seen {
         let mut trend = list(client, "risks/trend?days=4").await;
@@ -53,7 +54,7 @@ async fn history_is_measured_hourly_and_keeps_one_point_a_day_for_400_days() {
     ] {
         node.advance(seconds);
         let before = node.state.lock().applied();
-        record_due(&backend).await;
+        record_due(&Api::new(Arc::clone(&backend))).await;
         let state = node.state.lock();
         assert_eq!(state.applied() - before, entries, "after {seconds} s");
         assert_eq!(RiskHistory::all(&state).next().unwrap().days.len(), days, "after {seconds} s");
@@ -72,12 +73,12 @@ async fn a_sites_change_compares_two_recorded_days_within_the_callers_sites() {
         assert_eq!(answer.status, 200, "{}", answer.text);
     };
     label(json!({"class": "infusion-pump"})).await;
-    record_due(&backend).await;
+    record_due(&Api::new(Arc::clone(&backend))).await;
     assert!(list(&admin, "risks/site-changes").await.is_empty());
     let medical = list(&admin, "devices?site=south&category=medical").await.len() as f64;
     label(json!({"model": "Example 4"})).await;
     node.advance(DAY);
-    record_due(&backend).await;
+    record_due(&Api::new(Arc::clone(&backend))).await;
     let south = admin.granted("viewer", &json!({"sites": ["south"]})).await;
     let [change] = &list(&south, "risks/site-changes").await[..] else { panic!() };
     assert_eq!(

@@ -16,16 +16,20 @@ impl Device {
     /// there is left out: a time, an address or a service that it may have from elsewhere, and all that is only summed up.
     #[must_use]
     pub fn within<'a>(device: Cow<'a, Self>, sites: &[SiteId]) -> Option<Cow<'a, Self>> {
-        let is_seen = |presence: &&Presence| sites.contains(&presence.site);
-        let count = device.sites.iter().filter(is_seen).count();
-        match count {
-            0 => None,
-            // More sites than are named may have been left out, and a relay may have told another one of it.
-            _ if count == device.sites.len() && count < SITES_MAX && device.is_heard_here() => {
-                Some(device)
-            }
-            _ => Some(Cow::Owned(device.into_owned().cut_to(sites))),
+        if device.is_within(sites) {
+            return Some(device);
         }
+        let is_seen = device.sites.iter().any(|presence| sites.contains(&presence.site));
+        is_seen.then(|| Cow::Owned(device.into_owned().cut_to(sites)))
+    }
+
+    /// Whether a caller limited to some sites sees all of it.
+    #[doc(hidden)]
+    pub fn is_within(&self, sites: &[SiteId]) -> bool {
+        // More sites than are named may have been left out, and a relay may have told another one of it.
+        (1..SITES_MAX).contains(&self.sites.len())
+            && self.sites.iter().all(|presence| sites.contains(&presence.site))
+            && self.is_heard_here()
     }
 
     /// Whether all that is known of it was heard where it is.

@@ -5,17 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Deref;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use tokio::task::spawn_blocking;
-use wardmesh_analysis::exposures::{Catalogues, Matcher};
+use tokio::runtime::Handle;
+use wardmesh_analysis::exposures::{Catalogue, Matcher};
 use wardmesh_analysis::segmentation::monitor::Watched;
 use wardmesh_analysis::segmentation::patch::is_affected;
 use wardmesh_analysis::segmentation::site::{Devices, Site};
 use wardmesh_analysis::segmentation::traffic::Traffic;
+use wardmesh_api::NodeApi;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::alerts::Alerts;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::devices::Device;
@@ -24,13 +24,11 @@ use wardmesh_domain::state::segmentation::{Revision, Rollout};
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_store::rollups::{Query, Rollups};
 
-use super::{LeaderTask, Node};
+use super::periodic::{Pace, Round};
+use crate::replica::Replica;
 
 /// The shortest pause between rounds.
 const PERIOD: Duration = Duration::from_secs(2);
-
-/// A pause lasts this many times as long as the round before it, which keeps the task to 5% of a core.
-const PAUSE_FACTOR: u32 = 19;
 
 /// The traffic in memory is read afresh this often, to follow retention and late attributions.
 const RELOAD_AFTER: Duration = Duration::from_hours(1);
@@ -47,46 +45,35 @@ struct Followed {
 pub(crate) struct PolicyMonitor {
     followed: BTreeMap<(TenantId, SiteId), Followed>,
     loaded_at: Timestamp,
-    catalogues: Catalogues,
 }
 
 pub(super) struct CheckPolicies {
-    node: Node,
+    replica: Arc<Replica>,
     rollups: Arc<Rollups>,
+    api: NodeApi,
     monitor: PolicyMonitor,
 }
 
 impl CheckPolicies {
-    pub(super) fn new(node: Node, rollups: Arc<Rollups>) -> Self {
-        Self { node, rollups, monitor: PolicyMonitor::default() }
+    pub(super) fn new(replica: Arc<Replica>, rollups: Arc<Rollups>, api: NodeApi) -> Self {
+        Self { replica, rollups, api, monitor: PolicyMonitor::default() }
     }
 }
 
-impl LeaderTask for CheckPolicies {
-    const FIRST_PAUSE: Duration = PERIOD;
+impl Round for CheckPolicies {
+    const NAME: &str = "policies";
+    const PACE: Pace = Pace { idle_factor: 19, min: PERIOD, max: Duration::MAX };
 
     /// The next round repeats anything that was not committed.
-    async fn step(&mut self) -> Duration {
-        let (begun, mut monitor) = (Instant::now(), std::mem::take(&mut self.monitor));
-        let (replica, rollups) = (Arc::clone(&self.node.replica), Arc::clone(&self.rollups));
-        let round = spawn_blocking(move || -> io::Result<_> {
-            let actions = monitor.round(|| replica.state(), &rollups, replica.library())?;
-            Ok((monitor, actions))
-        });
-        let actions;
-        (self.monitor, actions) =
-            round.await.unwrap_or_else(|cause| Err(cause.into())).unwrap_or_else(|cause| {
-                tracing::warn!(%cause, "policies were not checked");
-                Default::default()
-            });
-        let pause = PERIOD.max(begun.elapsed() * PAUSE_FACTOR);
-        for action in actions {
-            if let Err(cause) = self.node.consensus.propose(action).await {
-                tracing::debug!(%cause, "policy findings were not committed");
-                break;
-            }
-        }
-        pause
+    fn run(&mut self) -> io::Result<Vec<Action>> {
+        let catalogue =
+            |tenant: &TenantId| Handle::current().block_on(self.api.catalogue(tenant.clone()));
+        // A failed scan leaves the monitor incomplete.
+        let mut monitor = std::mem::take(&mut self.monitor);
+        // A pin could be older than the rows, and lack their devices.
+        let actions = monitor.round(|| self.replica.state(), &self.rollups, catalogue)?;
+        self.monitor = monitor;
+        Ok(actions)
     }
 }
 
@@ -96,7 +83,7 @@ impl PolicyMonitor {
         &mut self,
         state: impl Fn() -> S,
         rollups: &Rollups,
-        library: &Library,
+        catalogue: impl Fn(&TenantId) -> io::Result<Arc<Catalogue>>,
     ) -> io::Result<Vec<Action>> {
         let now = state().at();
         if now.since(self.loaded_at) >= RELOAD_AFTER {
@@ -112,11 +99,14 @@ impl PolicyMonitor {
                 continue;
             }
             // Only a deployed patch needs the advisories compiled.
-            let catalogue = LazyCell::new(|| self.catalogues.current(&state, library, tenant));
+            let catalogue = LazyCell::new(|| catalogue(tenant));
             let treatments = state().treatments();
-            let matcher = LazyCell::new(|| Matcher::new(&catalogue, &treatments));
-            let is_exposed =
-                |device: &Device, advisory: &str| is_affected(&matcher, device, advisory);
+            let matcher =
+                LazyCell::new(|| catalogue.as_ref().map(|one| Matcher::new(one, &treatments)));
+            let is_exposed = |device: &Device, advisory: &str| {
+                // Without a catalogue, no patch can be shown to be unnecessary.
+                matcher.as_ref().map_or(true, |matcher| is_affected(matcher, device, advisory))
+            };
             let ids: Vec<_> = watched.keys().cloned().collect();
             for (site, watched) in Site::read(&state, tenant, &ids).iter().zip(watched.values()) {
                 let followed = self.followed.entry((tenant.clone(), site.id.clone())).or_default();

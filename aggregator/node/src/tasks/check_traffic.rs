@@ -3,63 +3,53 @@
 use std::io;
 use std::ops::Deref;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use wardmesh_analysis::traffic_rules;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
 use wardmesh_store::rollups::Rollups;
 
-use super::{LeaderTask, Node};
-
-/// The pause between rounds is this many times a round's length, within [`PAUSES`].
-const IDLE_FACTOR: u32 = 100;
-const PAUSES: (Duration, Duration) = (Duration::from_secs(2), Duration::from_mins(5));
+use super::periodic::{Pace, Round};
+use crate::replica::Replica;
 
 /// Recent log entries are evaluated in every round, because classes, vendors and the leader may have changed since.
 const LOOKBACK_ENTRIES: u64 = 100_000;
 
 pub(super) struct CheckTraffic {
-    node: Node,
+    replica: Arc<Replica>,
     rollups: Arc<Rollups>,
-    /// The log index through which traffic has been evaluated.
+    /// The log indexes between which the last round evaluated traffic.
+    from: u64,
     done: u64,
-    pause: Duration,
 }
 
 impl CheckTraffic {
-    pub(super) const fn new(node: Node, rollups: Arc<Rollups>) -> Self {
-        Self { node, rollups, done: u64::MAX, pause: PAUSES.0 }
+    pub(super) const fn new(replica: Arc<Replica>, rollups: Arc<Rollups>) -> Self {
+        Self { replica, rollups, from: u64::MAX, done: u64::MAX }
     }
 }
 
-impl LeaderTask for CheckTraffic {
-    const FIRST_PAUSE: Duration = PAUSES.0;
+impl Round for CheckTraffic {
+    const NAME: &str = "traffic rules";
+    const PACE: Pace =
+        Pace { idle_factor: 100, min: Duration::from_secs(2), max: Duration::from_mins(5) };
 
-    async fn step(&mut self) -> Duration {
-        let Node { replica, consensus } = &self.node;
-        let (applied, began) = (replica.state().applied(), Instant::now());
-        self.done = self.done.min(applied.saturating_sub(LOOKBACK_ENTRIES));
+    fn run(&mut self) -> io::Result<Vec<Action>> {
+        let applied = self.replica.state().applied();
+        self.from = self.done.min(applied.saturating_sub(LOOKBACK_ENTRIES));
         // An incomplete baseline would make usual traffic look new.
         if self.rollups.is_rebuilding() {
-            return self.pause;
+            self.roll_back();
+            return Ok(Vec::new());
         }
-        let (replica, rollups, done) = (Arc::clone(replica), Arc::clone(&self.rollups), self.done);
-        let actions =
-            tokio::task::spawn_blocking(move || evaluate(&rollups, || replica.state(), done)).await;
-        // One stalled round must not delay findings for minutes.
-        self.pause = (began.elapsed() * IDLE_FACTOR).clamp(PAUSES.0, PAUSES.1.min(self.pause * 3));
-        let committing = async {
-            for action in actions?? {
-                consensus.propose(action).await.map_err(io::Error::other)?;
-            }
-            io::Result::Ok(())
-        };
-        match committing.await {
-            Ok(()) => self.done = applied,
-            Err(cause) => tracing::warn!(%cause, "the traffic rules failed and will be retried"),
-        }
-        self.pause
+        self.done = applied;
+        // A pin could be older than the rows, and lack their devices.
+        evaluate(&self.rollups, || self.replica.state(), self.from)
+    }
+
+    fn roll_back(&mut self) {
+        self.done = self.from;
     }
 }
 

@@ -18,22 +18,23 @@ pub(super) struct Classify {
     node: Node,
     /// `None` if the next round must start again with all devices.
     profiler: Option<Profiler>,
+    /// The position in the journal of changed devices.
+    cursor: Option<u64>,
 }
 
 impl Classify {
     pub(super) const fn new(node: Node) -> Self {
-        Self { node, profiler: None }
+        Self { node, profiler: None, cursor: None }
     }
 }
 
 impl LeaderTask for Classify {
     async fn step(&mut self) -> Duration {
         let Node { replica, consensus } = &self.node;
-        let mut profiler = self.profiler.take().unwrap_or_else(|| {
-            replica.watch_devices(true);
-            Profiler::new(Arc::clone(replica.library()))
-        });
-        let Some(changed) = replica.changed_devices() else { return PERIOD };
+        let changed = replica.facets().changes(&mut self.cursor);
+        let following = self.profiler.take().zip(changed);
+        let (mut profiler, changed) =
+            following.unwrap_or_else(|| (Profiler::new(Arc::clone(replica.library())), Vec::new()));
         let replica = Arc::clone(replica);
         let round = spawn_blocking(move || {
             profiler.notice(changed);
@@ -55,11 +56,5 @@ impl LeaderTask for Classify {
             }
         }
         if self.profiler.insert(profiler).is_idle() { PERIOD } else { Duration::ZERO }
-    }
-}
-
-impl Drop for Classify {
-    fn drop(&mut self) {
-        self.node.replica.watch_devices(false);
     }
 }

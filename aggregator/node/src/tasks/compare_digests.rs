@@ -22,7 +22,7 @@ pub(crate) async fn monitor(
     replica: Arc<Replica>,
     consensus: Arc<Consensus>,
     metrics: Arc<Metrics>,
-    mut stopping: watch::Receiver<bool>,
+    stopping: watch::Receiver<bool>,
 ) {
     let comparing = async {
         let mut peers = BTreeMap::<NodeId, Comparison>::new();
@@ -46,10 +46,7 @@ pub(crate) async fn monitor(
             metrics.compared_digests(results().count(), results().filter(|same| !same).count());
         }
     };
-    tokio::select! {
-        _ = stopping.wait_for(|stop| *stop) => {}
-        () = comparing => {}
-    }
+    super::until_stopped(stopping, comparing).await;
 }
 
 /// The running comparison with one member.

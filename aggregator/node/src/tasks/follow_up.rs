@@ -2,20 +2,21 @@
 
 use std::time::{Duration, Instant};
 
-use wardmesh_api::FollowUp;
+use wardmesh_api::NodeApi;
 
 use super::LeaderTask;
+use super::periodic::Pace;
 
-const INTERVAL: Duration = Duration::from_secs(3);
+const PACE: Pace =
+    Pace { idle_factor: 10, min: Duration::from_secs(3), max: Duration::from_mins(2) };
 
-/// The task pauses this many times as long as it worked.
-const PAUSE: u32 = 10;
-const PAUSE_MAX: Duration = Duration::from_mins(2);
+/// It waits for each of its commands, so it is no [`Round`](super::periodic::Round).
+pub(super) struct FollowUp(pub(super) NodeApi);
 
 impl LeaderTask for FollowUp {
     async fn step(&mut self) -> Duration {
         let started = Instant::now();
-        Self::step(self).await;
-        (started.elapsed() * PAUSE).clamp(INTERVAL, PAUSE_MAX)
+        self.0.follow_up().await;
+        PACE.after(started.elapsed())
     }
 }

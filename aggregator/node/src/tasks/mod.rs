@@ -3,7 +3,7 @@
 //! ```text
 //! leader:      state, archive, rollups ─► step ─► commands ─► consensus
 //!                                           └───► sinks, ClickHouse
-//! every node:  archive, backfill, compare_digests, compile_packs, renew_certificates
+//! every node:  archive, backfill, compare_digests, renew_certificates
 //! ```
 //!
 //! A leader task implements [`LeaderTask`] and is listed in `Leader::start`.
@@ -15,11 +15,11 @@ pub(crate) mod check_policies;
 pub(crate) mod check_traffic;
 mod classify;
 pub(crate) mod compare_digests;
-pub(crate) mod compile_packs;
 mod follow_up;
 mod leader;
 mod match_cmms;
 mod notify;
+mod periodic;
 mod record_risk;
 pub mod renew_certificates;
 pub(crate) mod ship_history;
@@ -30,12 +30,16 @@ mod watch_indicators;
 use std::sync::Arc;
 
 use tokio::sync::watch;
-use wardmesh_api::backend::Backend;
+use wardmesh_api::NodeApi;
 use wardmesh_connectors::sinks::Environment;
 use wardmesh_raft::consensus::Consensus;
 
 pub use leader::{LeaderTask, LeaderTasks, while_leading};
 
+use self::check_behaviours::CheckBehaviours;
+use self::check_policies::CheckPolicies;
+use self::check_traffic::CheckTraffic;
+use self::periodic::Periodic;
 use crate::replica::Replica;
 
 /// The state that a leader task reads, and the consensus to which it proposes.
@@ -48,7 +52,7 @@ pub(crate) struct Node {
 /// The inputs of the leader tasks.
 pub(crate) struct Leader {
     pub(crate) node: Node,
-    pub(crate) backend: Arc<dyn Backend>,
+    pub(crate) api: NodeApi,
     pub(crate) environment: Environment,
     /// Present if ClickHouse is configured.
     pub(crate) shipper: Option<ship_history::Shipper>,
@@ -61,25 +65,42 @@ impl Leader {
     }
 
     fn start(&self, tasks: &mut LeaderTasks) {
-        let node = || self.node.clone();
+        let (node, api, consensus) =
+            (|| self.node.clone(), || self.api.clone(), &self.node.consensus);
+        let replica = || Arc::clone(&self.node.replica);
         tasks.spawn(classify::Classify::new(node()));
-        tasks.spawn(match_cmms::MatchCmms(node()));
+        tasks.spawn(Periodic::new(consensus, match_cmms::MatchCmms(replica())));
         let exposures = wardmesh_connectors::sinks::exposures::Current::default();
         tasks.spawn(notify::Deliver::new(node(), self.environment.clone(), exposures.clone()));
-        tasks.spawn(notify::AnnounceExposures::new(node(), exposures));
+        tasks.spawn(notify::AnnounceExposures::new(node(), api(), exposures));
         tasks.spawn(watch_indicators::WatchIndicators::new(node()));
-        tasks.spawn(watch_groups::WatchGroups(node()));
-        tasks.spawn(record_risk::RecordRisk(Arc::clone(&self.backend)));
-        tasks.spawn(wardmesh_api::FollowUp::new(Arc::clone(&self.backend)));
-        tasks.spawn(sync_connectors::SyncConnectors::new(Arc::clone(&self.backend)));
+        tasks.spawn(Periodic::new(consensus, watch_groups::WatchGroups(replica())));
+        tasks.spawn(record_risk::RecordRisk(api()));
+        tasks.spawn(follow_up::FollowUp(api()));
+        tasks.spawn(sync_connectors::SyncConnectors::new(replica(), api()));
         if let Some(rollups) = self.node.replica.store().rollups() {
-            tasks.spawn(check_behaviours::CheckBehaviours::new(node(), Arc::clone(rollups)));
-            tasks.spawn(check_policies::CheckPolicies::new(node(), Arc::clone(rollups)));
-            tasks.spawn(check_traffic::CheckTraffic::new(node(), Arc::clone(rollups)));
+            tasks.spawn(Periodic::new(
+                consensus,
+                CheckBehaviours::new(replica(), Arc::clone(rollups)),
+            ));
+            tasks.spawn(Periodic::new(
+                consensus,
+                CheckPolicies::new(replica(), Arc::clone(rollups), api()),
+            ));
+            tasks
+                .spawn(Periodic::new(consensus, CheckTraffic::new(replica(), Arc::clone(rollups))));
         }
         if let Some(shipper) = &self.shipper {
             tasks.spawn(ship_history::Ship::new(shipper.clone()));
             tasks.spawn(ship_history::Maintain::new(shipper.clone()));
         }
+    }
+}
+
+/// Runs `work` until `stop` turns true.
+pub(crate) async fn until_stopped(mut stop: watch::Receiver<bool>, work: impl Future<Output = ()>) {
+    tokio::select! {
+        _ = stop.wait_for(|stop| *stop) => {}
+        () = work => {}
     }
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
-use wardmesh_analysis::exposures::Catalogues;
+use wardmesh_api::NodeApi;
 use wardmesh_common::id::TenantId;
 use wardmesh_connectors::sinks::transport::Sender;
 use wardmesh_connectors::sinks::worker::Worker;
@@ -20,6 +20,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sinks::{Checkpoint, Progress, Sink};
 use wardmesh_raft::consensus::Consistency;
 
+use super::periodic::Pace;
 use super::{LeaderTask, Node};
 
 /// The time between checkpoints.
@@ -31,8 +32,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The least pause between two exposure assessments.
 const ASSESSMENT_PAUSE: Duration = Duration::from_secs(3);
 
-/// Assessments take at most one part in this many of a core.
-const ASSESSMENT_SHARE: u32 = 100;
+/// Assessments take a hundredth of a core, unless advisories have changed.
+const ASSESSMENTS: Pace = Pace { idle_factor: 100, min: Duration::ZERO, max: Duration::MAX };
 
 /// Access to the change feed, for both tasks.
 struct Feed {
@@ -49,7 +50,7 @@ pub(super) struct Deliver {
 
 pub(super) struct AnnounceExposures {
     feed: Feed,
-    catalogues: Arc<Catalogues>,
+    api: NodeApi,
     current: exposures::Current,
     /// When the next assessment is due, and the hash of the advisories in the last one.
     next: Option<(Instant, u64)>,
@@ -148,14 +149,8 @@ impl Deliver {
 }
 
 impl AnnounceExposures {
-    pub(super) fn new(node: Node, current: exposures::Current) -> Self {
-        Self {
-            feed: Feed { node, is_ready: false },
-            catalogues: Arc::default(),
-            current,
-            next: None,
-            published: 0,
-        }
+    pub(super) fn new(node: Node, api: NodeApi, current: exposures::Current) -> Self {
+        Self { feed: Feed { node, is_ready: false }, api, current, next: None, published: 0 }
     }
 }
 
@@ -165,7 +160,7 @@ impl LeaderTask for AnnounceExposures {
             return PERIOD;
         }
         let replica = &self.feed.node.replica;
-        let published = replica.state().published_print();
+        let published = replica.state().matching_print();
         // New advisories are assessed early, but not after every file of an import.
         let is_importing = std::mem::replace(&mut self.published, published) != published;
         let can_wait =
@@ -175,14 +170,14 @@ impl LeaderTask for AnnounceExposures {
         }
         let mut took = Duration::ZERO;
         for tenant in self.feed.tenants() {
-            let (replica, catalogues, whose) =
-                (Arc::clone(replica), Arc::clone(&self.catalogues), tenant.clone());
-            let current = self.current.clone();
+            // A failed build has been logged, and the next round tries again.
+            let Ok(catalogue) = self.api.catalogue(tenant.clone()).await else { continue };
+            let (replica, whose, current) =
+                (Arc::clone(replica), tenant.clone(), self.current.clone());
             let assessment = spawn_blocking(move || {
-                let catalogue = catalogues.current(|| replica.state(), replica.library(), &whose);
                 let began = Instant::now();
                 (
-                    exposures::differences(|| replica.state(), &catalogue, &whose, &current),
+                    exposures::differences(replica.pins(), &catalogue, &whose, &current),
                     began.elapsed(),
                 )
             });
@@ -193,7 +188,7 @@ impl LeaderTask for AnnounceExposures {
                 self.feed.commit(tenant.clone(), Intent::AnnounceExposures(delta)).await;
             }
         }
-        self.next = Some((Instant::now() + took * ASSESSMENT_SHARE, published));
+        self.next = Some((Instant::now() + ASSESSMENTS.after(took), published));
         ASSESSMENT_PAUSE
     }
 }

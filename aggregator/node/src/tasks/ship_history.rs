@@ -138,11 +138,8 @@ impl LeaderTask for Maintain {
 
 impl Shipper {
     /// Measures the lag until `stop` turns true.
-    pub(crate) async fn measure(self, mut stop: watch::Receiver<bool>) {
-        tokio::select! {
-            _ = stop.wait_for(|stop| *stop) => {}
-            () = self.keep_measuring() => {}
-        }
+    pub(crate) async fn measure(self, stop: watch::Receiver<bool>) {
+        super::until_stopped(stop, self.keep_measuring()).await;
     }
 
     /// A new leader must first apply its predecessor's spans.

@@ -5,40 +5,38 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::task::{AbortHandle, JoinSet};
-use wardmesh_api::backend::Backend;
+use wardmesh_api::NodeApi;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::connectors::Connector;
 
 use super::LeaderTask;
+use crate::replica::Replica;
 
 pub(super) struct SyncConnectors {
-    backend: Arc<dyn Backend>,
+    replica: Arc<Replica>,
+    api: NodeApi,
     tasks: JoinSet<()>,
     running: HashMap<(TenantId, String), AbortHandle>,
 }
 
 impl SyncConnectors {
-    pub(super) fn new(backend: Arc<dyn Backend>) -> Self {
-        Self { backend, tasks: JoinSet::new(), running: HashMap::new() }
+    pub(super) fn new(replica: Arc<Replica>, api: NodeApi) -> Self {
+        Self { replica, api, tasks: JoinSet::new(), running: HashMap::new() }
     }
 }
 
 impl LeaderTask for SyncConnectors {
     async fn step(&mut self) -> Duration {
         while self.tasks.try_join_next().is_some() {}
-        let (state, mut earlier) = (self.backend.state(), std::mem::take(&mut self.running));
+        let (state, mut earlier) = (self.replica.state(), std::mem::take(&mut self.running));
         for connector in Connector::all(&state) {
             let key = (connector.tenant.clone(), connector.settings.name.clone());
             // One that has just ended waits a step, until its outcome is in the state.
             let task = match earlier.remove(&key) {
                 Some(task) => Some(task).filter(|task| !task.is_finished()),
-                None => (connector.due_at() <= state.at()).then(|| {
-                    self.tasks.spawn(wardmesh_api::sync_connector(
-                        Arc::clone(&self.backend),
-                        connector.clone(),
-                    ))
-                }),
+                None => (connector.due_at() <= state.at())
+                    .then(|| self.tasks.spawn(self.api.clone().sync_connector(connector.clone()))),
             };
             self.running.extend(task.map(|task| (key, task)));
         }

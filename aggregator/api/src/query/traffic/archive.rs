@@ -1,14 +1,17 @@
 //! Flows read from archived events: for parts of an hour, and while a node has no complete rollups.
 
 use std::collections::BTreeSet;
+use std::ops::Deref;
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::State;
 use wardmesh_store::rollups::{Counts, Grain, HOUR, Query, Row, Selection, floor};
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventQuery, EventRef};
 
-use super::Held;
+use super::{Mask, scoped};
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::backend::Reading;
 use crate::http::problem::Problem;
 
 /// Pages of events read to divide one hour.
@@ -41,20 +44,21 @@ impl<'a> ArchivedFlows<'a> {
             after,
             ..EventQuery::all(principal.tenant.clone(), EVENTS_PER_PAGE_MAX)
         };
-        let selection =
-            Selection::of(&api.scoped(principal, query.clone()), || Held(api.backend.state()));
+        let query = scoped(&api.view_of(principal), principal, query.clone());
+        let selection = Selection::of(&query, || Held(api.backend.state()));
         Self { api, principal, selection, events }
     }
 
     /// Visits the next page. Returns its end if more follow, and the start of this node's history.
     pub(crate) async fn read(
         &mut self,
-        visit: impl FnMut(&Row),
+        mut visit: impl FnMut(&Row),
     ) -> Result<(Option<EventRef>, u64), Problem> {
         let _permit = self.api.scanner()?;
         let page = self.api.events(self.principal, self.events.clone()).await?;
         self.events.after = page.next;
-        let mut visit = self.api.masked(self.principal, visit);
+        let (mut mask, is_visible) =
+            (Mask::default(), |id| self.api.view_of(self.principal).device(id).is_some());
         for mut row in page
             .events
             .into_iter()
@@ -62,7 +66,7 @@ impl<'a> ArchivedFlows<'a> {
         {
             let is_wanted = self.selection.resolve(&self.api.backend.state(), &mut row);
             if is_wanted {
-                visit(&row);
+                visit(&mask.apply(self.principal, &row, is_visible));
             }
         }
         Ok((page.next, page.history_from))
@@ -133,5 +137,16 @@ impl Api {
             }
         }
         Ok(parts)
+    }
+}
+
+/// A read lock that dereferences to the state in one step.
+struct Held<'a>(Reading<'a>);
+
+impl Deref for Held<'_> {
+    type Target = State;
+
+    fn deref(&self) -> &State {
+        &self.0
     }
 }

@@ -87,9 +87,9 @@ impl View<'_> {
         all.filter_map(|one| one.warning()).collect()
     }
 
-    /// A hash of the published data.
-    pub(crate) fn published_print(&self) -> u64 {
-        self.state.published_print()
+    /// Whether an import has ever left a CVE's record out.
+    pub(crate) fn was_filtered_out(&self, cve: &str) -> bool {
+        self.state.imports(self.tenant()).was_filtered_out(&cve.trim().to_uppercase())
     }
 
     /// A snapshot of the published data. Read it after dropping the view.

@@ -14,11 +14,10 @@ use wardmesh_domain::state::findings::{Finding, Severity, Status};
 use wardmesh_domain::state::handling::Handling;
 use wardmesh_domain::state::notes::Note;
 use wardmesh_domain::state::suppressions::Suppression;
-use wardmesh_domain::state::usage::Usage;
 
-use super::View;
+use super::{Pinned, View};
 
-impl View<'_> {
+impl Pinned<'_> {
     /// Findings in the order of their ids. Of a cross-site finding, a site-scoped caller gets its own part.
     pub(crate) fn findings(&self) -> impl DoubleEndedIterator<Item = Cow<'_, Finding>> {
         self.state.findings(self.tenant(), None).filter_map(|finding| self.shown_finding(finding))
@@ -68,7 +67,9 @@ impl View<'_> {
             || self.notes_of(finding).iter().any(|note| has(&note.text))
             || finding.devices.iter().filter_map(|id| self.device(*id)).any(|device| names(&device))
     }
+}
 
+impl View<'_> {
     /// `None` for a finding that the caller sees only in part.
     pub(crate) fn handling(&self, finding: &Finding) -> Option<&Handling> {
         self.state.handling(finding).filter(|_| self.owns_finding(finding.id))
@@ -140,10 +141,5 @@ impl View<'_> {
         let mut linked = self.state.linked(finding);
         linked.retain(|id| self.finding(*id).is_some());
         linked
-    }
-
-    /// The fill of the tables, which all tenants share.
-    pub(crate) fn usage(&self) -> Vec<Usage> {
-        if self.principal.runs_the_cluster() { self.state.usage() } else { Vec::new() }
     }
 }

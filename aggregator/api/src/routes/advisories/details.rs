@@ -9,6 +9,7 @@ use wardmesh_analysis::exposures::{Advised, Vector};
 use wardmesh_domain::state::advisories::AdvisedProduct;
 use wardmesh_domain::state::publications::{ProductDetails, Remediation};
 
+use crate::http::format::cvss;
 use crate::http::format::time_of;
 
 /// Publication data. Null for advisories imported before the cluster's upgrade to apply version 2.
@@ -68,10 +69,6 @@ pub(in crate::routes) struct AdvisedView {
     cves: Vec<String>,
     /// Product that contains or runs this one.
     part_of: Option<String>,
-}
-
-pub(in crate::routes) fn cvss(tenths: u8) -> f64 {
-    f64::from(tenths) / 10.0
 }
 
 /// The CVSS rating of a score in tenths.

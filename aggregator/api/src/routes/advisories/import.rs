@@ -23,7 +23,7 @@ use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::routes::feeds;
 
 /// Result of an import.

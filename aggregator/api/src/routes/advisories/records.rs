@@ -22,7 +22,7 @@ use crate::backend::Consistency;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::routes::feeds::commit;
 
 /// The unpacked content of one upload. NVD's largest year has about 300 MiB.

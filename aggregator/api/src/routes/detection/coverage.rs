@@ -17,11 +17,18 @@ use crate::access::principal::Principal;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::problem::Problem;
+use crate::query::scans::Weighed;
 
-/// How long a slow scan is reused.
+/// The default `max_age`.
 const REUSED_FOR: Duration = Duration::from_mins(10);
 
-pub(crate) type SeenBySite = BTreeMap<SiteId, Seen>;
+type SeenBySite = BTreeMap<SiteId, Seen>;
+
+impl Weighed for SeenBySite {
+    fn bytes(&self) -> usize {
+        self.len() << 10
+    }
+}
 
 /// Whether one behaviour can be detected at one site.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -92,14 +99,11 @@ pub(super) async fn list(
         }
         Some(_) => None,
     };
-    let key = format!(
-        "{} {:?}",
-        asked.principal.tenant,
-        Vec::from_iter(sites.iter().map(|(site, _)| site))
-    );
+    let key = format!("coverage {:?}", Vec::from_iter(sites.iter().map(|(site, _)| site)));
+    let requester = asked.tolerating(REUSED_FOR, parameters.read("min_index")?.unwrap_or(0));
     let seen = match fault {
         None => {
-            api.seen.get(key, REUSED_FOR, scan(api.clone(), asked.principal.clone(), sites)).await?
+            api.reuse(&requester, &key, scan(api.clone(), asked.principal.clone(), sites)).await?
         }
         Some(_) => std::sync::Arc::default(),
     };

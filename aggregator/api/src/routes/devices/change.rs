@@ -22,6 +22,7 @@ use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody, kinds};
 use crate::http::propose::{decided, reason};
+use crate::query::device_filter::{self, FilterParameters};
 
 /// Manual labels as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null` removes
 /// a label. Each label is at most 256 bytes.
@@ -209,7 +210,7 @@ struct Labelled {
 /// Changes up to 10,000 devices in one step, which `/changes` can undo. Returns 409 before apply version 3.
 #[utoipa::path(post, path = "/devices/labels", tag = "devices",
     operation_id = "label_devices",
-    params(super::filter::FilterParameters),
+    params(FilterParameters),
     request_body = BulkLabels,
     responses((status = 200, body = Labelled)))]
 pub(super) async fn many(
@@ -231,13 +232,13 @@ pub(super) async fn many(
             "needs at least one label, and takes no name, serial, asset_tag or category",
         ));
     }
-    let mut devices = match (body.ids, asked.names().is_empty()) {
+    let mut devices = match (body.ids, asked.parameters().names().is_empty()) {
         (Some(ids), true) => ids
             .iter()
             .map(|id| id.parse())
             .collect::<Result<_, _>>()
             .map_err(|cause| Problem::field("/ids", cause))?,
-        (None, false) => super::filter::select(&api, &asked).await?,
+        (None, false) => device_filter::select(&api, &asked, &asked.parameters()).await?,
         _ => return Err(Problem::field("/ids", "give either IDs or filters")),
     };
     devices.sort_unstable();

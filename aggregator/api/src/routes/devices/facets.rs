@@ -9,13 +9,12 @@ use utoipa::ToSchema;
 use wardmesh_analysis::search::{Attribute, Breakdown};
 use wardmesh_store::rollups::DAY;
 
-use super::filter::{self, FilterParameters};
 use crate::Api;
 use crate::http::choices::DeviceAttributes;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::ListRequest;
 use crate::http::problem::Problem;
-use crate::query::search::Query;
+use crate::query::device_filter::{self, FilterParameters};
 
 /// Counts of the devices that pass the filters.
 #[derive(Serialize, ToSchema)]
@@ -86,14 +85,10 @@ pub(super) async fn facets(
     let (by, names): (Vec<_>, Vec<_>) =
         Attribute::ALL.into_iter().filter(|one| wanted.contains(&one.1)).unzip();
     let now = api.view(&asked).at();
-    let mut query = Query { filter: filter::read(&parameters, &paging, now)?, ..Query::default() };
-    query.filter.external.get_or_insert(false);
-    let counting = api.search(&asked.principal, query, move |_, inventory, query| {
-        DeviceFacets::of(
-            inventory.index.breakdown(&query.filter, &by, now.minus(DAY)),
-            &names,
-            paging.limit,
-        )
+    let mut filter = device_filter::read(&parameters, paging.cursor.as_ref(), now)?;
+    filter.external.get_or_insert(false);
+    let counting = api.search(&asked, move |found| {
+        DeviceFacets::of(found.index.breakdown(&filter, &by, now.minus(DAY)), &names, paging.limit)
     });
     let body = counting.await?;
     Ok(fresh.one(api.view(&asked).applied(), body))

@@ -13,7 +13,7 @@ use crate::http::consistency::ReadParameters;
 use crate::http::format::moment;
 use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::problem::Problem;
-use crate::query::view::View;
+use crate::query::view::Pinned;
 
 /// An entry in a device's history.
 #[derive(Debug, Serialize, ToSchema)]
@@ -53,21 +53,23 @@ pub(super) async fn history(
 ) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
     let id = api.resolve_device(&asked, &id).await?;
-    let state = api.view(&asked);
-    let device = find(&state, id)?;
-    let mut changes = observed(&device);
-    changes.extend(decided(&state, &device));
-    changes.extend(found(&state, &device));
-    changes.sort_by_key(|change| std::cmp::Reverse(change.at));
-    // Changes have no id: the key is the time, newest first, and the position among equal times.
-    let rows =
-        changes.chunk_by(|one, other| one.at == other.at).flat_map(|same| (0_u128..).zip(same));
-    let taken = paging.take(
-        rows,
-        |(position, change)| (u128::from(!change.at.as_nanos()) << 64 | position).to_be_bytes(),
-        |(_, change)| *change,
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        let device = find(state, id)?;
+        let mut changes = observed(&device);
+        changes.extend(decided(state, &device));
+        changes.extend(found(state, &device));
+        changes.sort_by_key(|change| std::cmp::Reverse(change.at));
+        // Changes have no id: the key is the time, newest first, and the position among equal times.
+        let rows =
+            changes.chunk_by(|one, other| one.at == other.at).flat_map(|same| (0_u128..).zip(same));
+        let taken = paging.take(
+            rows,
+            |(position, change)| (u128::from(!change.at.as_nanos()) << 64 | position).to_be_bytes(),
+            |(_, change)| *change,
+        )?;
+        Ok(fresh.list(asked, taken.items, paging.page(taken.last, None, None), fresh.meta(state)))
+    })
+    .await
 }
 
 fn observed(device: &Device) -> Vec<ChangeView> {
@@ -84,7 +86,7 @@ fn observed(device: &Device) -> Vec<ChangeView> {
 }
 
 /// What people did to it or to one of its parts.
-fn decided(state: &View<'_>, device: &Device) -> Vec<ChangeView> {
+fn decided(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
     let ids = std::iter::once(device.id).chain(state.parts_of(device));
     let ids: Vec<_> = ids.map(|id| id.to_string()).collect();
     let deeds = state.deeds(None).filter(|deed| ids.contains(&deed.about));
@@ -100,7 +102,7 @@ fn decided(state: &View<'_>, device: &Device) -> Vec<ChangeView> {
     changes.collect()
 }
 
-fn found(state: &View<'_>, device: &Device) -> Vec<ChangeView> {
+fn found(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
     let findings = state.findings();
     let findings =
         findings.filter_map(|finding| Some((state.involvement(&finding, device.id)?, finding)));

@@ -10,17 +10,16 @@ use wardmesh_analysis::risk::Risk;
 use wardmesh_analysis::search::{Attribute, Order, Position};
 use wardmesh_domain::state::devices::Device;
 
-use super::LOOKS_MAX;
-use super::filter::{self, FilterParameters};
 use super::row::{DeviceRow, ROW_LENGTH_MAX};
 use super::view::DeviceDetail;
 use crate::Api;
 use crate::http::choices::{DeviceAttributes, Expansions};
 use crate::http::consistency::ReadParameters;
-use crate::http::page::{List, ListRequest, PageParameters, Rows, take};
+use crate::http::page::{List, ListRequest, PageParameters, Rows};
 use crate::http::problem::Problem;
-use crate::query::search::Query;
-use crate::query::view::{Row, View};
+use crate::query::device_filter::{self, FilterParameters};
+use crate::query::search::{Found, PageQuery};
+use crate::query::view::View;
 
 /// Attributes of one count. Those with several values multiply.
 const GROUPS_MAX: usize = 4;
@@ -51,7 +50,10 @@ pub(super) async fn list(
     let is_detailed = !parameters.all_of("expand", &Expansions::words())?.is_empty();
     let order: Order = parameters.read("sort")?.unwrap_or_default();
     let now = api.view(&asked).at();
-    let (filter, at) = (filter::read(&parameters, &paging, now)?, parameters.time("at", now)?);
+    let (filter, at) = (
+        device_filter::read(&parameters, paging.cursor.as_ref(), now)?,
+        parameters.time("at", now)?,
+    );
     let (since, mut rows) = (filter.seen_since, Rows::with_room(limit * 2 * ROW_LENGTH_MAX));
     let write =
         move |rows: &mut Rows, view: &View<'_>, device: &Device, risk: &Risk<'_>| match is_detailed
@@ -64,40 +66,15 @@ pub(super) async fn list(
                 risk.into(),
             )),
         };
-    // Pages in discovery order that the facets can serve need no index.
-    // They describe whole devices, so they narrow nothing for a site-scoped caller.
-    let is_served = asked.principal.sites.is_none() || filter.conditions.is_empty() || at.is_some();
-    let facets = filter.facets().filter(|_| is_served && order == Order::default());
-    let (rows, last, meta) = if let Some(groups) = facets {
-        let assessor = api.assessor(&asked.principal).await?;
-        let (view, mut scorer) = (api.view(&asked), assessor.scorer());
-        // The facets know only the present.
-        let devices = view
-            .devices(after.map(|after| after.1), at.map_or_else(|| groups.clone(), |_| Vec::new()));
-        let devices = devices.map(|row| at.into_iter().fold(row, Row::then));
-        let matches =
-            |row: &Row<'_>| row.device.as_ref().is_some_and(|one| filter.accepts(&groups, one));
-        let show = |row: &Row<'_>| {
-            if let Some(device) = &row.device {
-                scorer.assess(device, None, |risk| write(&mut rows, &view, device, risk));
-            }
-        };
-        let key = |row: &Row<'_>| row.id.0.0.to_be_bytes().to_vec();
-        let last = take(devices, (limit, LOOKS_MAX), key, matches, show).last;
-        (rows, last, fresh.meta(&view))
-    } else {
-        let meta = fresh.meta(&api.view(&asked));
-        let found = api.search(
-            &asked.principal,
-            Query { filter, order, at },
-            move |api, inventory, query| {
-                let (ids, last) = inventory.index.select(&query.filter).page(order, after, limit);
-                inventory
-                    .show(api, &ids, |view, device, risk| write(&mut rows, view, device, risk));
-                (rows, last.map(Position::to_bytes), meta)
-            },
-        );
-        found.await?
+    let read = move |found: &Found<'_>, page: &PageQuery| {
+        let (ids, last) = page.run(&found.index);
+        found.show(&ids, |view, device, risk| write(&mut rows, view, device, risk));
+        (rows, last.map(Position::to_bytes))
+    };
+    let (page, meta) = (PageQuery { filter, order, after, limit }, fresh.meta(&api.view(&asked)));
+    let (rows, last) = match at {
+        Some(at) => api.search_past(&asked, (at, page), read).await?,
+        None => api.search(&asked, move |found| read(found, &page)).await?,
     };
     fresh.list_of(&asked, rows, &paging.page(last, since, None), &meta)
 }
@@ -134,26 +111,23 @@ pub(super) async fn counts(
     if by.len() > GROUPS_MAX {
         return Err(Problem::parameter("by", format!("takes at most {GROUPS_MAX} attributes")));
     }
-    let mut filter = filter::read(&parameters, &paging, api.view(&asked).at())?;
+    let mut filter =
+        device_filter::read(&parameters, paging.cursor.as_ref(), api.view(&asked).at())?;
     filter.external.get_or_insert(false);
-    let counted = api.search(
-        &asked.principal,
-        Query { filter, ..Query::default() },
-        move |_, inventory, query| {
-            let groups = (0_u64..).zip(inventory.index.select(&query.filter).counts(&by));
-            let taken = paging.take(
-                groups,
-                |(rank, _)| rank.to_be_bytes(),
-                |(_, (values, tally))| {
-                    let values =
-                        values.iter().map(|value| (!value.is_empty()).then(|| (*value).to_owned()));
-                    let values = names.iter().map(|name| (*name).to_owned()).zip(values).collect();
-                    DeviceCount { values, count: tally.count, max_risk: tally.max_score }
-                },
-            );
-            taken.map(|taken| (taken.items, paging.page(taken.last, query.filter.seen_since, None)))
-        },
-    );
+    let counted = api.search(&asked, move |found| {
+        let groups = (0_u64..).zip(found.index.select(&filter).counts(&by));
+        let taken = paging.take(
+            groups,
+            |(rank, _)| rank.to_be_bytes(),
+            |(_, (values, tally))| {
+                let values =
+                    values.iter().map(|value| (!value.is_empty()).then(|| (*value).to_owned()));
+                let values = names.iter().map(|name| (*name).to_owned()).zip(values).collect();
+                DeviceCount { values, count: tally.count, max_risk: tally.max_score }
+            },
+        );
+        taken.map(|taken| (taken.items, paging.page(taken.last, filter.seen_since, None)))
+    });
     let (rows, page) = counted.await??;
     Ok(fresh.list(&asked, rows, page, fresh.meta(&api.view(&asked))))
 }

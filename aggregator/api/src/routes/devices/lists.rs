@@ -1,4 +1,4 @@
-//! `/devices/lists`: the stored equipment lists, and committing changes to them.
+//! `/devices/lists`: the stored equipment lists.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -6,24 +6,18 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use utoipa::ToSchema;
 use wardmesh_analysis::cmms::import::Plan;
-use wardmesh_common::id::TenantId;
-use wardmesh_domain::state::cmms::{List as Stored, ListChange, Lists};
-use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::cmms::{List as Stored, ListChange};
+use wardmesh_domain::state::intents::Intent;
 
 use crate::Api;
-use crate::access::principal::Principal;
 use crate::backend::Consistency;
-use crate::http::consistency::{RETRY, ReadParameters, WAIT_DEFAULT, applied_at};
+use crate::http::consistency::{ReadParameters, applied_at};
 use crate::http::format::time;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::parameters::Asked;
-use crate::http::problem::{Problem, kinds};
-use crate::http::propose::decided;
-use crate::query::exposures::aside;
-
-/// Retries for all parts of one import, enough to outlast a change of leader.
-const TRIES: u32 = 30;
+use crate::http::problem::Problem;
+use crate::query::aside;
+use crate::query::equipment_import::{commit, template};
 
 /// An imported equipment list.
 #[derive(Debug, Serialize, ToSchema)]
@@ -84,43 +78,4 @@ pub(super) async fn remove(
     })
     .await?;
     Ok(applied_at(commit(&api, &asked, intents).await?, StatusCode::NO_CONTENT.into_response()))
-}
-
-/// An empty change to the list as it is in `lists`.
-pub(super) fn template(lists: &Lists, tenant: &TenantId, name: &str) -> ListChange {
-    let (site, base) =
-        lists.list(tenant, name).map(|list| (list.site.clone(), list.revision)).unwrap_or_default();
-    let import = getrandom::u64().unwrap_or(base);
-    ListChange { list: name.to_owned(), site, import, base, ..ListChange::default() }
-}
-
-/// Commits every part, even if the caller disconnects. Returns a log index that includes them.
-pub(super) async fn commit(api: &Api, asked: &Asked, intents: Vec<Intent>) -> Result<u64, Problem> {
-    let task = tokio::spawn(propose_all(api.clone(), asked.principal.clone(), intents));
-    let index = task.await.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))??;
-    api.applied_here(index, WAIT_DEFAULT).await?;
-    Ok(index)
-}
-
-async fn propose_all(api: Api, principal: Principal, intents: Vec<Intent>) -> Result<u64, Problem> {
-    let (mut index, mut tries) = (api.view_of(&principal).applied(), 0);
-    for (done, intent) in intents.into_iter().enumerate() {
-        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
-        let action = Action::Decide(Decision { tenant, by, reason: String::new(), intent });
-        let receipt;
-        (receipt, index) = loop {
-            match api.agree(&principal, action.clone()).await {
-                Err(problem) if problem.kind().status >= 500 && tries < TRIES => tries += 1,
-                Err(problem) if done > 0 => {
-                    return Err(
-                        problem.hint("Part of the list was changed. Repeat the request to finish.")
-                    );
-                }
-                agreed => break agreed?,
-            }
-            tokio::time::sleep(RETRY).await;
-        };
-        decided(receipt, "list", "")?;
-    }
-    Ok(index)
 }

@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::response::Response;
 use serde::Serialize;
 use utoipa::ToSchema;
+use wardmesh_analysis::search::Filter;
 use wardmesh_analysis::search::{Attribute, UNKNOWN};
 
 use crate::Api;
@@ -13,7 +14,6 @@ use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
-use crate::query::search::Query;
 use crate::query::summary::DeviceSummarySchema;
 
 /// Find the one device that a name or address identifies
@@ -58,8 +58,8 @@ pub(in crate::routes) async fn known_classes(
     asked: &Asked,
 ) -> Result<BTreeSet<String>, Problem> {
     let packs = api.packs(asked).await?;
-    let classes = api.search(&asked.principal, Query::default(), move |_, inventory, all| {
-        let counts = inventory.index.select(&all.filter).counts(&[Attribute::Class]);
+    let classes = api.look_up(asked, move |index| {
+        let counts = index.select(&Filter::default()).counts(&[Attribute::Class]);
         let used =
             counts.into_iter().flat_map(|(class, _)| class).filter(|class| !class.is_empty());
         packs.knowledge.class_names().chain(used).chain([UNKNOWN]).map(str::to_owned).collect()

@@ -17,7 +17,7 @@ use crate::http::choices::Discrepancies;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{List, ListRequest, PageParameters, take};
 use crate::http::problem::Problem;
-use crate::query::view::View;
+use crate::query::view::Pinned;
 
 /// A discrepancy between observed devices and the CMMS inventory.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -133,24 +133,26 @@ pub(super) async fn reconciliation(
     request: ListRequest,
 ) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
-    let filter = Filter {
-        kinds: parameters.all_of("kind", &Discrepancies::words())?,
-        sites: parameters.all_read("site")?,
-        list: parameters.one("list")?.map(str::to_lowercase),
-        text: parameters.one("q")?.map(str::to_lowercase),
-    };
-    let after = paging.after(Position::read)?;
-    let state = api.view(&asked);
-    let taken = take(
-        rows(&state, &filter, after.as_ref()),
-        (paging.limit, LOOKS_MAX),
-        |(position, _)| position.bytes(),
-        |(_, view)| view.as_ref().is_some_and(|view| filter.takes(view)),
-        |(_, view)| view.clone(),
-    );
-    let page: Vec<_> = taken.items.into_iter().flatten().collect();
-    Ok(fresh.list(&asked, page, paging.page(taken.last, None, None), fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        let parameters = asked.parameters();
+        let filter = Filter {
+            kinds: parameters.all_of("kind", &Discrepancies::words())?,
+            sites: parameters.all_read("site")?,
+            list: parameters.one("list")?.map(str::to_lowercase),
+            text: parameters.one("q")?.map(str::to_lowercase),
+        };
+        let after = paging.after(Position::read)?;
+        let taken = take(
+            rows(state, &filter, after.as_ref()),
+            (paging.limit, LOOKS_MAX),
+            |(position, _)| position.bytes(),
+            |(_, view)| view.as_ref().is_some_and(|view| filter.takes(view)),
+            |(_, view)| view.clone(),
+        );
+        let page: Vec<_> = taken.items.into_iter().flatten().collect();
+        Ok(fresh.list(asked, page, paging.page(taken.last, None, None), fresh.meta(state)))
+    })
+    .await
 }
 
 struct Filter<'a> {
@@ -219,7 +221,7 @@ impl Position {
 
 /// Every entry and device after a position, with its discrepancy if it has one.
 fn rows<'a>(
-    state: &'a View<'_>,
+    state: &'a Pinned<'_>,
     filter: &'a Filter<'_>,
     after: Option<&'a Position>,
 ) -> impl Iterator<Item = (Position, Option<ReconciledView>)> + 'a {
@@ -237,8 +239,8 @@ fn rows<'a>(
         )
     });
     let is_listed = state.listed_devices();
-    let devices = (filter.wants("unlisted") && filter.list.is_none())
-        .then(|| state.devices(device, Vec::new()));
+    let devices =
+        (filter.wants("unlisted") && filter.list.is_none()).then(|| state.devices(device));
     entries.chain(devices.into_iter().flatten().map(move |row| {
         let device = row.device.filter(|device| {
             !device.is_external() && !is_listed(device) && filter.covers(None, Some(device))
@@ -248,7 +250,7 @@ fn rows<'a>(
 }
 
 /// An entry that was never seen, or seen as something else.
-fn compared(state: &View<'_>, filter: &Filter<'_>, item: &Item<'_>) -> Option<ReconciledView> {
+fn compared(state: &Pinned<'_>, filter: &Filter<'_>, item: &Item<'_>) -> Option<ReconciledView> {
     let device = item.listed.device.and_then(|id| state.device(id));
     if !filter.covers(item.site, device.as_deref()) {
         return None;

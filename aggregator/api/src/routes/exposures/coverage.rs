@@ -1,6 +1,6 @@
 //! Works out the coverage of an answer about exposures.
 
-use wardmesh_analysis::exposures::{Assessed, Catalogue, Coverage, Question, Selection, Survey};
+use wardmesh_analysis::exposures::{Assessed, Coverage, Question, Selection, Survey};
 
 use crate::Api;
 use crate::access::principal::Principal;
@@ -22,11 +22,9 @@ pub(in crate::routes) fn coverage(
     let questions: Vec<_> =
         selection.advisories.iter().map(|id| Question::new(&survey.catalogue, id)).collect();
     let mut view = CoverageView::new(&survey.coverage(selection, &questions, current), warnings);
-    let notes = selection
-        .advisories
-        .iter()
-        .zip(&questions)
-        .flat_map(|(id, question)| notes(&survey.catalogue, id, question));
+    let notes = selection.advisories.iter().zip(&questions).flat_map(|(id, question)| {
+        notes(id, question, api.view_of(principal).was_filtered_out(id))
+    });
     view.notes = notes.collect();
     view
 }
@@ -45,7 +43,7 @@ pub(super) fn of_equipment(
     view
 }
 
-fn notes(catalogue: &Catalogue, id: &str, question: &Question<'_>) -> Vec<String> {
+fn notes(id: &str, question: &Question<'_>, was_filtered_out: bool) -> Vec<String> {
     let (id, products) = (&format!("{:.80}", id.trim()), question.products());
     let named: Vec<_> =
         products.iter().take(PRODUCTS_MAX).map(|name| format!("{name:.80}")).collect();
@@ -60,7 +58,7 @@ fn notes(catalogue: &Catalogue, id: &str, question: &Question<'_>) -> Vec<String
         () if question.is_withdrawn() => {
             Some(format!("{id} was rejected or withdrawn by its publisher"))
         }
-        () if catalogue.imports.was_filtered_out(&id.to_uppercase()) => Some(format!(
+        () if was_filtered_out => Some(format!(
             "the record of {id} was filtered out, because it named no product of the inventory or the catalogue and was not in KEV; import it alone to check it"
         )),
         () if !question.is_stored() => Some(format!(

@@ -9,14 +9,15 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use wardmesh_analysis::exposures::{Counts, Lead, Selection, Standing, Survey, Tally};
 
-use super::super::advisories::{cvss, severity};
+use super::super::advisories::severity;
 use super::view::GroupView;
 use crate::Api;
 use crate::http::choices::Groupings;
 use crate::http::consistency::ReadParameters;
+use crate::http::format::cvss;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 /// Devices at one site, by how they stand to an advisory; those without any are left out.
 pub(in crate::routes) type SiteCounts = BTreeMap<String, BTreeMap<&'static str, u32>>;

@@ -12,7 +12,7 @@ use crate::Api;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 /// A firmware, operating system, server, toolkit or component.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -84,7 +84,7 @@ pub(super) async fn list(
     request: ListRequest,
 ) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     let entry = Unseen::parse_reference(&name);
     let device = match entry {
         Some(_) => None,

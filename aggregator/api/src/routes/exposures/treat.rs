@@ -52,7 +52,7 @@ pub(super) async fn treat(
 ) -> Result<Response, Problem> {
     let no_such = || Problem::no_such("exposure", id.chars().take(120).collect::<String>());
     let (device, advisory) = id.split_once('~').ok_or_else(no_such)?;
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     let entry = Unseen::parse_reference(device);
     let device = entry
         .map_or_else(|| device.parse(), Ok)

@@ -8,9 +8,10 @@ use wardmesh_analysis::exposures::{Assessed, Match, Priority, Rated, Selection, 
 use wardmesh_domain::state::device_dispositions::Treatment;
 use wardmesh_domain::state::dispositions::Target;
 
-use super::super::advisories::{AdvisedView, cvss};
+use super::super::advisories::AdvisedView;
 use super::EquipmentView;
 use super::software::ClaimView;
+use crate::http::format::cvss;
 use crate::http::format::{time, time_of};
 
 /// A match between a device and an advisory.

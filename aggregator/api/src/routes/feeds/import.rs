@@ -19,7 +19,7 @@ use crate::http::consistency::applied_at;
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 #[derive(Debug, Default, Serialize)]
 struct Imported {

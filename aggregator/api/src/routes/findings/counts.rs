@@ -11,7 +11,6 @@ use crate::Api;
 use crate::backend::Consistency;
 use crate::http::choices::{FindingStatuses, Rules, Severities, Verdicts};
 use crate::http::consistency::ReadParameters;
-use crate::http::page::Paging;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 
@@ -46,27 +45,30 @@ struct FindingCounts {
         ReadParameters),
     responses((status = 200, body = FindingCounts)))]
 pub(super) async fn counts(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
-    let parameters = asked.parameters();
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let state = api.view(&asked);
-    let query = super::query(&parameters, &Paging::read(&asked)?, state.at())?;
-    let mut counts = FindingCounts::default();
-    let (mut acknowledged, mut resolved) = (Vec::new(), Vec::new());
-    for finding in state.select_findings(&query) {
-        if let Some(handling) = state.handling(&finding) {
-            acknowledged.push(handling.acknowledged_at.since(finding.raised_at).as_secs());
-            resolved.extend(handling.resolved_at.map(|at| at.since(finding.raised_at).as_secs()));
+    api.read_pinned(asked, move |state, asked| {
+        let parameters = asked.parameters();
+        let query = super::query(&parameters, None, state.at())?;
+        let mut counts = FindingCounts::default();
+        let (mut acknowledged, mut resolved) = (Vec::new(), Vec::new());
+        for finding in state.select_findings(&query) {
+            if let Some(handling) = state.handling(&finding) {
+                acknowledged.push(handling.acknowledged_at.since(finding.raised_at).as_secs());
+                resolved
+                    .extend(handling.resolved_at.map(|at| at.since(finding.raised_at).as_secs()));
+            }
+            counts.total += 1;
+            *counts.by_severity.entry(finding.severity.as_str().to_owned()).or_default() += 1;
+            for site in &finding.sites {
+                *counts.by_site.entry(site.as_str().to_owned()).or_default() += 1;
+            }
         }
-        counts.total += 1;
-        *counts.by_severity.entry(finding.severity.as_str().to_owned()).or_default() += 1;
-        for site in &finding.sites {
-            *counts.by_site.entry(site.as_str().to_owned()).or_default() += 1;
-        }
-    }
-    [counts.median_seconds_to_acknowledge, counts.median_seconds_to_resolve] =
-        [acknowledged, resolved].map(|mut all| {
-            all.sort_unstable();
-            all.get(all.len() / 2).copied()
-        });
-    Ok(fresh.one(state.applied(), counts))
+        [counts.median_seconds_to_acknowledge, counts.median_seconds_to_resolve] =
+            [acknowledged, resolved].map(|mut all| {
+                all.sort_unstable();
+                all.get(all.len() / 2).copied()
+            });
+        Ok(fresh.one(state.applied(), counts))
+    })
+    .await
 }

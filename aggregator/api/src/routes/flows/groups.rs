@@ -1,7 +1,6 @@
 //! `/flows/matrix` and `/devices/{id}/dependents`: traffic totalled over a whole span.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use axum::response::Response;
@@ -24,7 +23,7 @@ use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::page::{FullPageParameters, List, ListRequest, Meta};
 use crate::http::problem::Problem;
-use crate::http::reuse::ReuseParameters;
+use crate::query::scans::Weighed;
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -92,7 +91,7 @@ struct CellView {
 #[utoipa::path(get, path = "/flows/matrix", tag = "events",
     operation_id = "get_flow_matrix",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
-        SpanParameters, FullPageParameters, ReuseParameters, ReadParameters),
+        SpanParameters, FullPageParameters, ReadParameters),
     responses((status = 200, body = List<CellView>)))]
 async fn matrix(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
@@ -106,23 +105,22 @@ async fn matrix(State(api): State<Api>, request: ListRequest) -> Result<Response
     let query = span(&api, &asked, &parameters, &paging)?;
     let (since, until, meta) = (query.since, query.until, fresh.meta(&api.view(&asked)));
     let scan = scan_matrix(api.clone(), asked.principal.clone(), axis, query, meta);
-    let matrix = match parameters.span("max_age")? {
-        Some(max_age) => {
-            let Principal { tenant, sites, .. } = &asked.principal;
-            let key = format!("{tenant} {sites:?} {}", parameters.filter_hash(""));
-            api.matrices.get(key, max_age, scan).await?
-        }
-        None => Arc::new(scan.await?),
-    };
+    let matrix = api.reuse(&asked, &format!("matrix {}", parameters.filter_hash("")), scan).await?;
     let cells = matrix.cells.iter().map(|cell| (cell.totals.bytes, [&cell.from, &cell.to], cell));
     let taken = ranked(&paging, cells, |cell| *cell)?;
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, since, until), matrix.meta.clone()))
 }
 
 /// Every cell of a matrix, with the time and span of its scan.
-pub(crate) struct ScannedMatrix {
+struct ScannedMatrix {
     cells: Vec<CellView>,
     meta: Meta,
+}
+
+impl Weighed for ScannedMatrix {
+    fn bytes(&self) -> usize {
+        self.cells.len() * 2 * size_of::<CellView>()
+    }
 }
 
 async fn scan_matrix(

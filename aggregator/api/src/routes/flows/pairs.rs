@@ -20,7 +20,7 @@ use crate::http::choices::FlowAxes;
 use crate::http::consistency::ReadParameters;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::problem::Problem;
-use crate::http::reuse::{ReuseParameters, reused};
+use crate::http::reuse::reused;
 use crate::query::traffic::{SpanParameters, ranked, searched};
 
 /// The flows that one host opened to another.
@@ -63,7 +63,7 @@ struct Pairs {
         ("group" = Option<String>, Query, description = "A group at either end."),
         ("peer" = Option<String>, Query, description = "The address of either host, or a part of an external server's name."),
         ("port" = Option<u16>, Query, description = "The server's port."),
-        SpanParameters, PageParameters, ReuseParameters, ReadParameters),
+        SpanParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<PairView>)))]
 pub(super) async fn list(
     State(api): State<Api>,
@@ -108,9 +108,10 @@ async fn answer(api: Api, request: ListRequest) -> Result<Response, Problem> {
                 let key = || (row.site.clone(), end, row.vlan);
                 wanted.as_ref().is_none_or(|wanted| {
                     wanted
-                        == pairs.groups.entry(key()).or_insert_with(|| {
-                            caller.view().place_of(axis, row, &end).group().to_owned()
-                        })
+                        == pairs
+                            .groups
+                            .entry(key())
+                            .or_insert_with(|| caller.place_of(axis, row, &end).group().to_owned())
                 })
             };
             if is_in(ends[0], &from)

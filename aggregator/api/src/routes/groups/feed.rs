@@ -16,11 +16,14 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
-use crate::query::search::Query;
+use crate::query::requester::Requester;
 use crate::query::segmentation::refusal;
 
 /// A fetch is recorded at most this often, because each record is a write.
 const RECORDED_EVERY: Duration = Duration::from_mins(10);
+
+/// A firewall gives up on a slow feed, so the previous index serves during a rebuild, up to this age.
+const AGE_MAX: Duration = Duration::from_mins(10);
 
 const NOTICE: HeaderName = HeaderName::from_static("wardmesh-notice");
 
@@ -43,12 +46,13 @@ pub(super) async fn fetch(
     let group = find(&api, &asked, &name)?;
     // Every caller gets the list that the firewall gets.
     let sites = group.settings.site.clone().map(|site| vec![site]);
-    let asked = Asked::with_query(&Principal { sites, ..asked.principal }, "")?;
+    let asked =
+        Requester::new(Principal { sites, ..asked.principal.clone() }).tolerating(AGE_MAX, 0);
     let evaluated = members::evaluate(&api, &asked, &group.settings, Some(&group.members)).await?;
     let addresses = evaluated.devices;
-    let devices = api.search(&asked.principal, Query::default(), move |api, inventory, _| {
+    let devices = api.search(&asked, move |found| {
         let mut devices = Vec::new();
-        inventory.show(api, &Vec::from_iter(addresses.keys().copied()), |_, device, risk| {
+        found.show(&Vec::from_iter(addresses.keys().copied()), |_, device, risk| {
             let [class, vendor, model] = [Field::Class, Field::Vendor, Field::Model]
                 .map(|field| device.value(field).unwrap_or_default().to_owned());
             let (risk_score, addresses) =

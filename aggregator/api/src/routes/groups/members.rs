@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use wardmesh_analysis::search::Order;
 use wardmesh_analysis::segmentation::groups::{Candidate, changes};
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_common::id::DeviceId;
@@ -12,13 +13,11 @@ use wardmesh_domain::state::segmentation::{GroupSettings, GroupUpdate, MEMBERS_M
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::consistency::WAIT_DEFAULT;
-use crate::http::page::Paging;
-use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::decided;
-use crate::query::search::Query;
+use crate::query::device_filter;
+use crate::query::requester::Requester;
 use crate::query::segmentation::refusal;
-use crate::routes::devices::filter;
 use crate::routes::policies::approved;
 
 /// Changes in one command, which then stays below 1 MiB.
@@ -34,28 +33,21 @@ pub(super) struct Evaluated {
 /// The internal devices that match a query string of the device list's filters.
 pub(in crate::routes) async fn matching(
     api: &Api,
-    principal: &Principal,
+    requester: &Requester,
     query: &str,
 ) -> Result<BTreeMap<DeviceId, Candidate>, Problem> {
-    let asked = Asked::with_query(principal, query)?;
-    let parameters = asked.known(&filter::names(&[]))?;
-    let now = api.view(&asked).at();
-    let mut filter = filter::read(&parameters, &Paging::read(&asked)?, now)?;
+    let stored = device_filter::stored(query)?;
+    let mut filter = device_filter::read(&stored.parameters(), None, api.view(requester).at())?;
     filter.external = Some(false);
-    let names = asked.names();
-    let found = api.search(
-        principal,
-        Query { filter, ..Query::default() },
-        move |api, inventory, query| {
-            let (ids, _) =
-                inventory.index.select(&query.filter).page(query.order, None, MEMBERS_MAX + 1);
-            let mut found = BTreeMap::new();
-            inventory.show(api, &ids, |_, device, _| {
-                _ = found.insert(device.id, Candidate::of(device, &names))
-            });
-            found
-        },
-    );
+    let names = stored.parameters().names();
+    let found = api.search(requester, move |found| {
+        let (ids, _) = found.index.page(&filter, Order::default(), None, MEMBERS_MAX + 1);
+        let mut candidates = BTreeMap::new();
+        found.show(&ids, |_, device, _| {
+            _ = candidates.insert(device.id, Candidate::of(device, &names))
+        });
+        candidates
+    });
     let found = found.await?;
     match found.len() > MEMBERS_MAX {
         true => Err(refusal(format!("more than {MEMBERS_MAX} devices match: narrow the filter"))),
@@ -66,7 +58,7 @@ pub(in crate::routes) async fn matching(
 /// Fails rather than return a list that is empty for lack of data. `members` is `None` for a new group.
 pub(super) async fn evaluate(
     api: &Api,
-    asked: &Asked,
+    asked: &Requester,
     settings: &GroupSettings,
     members: Option<&BTreeMap<DeviceId, Member>>,
 ) -> Result<Evaluated, Problem> {
@@ -88,7 +80,7 @@ pub(super) async fn evaluate(
         }
         return Ok(evaluated);
     }
-    let mut found = matching(api, &asked.principal, &settings.filter).await?;
+    let mut found = matching(api, asked, &settings.filter).await?;
     found.retain(|id, _| sites.iter().any(|site| site.has(*id)));
     evaluated.changes = changes(members, &found, now);
     let mut all = members.cloned().unwrap_or_default();
@@ -107,14 +99,14 @@ pub(super) async fn evaluate(
 /// Commits changes of members and a fetch. Returns the last log index, if there was anything to commit.
 pub(super) async fn store(
     api: &Api,
-    asked: &Asked,
+    asked: &Requester,
     name: &str,
     changes: Vec<(DeviceId, Option<Member>)>,
     fetched_by: Option<String>,
 ) -> Result<Option<u64>, Problem> {
     let parts = changes.chunks(CHANGES_PER_COMMAND).map(|some| (some.to_vec(), None));
     let (everywhere, mut last) =
-        (Asked::with_query(&Principal { sites: None, ..asked.principal.clone() }, "")?, None);
+        (Requester::new(Principal { sites: None, ..asked.principal.clone() }), None);
     for (members, fetched_by) in
         parts.chain(fetched_by.map(|by| (Vec::new(), Some(by)))).collect::<Vec<_>>()
     {

@@ -13,7 +13,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_store::rollups::{DAY, Query};
 
-use super::{ModelParameters, Named};
+use super::ModelParameters;
 use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
@@ -114,12 +114,12 @@ fn rules(view: &View<'_>, units: &[DeviceId]) -> Vec<(String, SiteId, bool, Rule
     responses((status = 200, body = ModelTraffic)))]
 pub(super) async fn compare(State(api): State<Api>, asked: Asked) -> Result<Response, Problem> {
     let parameters = asked.parameters();
-    let named = Named::read(&parameters)?;
+    let named = super::named(&parameters)?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let now = api.view(&asked).at();
     let since = parameters.time("since", now)?.unwrap_or(now.minus(DAY * 14));
-    let found = api.search(&asked.principal, named.query(false), |_, inventory, query| {
-        let selection = inventory.index.select(&query.filter);
+    let found = api.search(&asked, move |found| {
+        let selection = found.index.select(&named.filter(false));
         (
             selection.ids().len(),
             selection.samples(&[Attribute::Site, Attribute::Firmware], UNITS_MAX),
@@ -141,9 +141,8 @@ pub(super) async fn compare(State(api): State<Api>, asked: Asked) -> Result<Resp
     };
     let folded =
         api.fold_traffic(&asked.principal, query, comparison, |comparison, row, caller| {
-            comparison.add(row, |end| {
-                caller.view().device(end.device?)?.value(Field::Class).map(str::to_owned)
-            });
+            comparison
+                .add(row, |end| caller.device(end.device?)?.value(Field::Class).map(str::to_owned));
         });
     let (comparison, _) = folded.await?;
     let counts = |units: &BTreeMap<String, std::collections::BTreeSet<DeviceId>>| {

@@ -7,10 +7,9 @@ use wardmesh_domain::state::networks::NetworkChange;
 
 use crate::Api;
 use crate::backend::Consistency;
-use crate::http::consistency::WAIT_DEFAULT;
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
-use crate::http::propose::{decided, refused};
+use crate::http::propose::refused;
 use crate::query::view::View;
 
 /// The caller's sites, with their display names in lower case.
@@ -81,27 +80,4 @@ pub(super) fn difference(state: &View<'_>, drafts: &[Draft]) -> (NetworkChange, 
         change.set.extend(Some(draft.over(stored)).filter(|network| Some(network) != stored));
     }
     (change, created)
-}
-
-/// Commits a change, unless it is empty or a dry run. Returns a log index that includes it.
-pub(in crate::routes) async fn commit(
-    api: &Api,
-    asked: &Asked,
-    reason: String,
-    change: NetworkChange,
-    dry_run: bool,
-) -> Result<u64, Problem> {
-    if let Some(prefix) = api.view(asked).forbidden_prefix(&change) {
-        let detail =
-            format!("{prefix} is shared or public, so changing it requires access to all sites.");
-        return Err(Problem::new(&kinds::FORBIDDEN, detail));
-    }
-    if dry_run || change == NetworkChange::default() {
-        return Ok(api.view(asked).applied());
-    }
-    let removed = change.remove.first().map(|(_, prefix)| prefix.to_string());
-    let (receipt, index) = api.decide(asked, reason, Intent::ChangeNetworks(change)).await?;
-    decided(receipt, "network", removed.unwrap_or_default())?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
-    Ok(index)
 }

@@ -12,7 +12,7 @@ use wardmesh_analysis::networks::list;
 use wardmesh_domain::state::bindings::{AddressTable, ENTRIES_PER_COMMAND_MAX};
 use wardmesh_domain::state::intents::Intent;
 
-use super::change::{Sites, commit, difference};
+use super::change::{Sites, difference};
 use crate::Api;
 use crate::http::body::Table;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
@@ -20,7 +20,8 @@ use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::http::propose::decided;
 use crate::http::table::{TableLayout, TableParameters};
-use crate::query::exposures::aside;
+use crate::query::aside;
+use crate::query::networks::commit;
 
 /// Result of a network import.
 #[derive(Debug, Serialize, ToSchema)]

@@ -23,7 +23,7 @@ use crate::http::page::{FullPageParameters, List, ListRequest};
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::http::propose::{commit, decided, label};
-use crate::query::exposures::aside;
+use crate::query::aside;
 
 /// A switch, router, wireless controller or access point that is polled or has a location.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]

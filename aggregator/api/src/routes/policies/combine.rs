@@ -15,7 +15,7 @@ use super::rollout::approved;
 use crate::Api;
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::segmentation::refusal;
 use crate::routes::groups::matching;
 
@@ -31,7 +31,7 @@ async fn selected(
 ) -> Result<Option<BTreeSet<DeviceId>>, Problem> {
     let mut selected = None::<BTreeSet<_>>;
     for vlan in parameters.all_read::<u16>("vlan")? {
-        let found = matching(api, &asked.principal, &format!("vlan={vlan}")).await?;
+        let found = matching(api, asked, &format!("vlan={vlan}")).await?;
         selected.get_or_insert_default().extend(found.into_keys());
     }
     for name in parameters.all("device").collect::<Vec<_>>() {
@@ -62,7 +62,7 @@ async fn combine(
     api.prepare_policies(&asked).await?;
     let (site, selected) =
         (api.inventory_at(&asked, &id).await?, selected(&api, &asked, &parameters).await?);
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     let mut policies = api.view(&asked).latest_policies();
     let (mut parts, mut left_out) = (Vec::new(), Vec::new());
     let is_selected =

@@ -27,7 +27,7 @@ use crate::Api;
 use crate::http::format::time;
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::segmentation::refusal;
 
 /// A firewall stops enforcing a list that it can no longer fetch, so the list warns this long before its token expires.
@@ -248,7 +248,7 @@ async fn export(
     api.prepare_policies(&asked).await?;
     let policy = api.policy(&asked, &name, parameters.read("revision")?)?;
     let (format, enforce, catalogue) =
-        (request.format, request.enforce, api.catalogue(&asked.principal).await?);
+        (request.format, request.enforce, api.catalogue(&asked).await?);
     let render = move |mut part: Prepared, site: &Site| {
         request.complete(&mut part, site, &catalogue)?;
         request.export(&part, site)?.render(format)

@@ -171,7 +171,7 @@ async fn create_patch(
             return Err(Problem::field("/ports", "'ports' and 'all_ports' exclude each other"));
         }
     };
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     let (name, not_covered) = assess(&catalogue, &new.advisory)?;
     let (revision, mut known) = api
         .policy(&asked, &name, None)

@@ -28,6 +28,7 @@ use crate::http::body::Body;
 use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
+use crate::query::requester::Requester;
 use crate::query::segmentation::refusal;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -37,7 +38,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 /// The approval that lets a revision block traffic at a site, with the addresses that are still current.
 pub(super) async fn enforceable(
     api: &Api,
-    asked: &Asked,
+    asked: &Requester,
     policy: &Revision,
     site: &Site,
 ) -> Result<Approval, Problem> {
@@ -67,7 +68,7 @@ pub(super) async fn enforceable(
 /// The revision of a policy that is approved at a site, which need not be the latest.
 pub(in crate::routes) async fn approved(
     api: &Api,
-    asked: &Asked,
+    asked: &Requester,
     name: &str,
     site: &Site,
 ) -> Result<(Arc<Revision>, Approval), Problem> {
@@ -212,8 +213,7 @@ async fn confirm(
     }
     let mut not_mitigated = Vec::new();
     if let Some(advisory) = &policy.content.target.advisory {
-        let flaws =
-            flaws_of(&*api.catalogue(&asked.principal).await?, advisory).unwrap_or_default();
+        let flaws = flaws_of(&*api.catalogue(&asked).await?, advisory).unwrap_or_default();
         not_mitigated = open_ways(
             &flaws,
             &policy.content.definition,

@@ -24,7 +24,8 @@ use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
 use crate::http::propose::{decided, reason};
-use crate::query::exposures::{aside, visible_devices};
+use crate::query::aside;
+use crate::query::scans::visible_devices;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new().routes(routes!(set))

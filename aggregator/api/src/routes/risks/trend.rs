@@ -8,6 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use wardmesh_analysis::risk::LEVELS;
 use wardmesh_analysis::risk::tally;
+use wardmesh_analysis::search::Filter;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
@@ -17,7 +18,6 @@ use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::problem::Problem;
-use crate::query::search::Query;
 use crate::query::view::View;
 
 const DAYS_DEFAULT: u64 = 30;
@@ -75,11 +75,9 @@ pub(super) async fn list(
     let named = Some(parameters.all_read::<SiteId>("site")?).filter(|sites| !sites.is_empty());
     let sites = named.or_else(|| asked.principal.sites.clone());
 
-    let (mut query, chosen) = (Query::default(), sites.clone());
-    query.filter.external = Some(false);
-    let present = api.search(&asked.principal, query, move |_, inventory, query| {
-        inventory.index.select(&query.filter).risk(chosen.as_deref())
-    });
+    let (filter, chosen) = (Filter { external: Some(false), ..Filter::default() }, sites.clone());
+    let present =
+        api.search(&asked, move |found| found.index.select(&filter).risk(chosen.as_deref()));
     let present = present.await?;
 
     let view = api.view(&asked);

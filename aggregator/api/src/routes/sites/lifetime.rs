@@ -65,7 +65,7 @@ pub(super) async fn set_end(
 ) -> Result<Response, Problem> {
     let now = api.view(&asked).at();
     let ends_at = body.ends_at.map(|text| end_date(&text, now)).transpose()?;
-    change(&api, &asked, (&id, &body.reason), |site| Intent::SetSiteEnd((site, ends_at))).await
+    change(&api, asked, (&id, &body.reason), |site| Intent::SetSiteEnd((site, ends_at))).await
 }
 
 /// Retire a site
@@ -82,7 +82,7 @@ pub(super) async fn retire(
     asked: Asked,
     Body(body): Body<SiteReason>,
 ) -> Result<Response, Problem> {
-    change(&api, &asked, (&id, &body.reason), Intent::RetireSite).await
+    change(&api, asked, (&id, &body.reason), Intent::RetireSite).await
 }
 
 /// Reopen a retired site
@@ -99,24 +99,27 @@ pub(super) async fn reopen(
     asked: Asked,
     Body(body): Body<SiteReason>,
 ) -> Result<Response, Problem> {
-    change(&api, &asked, (&id, &body.reason), Intent::ReopenSite).await
+    change(&api, asked, (&id, &body.reason), Intent::ReopenSite).await
 }
 
 async fn change(
     api: &Api,
-    asked: &Asked,
+    asked: Asked,
     (id, why): (&str, &str),
     intent: impl FnOnce(SiteId) -> Intent,
 ) -> Result<Response, Problem> {
-    let unknown = || Problem::no_such("site", id);
-    let site: SiteId = id.parse().map_err(|_| unknown())?;
-    let (receipt, index) = api.decide(asked, reason(why, false)?, intent(site.clone())).await?;
+    let site: SiteId = id.parse().map_err(|_| Problem::no_such("site", id))?;
+    let (receipt, index) = api.decide(&asked, reason(why, false)?, intent(site.clone())).await?;
     decided(receipt, "site", id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
-    let fresh = api.freshen(asked, Consistency::Leader).await?;
-    let state = api.view(asked);
-    let row = state.sites().find(|row| row.id == site).ok_or_else(unknown)?;
-    let health = Watch::of(&state, fresh.now(&state)).health(&site);
-    let devices = state.devices_by_site().get(&site).copied().unwrap_or_default();
-    Ok(fresh.one(index, SiteView::of(&state, row, health, devices)))
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
+    let id = id.to_owned();
+    api.read_pinned(asked, move |state, _| {
+        let row =
+            state.sites().find(|row| row.id == site).ok_or_else(|| Problem::no_such("site", id))?;
+        let health = Watch::of(state, fresh.now(state)).health(&site);
+        let devices = state.devices_by_site().get(&site).copied().unwrap_or_default();
+        Ok(fresh.one(index, SiteView::of(state, row, health, devices)))
+    })
+    .await
 }

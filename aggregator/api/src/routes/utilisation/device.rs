@@ -10,15 +10,16 @@ use utoipa::ToSchema;
 use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, current};
 use wardmesh_store::rollups::HourOfUse;
 
-use super::{CalendarParameters, NamedUnit, QuietWindow, calendar, windows};
+use super::{CalendarParameters, calendar};
 use crate::Api;
 use crate::backend::Consistency;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::utilisation::Unit;
+use crate::query::utilisation::{NamedUnit, QuietWindow, windows};
 
 const ONLINE: Duration = Duration::from_mins(15);
 

@@ -11,16 +11,18 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
 
-use super::{CalendarParameters, NamedUnit, calendar};
+use super::{CalendarParameters, calendar};
 use crate::Api;
 use crate::http::choices::FleetAxes;
 use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::page::{FullPageParameters, List, ListRequest, Meta};
 use crate::http::problem::Problem;
-use crate::http::reuse::{ReuseParameters, reused};
-use crate::query::exposures::{aside, visible_devices};
+use crate::http::reuse::reused;
+use crate::query::aside;
+use crate::query::scans::visible_devices;
 use crate::query::traffic::ranked;
+use crate::query::utilisation::NamedUnit;
 use crate::query::utilisation::Unit;
 
 const NAMED_MAX: usize = 1_000;
@@ -72,7 +74,7 @@ fn site_of(device: &Device) -> Option<&SiteId> {
     params(("by" = inline(Option<FleetAxes>), Query, description = "`model` (the default), `class`, or `site` for each class at each site."),
         ("site" = Option<String>, Query, description = "Only units that were last seen at this site."),
         ("class" = Option<String>, Query, description = "Only this class and its subclasses."),
-        CalendarParameters, FullPageParameters, ReuseParameters, ReadParameters),
+        CalendarParameters, FullPageParameters, ReadParameters),
     responses((status = 200, body = List<FleetUse>)))]
 pub(super) async fn list(
     State(api): State<Api>,

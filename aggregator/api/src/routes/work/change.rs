@@ -27,7 +27,6 @@ use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, label, refused};
-use crate::query::search::Query;
 use crate::query::segmentation::refusal;
 use crate::query::work::remedy_filter;
 
@@ -169,7 +168,7 @@ fn severity_named(word: &str) -> Severity {
 /// Completes a task from its subject, and returns the default title.
 async fn describe(api: &Api, asked: &Asked, task: &mut Task) -> Result<String, Problem> {
     let missing = Problem::no_such(task.origin.as_str(), format!("{:.80}", task.subject));
-    let catalogue = api.catalogue(&asked.principal).await?;
+    let catalogue = api.catalogue(&asked).await?;
     match task.origin {
         Origin::Advisory => {
             let (_, advised) = catalogue.find(&task.subject).ok_or(missing)?;
@@ -199,10 +198,10 @@ async fn describe(api: &Api, asked: &Asked, task: &mut Task) -> Result<String, P
             Ok(format!("Recall {}: {}", recall.id, recall.product))
         }
         Origin::Remedy => {
-            let key = crate::routes::devices::filter::remedy(&task.subject)?;
-            let query = Query { filter: remedy_filter(task), ..Query::default() };
-            let found = api.search(&asked.principal, query, move |_, inventory, query| {
-                let actions = inventory.index.select(&query.filter).actions();
+            let key = crate::query::device_filter::remedy(&task.subject)?;
+            let filter = remedy_filter(task);
+            let found = api.search(asked, move |found| {
+                let actions = found.index.select(&filter).actions();
                 let named = actions.into_iter().filter(|(remedy, _)| remedy.is_named(&key));
                 named
                     .max_by_key(|(_, action)| action.tally.max_score)

@@ -17,7 +17,7 @@ use crate::http::consistency::ReadParameters;
 use crate::http::format::time;
 use crate::http::page::{List, ListRequest, PageParameters};
 use crate::http::problem::Problem;
-use crate::query::exposures::aside;
+use crate::query::aside;
 use crate::query::utilisation;
 
 /// The length of an idle time, in hours.

@@ -199,32 +199,21 @@ impl State {
         devices.iter().copied().filter(is_new).collect()
     }
 
-    /// The pending, unsuppressed findings above informational of each device, at some sites or at all.
-    #[must_use]
-    pub fn open_findings_by_device(
-        &self,
-        tenant: &TenantId,
-        sites: Option<&[SiteId]>,
-    ) -> BTreeMap<DeviceId, Vec<&Finding>> {
-        let mut open = BTreeMap::<_, Vec<_>>::new();
-        for finding in self
-            .findings(tenant, None)
-            .filter(|one| one.status.is_pending() && one.severity > Severity::Informational)
-        {
-            let part = sites
-                .map_or(Some(Cow::Borrowed(finding)), |sites| self.finding_within(finding, sites));
-            let Some(part) = part.filter(|part| self.status_of(part).is_pending()) else {
-                continue;
-            };
-            let resolved = self.context_of(finding).and_then(|context| context.resolved_through);
-            // A finding that was reopened by hand is open for all its devices.
-            let resolved = resolved.filter(|through| *through < finding.last_seen);
-            for (device, member) in self.members_of(&part, Role::Affected) {
-                if Some(member.last_seen) > resolved {
-                    open.entry(device).or_default().push(finding);
-                }
-            }
+    /// The sorted devices for which a finding is open, as a caller limited to some sites sees it.
+    #[doc(hidden)]
+    pub fn open_devices(&self, finding: &Finding, sites: Option<&[SiteId]>) -> Vec<DeviceId> {
+        if !finding.status.is_pending() || finding.severity == Severity::Informational {
+            return Vec::new();
         }
-        open
+        let part =
+            sites.map_or(Some(Cow::Borrowed(finding)), |sites| self.finding_within(finding, sites));
+        let Some(part) = part.filter(|part| self.status_of(part).is_pending()) else {
+            return Vec::new();
+        };
+        let resolved = self.context_of(finding).and_then(|context| context.resolved_through);
+        // A finding that was reopened by hand is open for all its devices.
+        let resolved = resolved.filter(|through| *through < finding.last_seen);
+        let members = self.members_of(&part, Role::Affected).into_iter();
+        members.filter(|(_, one)| Some(one.last_seen) > resolved).map(|(id, _)| id).collect()
     }
 }

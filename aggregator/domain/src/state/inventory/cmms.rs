@@ -217,6 +217,12 @@ impl State {
         }
     }
 
+    /// As [`Lists::print`], without a copy of the tables.
+    #[doc(hidden)]
+    pub fn lists_print(&self) -> u64 {
+        self.tables.lists.sum().wrapping_add(self.tables.assets.sum())
+    }
+
     /// A tenant's entries after a list and key.
     #[doc(hidden)]
     pub fn listed_after<'a>(

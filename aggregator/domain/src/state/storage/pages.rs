@@ -29,6 +29,10 @@ impl Slot {
         u32::try_from(number).ok().map(Self)
     }
 
+    pub(super) const fn number(self) -> usize {
+        self.0 as usize
+    }
+
     const fn place(self) -> (usize, usize) {
         (self.0 as usize / PAGE, self.0 as usize % PAGE)
     }
@@ -90,6 +94,10 @@ impl<T: Clone> Pages<T> {
             std::mem::swap(removed, &mut row);
         }
         Some((row, last))
+    }
+
+    pub(super) fn values(&self) -> impl Iterator<Item = &T> {
+        self.pages.iter().flat_map(|page| page.iter().flatten())
     }
 
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = (Slot, &T)> {

@@ -15,6 +15,9 @@ use super::order::Order;
 use super::pages::{Pages, Slot};
 use super::record::Record;
 
+/// Neighbouring rows whose latest change is noted together.
+const BLOCK: usize = 64;
+
 /// What a table holds.
 pub(in crate::state) trait Entity: Record + Clone {
     /// What names one among the others.
@@ -65,6 +68,8 @@ pub(in crate::state) struct Table<E: Entity> {
     order: Order<E::Key>,
     /// Counts the commands; no part of what is agreed.
     command: u64,
+    /// The latest command that changed a row of each [`BLOCK`].
+    blocks: Vec<u64>,
     /// What this command changed.
     changed: Vec<Slot>,
     /// What changed since it was hashed, the longest first.
@@ -77,7 +82,7 @@ impl<E: Entity> Table<E> {
     pub(in crate::state) fn new(key: HashKey) -> Self {
         let (rows, order) = (Pages::default(), Order::default());
         let (changed, stale) = (Vec::new(), VecDeque::new());
-        Self { key, rows, order, command: 1, changed, stale, sum: 0 }
+        Self { key, rows, order, command: 1, blocks: Vec::new(), changed, stale, sum: 0 }
     }
 
     pub(in crate::state) fn len(&self) -> usize {
@@ -119,6 +124,7 @@ impl<E: Entity> Table<E> {
     pub(in crate::state) fn at_mut(&mut self, slot: Slot) -> Option<&mut E> {
         let row = self.rows.at_mut(slot)?;
         if row.change.command() != self.command {
+            self.blocks[slot.number() / BLOCK] = self.command;
             self.changed.push(slot);
         }
         if !row.change.is_stale() {
@@ -140,6 +146,8 @@ impl<E: Entity> Table<E> {
         let (entity, change) = (Arc::new(entity), Change::new(self.command, true));
         let slot = self.rows.push(Row { entity, hash: 0, change });
         self.order.insert(key, slot);
+        self.blocks.truncate(slot.number() / BLOCK);
+        self.blocks.push(self.command);
         self.changed.push(slot);
         self.stale.push_back(slot);
         slot
@@ -222,6 +230,30 @@ impl<E: Entity> Table<E> {
     /// What this command changed, in the order of the changes.
     pub(in crate::state) fn changed(&self) -> impl Iterator<Item = &E> {
         self.changed.iter().filter_map(|slot| self.at(*slot))
+    }
+
+    /// The number of the next command, for [`changed_since`](Self::changed_since).
+    pub(in crate::state) const fn command(&self) -> u64 {
+        self.command
+    }
+
+    /// The rows that a command or a later one changed. It skips the blocks without any, so it misses rows that a removal moved.
+    pub(in crate::state) fn changed_since(&self, command: u64) -> impl Iterator<Item = &E> {
+        let blocks = self.blocks.iter().enumerate().filter(move |(_, latest)| **latest >= command);
+        let slots = blocks.flat_map(|(block, _)| block * BLOCK..(block + 1) * BLOCK);
+        let rows = slots.filter_map(|number| self.rows.at(Slot::at(number)?));
+        let rows = rows.filter(move |row| row.change.command() >= command);
+        rows.map(|row| row.entity.as_ref())
+    }
+
+    /// All rows in their own order, each with its hash as it was last settled.
+    pub(in crate::state) fn hashed(&self) -> impl Iterator<Item = (u64, &E)> {
+        self.rows.values().map(|row| (row.hash, row.entity.as_ref()))
+    }
+
+    /// The number of rows within bounds, without visiting them.
+    pub(in crate::state) fn count(&self, bounds: (Bound<E::Key>, Bound<E::Key>)) -> usize {
+        self.order.range(bounds).count()
     }
 
     /// A command is over.

@@ -69,12 +69,12 @@ fn a_71st_device_reopens_an_acknowledged_finding() {
     let finding = fleet.findings()[0];
     assert_eq!(finding.title, "71 devices at north used an insecure legacy protocol");
     assert_eq!((finding.status, fleet.state.devices_of(finding).len()), (Status::Open, 71));
-    assert_eq!(fleet.state.open_findings_by_device(&tenant(), None).len(), 71);
+    assert_eq!(fleet.state.open_devices(finding, None).len(), 71);
 
     set(&mut fleet, id, Status::Resolved, "");
     fleet.hear(&mut feed, &[signal("legacy-protocol", 3, 9)]);
-    let open = fleet.state.open_findings_by_device(&tenant(), None);
-    assert!(open.into_keys().eq([fleet.device(&station(3)).id]));
+    let open = fleet.findings().into_iter().flat_map(|one| fleet.state.open_devices(one, None));
+    assert!(open.eq([fleet.device(&station(3)).id]));
 }
 
 #[test]

@@ -206,6 +206,14 @@ impl State {
     #[must_use]
     pub fn published_print(&self) -> u64 {
         let tables = &self.tables;
+        let progress = [tables.watched.sum(), tables.feed_parts.sum(), tables.filtered_cves.sum()];
+        progress.into_iter().fold(self.matching_print(), u64::wrapping_add)
+    }
+
+    /// Changes with the published data that decides matches. The progress of imports only decides coverage.
+    #[doc(hidden)]
+    pub fn matching_print(&self) -> u64 {
+        let tables = &self.tables;
         let feeds = [
             tables.advisories.sum(),
             tables.advisory_details.sum(),
@@ -213,9 +221,6 @@ impl State {
             tables.scored.sum(),
             tables.descriptions.sum(),
             tables.records.sum(),
-            tables.watched.sum(),
-            tables.feed_parts.sum(),
-            tables.filtered_cves.sum(),
         ];
         // Packs extend the product catalogue.
         let products = [tables.sboms.sum(), tables.recalls.sum(), tables.packs.sum()];

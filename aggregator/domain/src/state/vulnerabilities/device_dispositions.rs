@@ -199,6 +199,13 @@ impl Treatments {
         rows.take_while(|row| row.treat.device == device && row.tenant == *tenant).collect()
     }
 
+    /// The devices that have dispositions of their own. Some may repeat.
+    #[doc(hidden)]
+    pub fn devices(&self, tenant: &TenantId) -> impl Iterator<Item = DeviceId> {
+        let rows = self.rows.iter().flat_map(Table::in_row_order);
+        rows.filter(move |row| row.tenant == *tenant).map(|row| row.treat.device)
+    }
+
     /// The time of this snapshot.
     #[doc(hidden)]
     pub const fn at(&self) -> Timestamp {

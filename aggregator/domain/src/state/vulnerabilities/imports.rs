@@ -125,6 +125,11 @@ impl Imports {
         rows.take_while(|row| row.tenant == self.tenant).map(|row| (&*row.key, row.generation))
     }
 
+    /// Changes with the watch list.
+    pub fn watched_print(&self) -> u64 {
+        self.watched.sum()
+    }
+
     pub fn generation_of(&self, key: &str) -> Option<u32> {
         self.watched.get(&(self.tenant.clone(), key.to_owned())).map(|row| row.generation)
     }

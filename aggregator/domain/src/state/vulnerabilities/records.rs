@@ -248,6 +248,8 @@ impl State {
     /// The number of a tenant's records from one database.
     #[doc(hidden)]
     pub fn count_cve_records(&self, tenant: &TenantId, origin: Origin) -> usize {
-        self.tables.records.keys().filter(|key| key.1 == origin && key.0 == *tenant).count()
+        let [first, last] =
+            [String::new(), char::MAX.into()].map(|id| (tenant.clone(), origin, id));
+        self.tables.records.count((Bound::Included(first), Bound::Included(last)))
     }
 }

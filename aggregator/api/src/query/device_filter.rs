@@ -9,13 +9,15 @@ use utoipa::IntoParams;
 use wardmesh_analysis::risk::{Kind, LEVELS};
 use wardmesh_analysis::search::UNKNOWN;
 use wardmesh_analysis::search::{Attribute, Filter, Test};
-use wardmesh_common::id::SiteId;
+use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
+use super::requester::Requester;
+use crate::Api;
 use crate::http::choices::{Assessments, Categories, Criticalities, Lifecycles};
-use crate::http::page::Paging;
-use crate::http::parameters::{Asked, Parameters};
+use crate::http::page::Cursor;
+use crate::http::parameters::{Parameters, StoredQuery};
 use crate::http::problem::Problem;
 
 const SEARCH_BYTES_MAX: usize = 256;
@@ -118,25 +120,15 @@ pub(crate) struct FilterParameters {
     external: Option<bool>,
 }
 
-/// The names of the filters, followed by `own`.
-pub(in crate::routes) fn names<'a>(own: &[&'a str]) -> Vec<&'a str> {
-    let others = [
-        "q",
-        "end_of_life",
-        "seen_since",
-        "not_seen_since",
-        "first_seen_since",
-        "remedy",
-        "listed",
-        "vital",
-        "external",
-    ];
-    [Attribute::ALL.map(|one| one.1).as_slice(), &others, own].concat()
+/// Parses the filter of a device group or a saved view.
+pub(crate) fn stored(query: &str) -> Result<StoredQuery, Problem> {
+    let described = FilterParameters::into_params(|| None);
+    StoredQuery::parse(query, &Vec::from_iter(described.iter().map(|one| one.name.as_str())))
 }
 
 pub(crate) fn read(
     parameters: &Parameters<'_>,
-    paging: &Paging,
+    cursor: Option<&Cursor>,
     now: Timestamp,
 ) -> Result<Filter, Problem> {
     parameters.all_read::<SiteId>("site")?;
@@ -167,7 +159,7 @@ pub(crate) fn read(
         scores: parameters.all("risk").map(scores).collect::<Result<_, _>>()?,
         end_of_life: parameters.read("end_of_life")?,
         external: parameters.read("external")?,
-        seen_since: paging.cursor.as_ref().map_or(seen_since, |cursor| cursor.since),
+        seen_since: cursor.map_or(seen_since, |cursor| cursor.since),
         not_seen_since: parameters.time("not_seen_since", now)?,
         first_seen_since: parameters.time("first_seen_since", now)?,
         remedies: parameters.all("remedy").map(remedy).collect::<Result<_, _>>()?,
@@ -179,20 +171,15 @@ pub(crate) fn read(
     })
 }
 
-/// The sorted devices that the filters of a query select, without external hosts unless it asks for them.
+/// The sorted devices that some filters select, without external hosts unless they ask for them.
 pub(crate) async fn select(
-    api: &crate::Api,
-    asked: &Asked,
-) -> Result<Vec<wardmesh_common::id::DeviceId>, Problem> {
-    let parameters = asked.parameters();
-    let mut filter = read(&parameters, &Paging::read(asked)?, api.view(asked).at())?;
+    api: &Api,
+    requester: &Requester,
+    parameters: &Parameters<'_>,
+) -> Result<Vec<DeviceId>, Problem> {
+    let mut filter = read(parameters, None, api.view(requester).at())?;
     filter.external.get_or_insert(false);
-    let query = crate::query::search::Query { filter, ..Default::default() };
-    let mut ids = api
-        .search(&asked.principal, query, |_, inventory, query| {
-            inventory.index.select(&query.filter).ids()
-        })
-        .await?;
+    let mut ids = api.search(requester, move |found| found.index.select(&filter).ids()).await?;
     ids.sort_unstable();
     Ok(ids)
 }

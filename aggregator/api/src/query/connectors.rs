@@ -7,7 +7,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use wardmesh_analysis::risk::{Assessor, level};
+use wardmesh_analysis::cmms::import::list_name;
+use wardmesh_analysis::exposures::Catalogue;
+use wardmesh_analysis::risk::level;
 use wardmesh_analysis::summary::{display_name, primary_ip};
 use wardmesh_connectors::inventories::netbox::NetBox;
 use wardmesh_connectors::inventories::plan::{Observed, Plan, merged};
@@ -18,15 +20,17 @@ use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::networks::{Network, NetworkChange};
 
+use super::equipment_import::{self, ImportView, Removals, Request};
+use super::networks;
+use super::requester::Requester;
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::{Backend, Consistency};
+use crate::backend::Consistency;
 use crate::http::format::time;
-use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
-use crate::query::exposures::{aside, visible_devices};
-use crate::routes::devices::import::{self, ImportView, Removals};
-use crate::routes::networks::change;
+use crate::http::table::choices;
+use crate::query::aside;
+use crate::query::scans::visible_devices;
 
 /// The examples of each kind in a result.
 const NAMED_MAX: usize = 20;
@@ -34,7 +38,7 @@ const NAMED_MAX: usize = 20;
 /// What a sync changed, or would change.
 #[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 #[serde(default)]
-pub(super) struct SyncResult {
+pub(crate) struct SyncResult {
     /// The counts in words.
     summary: String,
     /// New entries of the equipment list.
@@ -123,7 +127,7 @@ fn cause(problem: Problem) -> String {
 struct Sync {
     api: Api,
     connector: Connector,
-    principal: Principal,
+    requester: Requester,
     is_preview: bool,
     result: SyncResult,
     /// The source's networks, once they are stored.
@@ -139,7 +143,7 @@ impl Sync {
         Self {
             api,
             connector,
-            principal,
+            requester: Requester::new(principal),
             is_preview,
             result: SyncResult::default(),
             networks: None,
@@ -181,29 +185,24 @@ impl Sync {
         row_name: &(dyn Fn(u64) -> String + std::marker::Sync),
     ) -> Result<ImportView, String> {
         let Connector { settings, allows_removals, .. } = &self.connector;
-        let site = settings
-            .site
-            .as_ref()
-            .filter(|_| settings.source == Source::List)
-            .map(|site| ("site", site.to_string()));
-        let pairs = [
-            ("list", format!("connector-{}", settings.name)),
-            ("dry_run", self.is_preview.to_string()),
-        ]
-        .into_iter()
-        .chain(site)
-        .chain(settings.columns.iter().map(|column| ("column", column.clone())))
-        .chain(settings.sheet.clone().map(|sheet| ("sheet", sheet)));
-        let query =
-            url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        let asked = Asked::with_query(&self.principal, &query).map_err(cause)?;
+        let site = settings.site.clone().filter(|_| settings.source == Source::List);
+        let request = Request {
+            dry_run: self.is_preview,
+            list: list_name(site.as_ref(), Some(&format!("connector-{}", settings.name)))?,
+            site,
+            max_rows: usize::MAX,
+            choices: choices(settings.columns.iter().map(String::as_str), settings.sheet.clone())
+                .map_err(cause)?,
+        };
         let removals = match (allows_removals, is_framed) {
             (true, _) => Removals::All,
             (false, true) => Removals::Few,
             (false, false) => Removals::None,
         };
         let (_, list) =
-            import::run(&self.api, &asked, bytes.into(), removals).await.map_err(cause)?;
+            equipment_import::run(&self.api, &self.requester, request, bytes.into(), removals)
+                .await
+                .map_err(cause)?;
         let result = &mut self.result;
         (result.added, result.updated, result.unchanged, result.removed) =
             (list.added, list.updated, list.unchanged, list.removed);
@@ -226,7 +225,7 @@ impl Sync {
             self.connector.networks.iter().map(|one| ((&one.site, one.prefix), one)).collect();
         let mut change = NetworkChange::default();
         for network in &theirs {
-            let view = self.api.view_of(&self.principal);
+            let view = self.api.view(&self.requester);
             let stored = view
                 .network(&network.site, network.prefix)
                 .filter(|row| row.configured)
@@ -246,8 +245,7 @@ impl Sync {
             format!("network {prefix} at {site} is no longer in NetBox, and stays")
         });
         self.result.remarks.extend(gone);
-        let asked = Asked::with_query(&self.principal, "").map_err(cause)?;
-        change::commit(&self.api, &asked, String::new(), change, self.is_preview)
+        networks::commit(&self.api, &self.requester, String::new(), change, self.is_preview)
             .await
             .map_err(cause)?;
         self.networks = Some(theirs).filter(|theirs| *theirs != self.connector.networks);
@@ -264,7 +262,7 @@ impl Sync {
             .map_err(|error| cause(self.api.unready(&error)))?;
         let sites: Vec<_> = self
             .api
-            .view_of(&self.principal)
+            .view(&self.requester)
             .sites()
             .map(|site| (site.id.clone(), site.title.clone()))
             .collect();
@@ -286,17 +284,14 @@ impl Sync {
             }));
         }
         if settings.writes_back || settings.stages {
-            let (api, principal) = (self.api.clone(), self.principal.clone());
-            let packs = api
-                .packs(&Asked::with_query(&principal, "").map_err(cause)?)
+            let (api, principal) = (self.api.clone(), self.requester.principal.clone());
+            let packs = api.packs(&self.requester).await.map_err(cause)?;
+            let catalogue = api.catalogue(&self.requester).await.map_err(cause)?;
+            let observed = aside(move || observed(&api, &principal, catalogue, &packs.knowledge))
                 .await
                 .map_err(cause)?;
-            let assessor = api.assessor(&principal).await.map_err(cause)?;
-            let observed = aside(move || observed(&api, &principal, &assessor, &packs.knowledge))
-                .await
-                .map_err(cause)?;
-            let writes = plan
-                .writes(&observed, &matched, |id| self.api.view_of(&self.principal).whole_of(id));
+            let writes =
+                plan.writes(&observed, &matched, |id| self.api.view(&self.requester).whole_of(id));
             (self.result.written_back, self.result.staged) =
                 (writes.updated.len(), writes.staged.len());
             self.result.name("write back to", writes.updated.iter().map(|(name, _)| name));
@@ -325,9 +320,13 @@ impl Sync {
 fn observed(
     api: &Api,
     principal: &Principal,
-    assessor: &Assessor,
+    catalogue: Arc<Catalogue>,
     knowledge: &Knowledge,
 ) -> Vec<Observed> {
+    let assessor = {
+        let view = api.pinned(principal);
+        view.assessor(catalogue, view.open_findings_by_device())
+    };
     let mut scorer = assessor.scorer();
     let all = visible_devices(api, principal).filter_map(|device| {
         let value = |field| device.value(field).unwrap_or_default().to_owned();
@@ -362,14 +361,14 @@ fn observed(
     all.collect()
 }
 
-pub(super) async fn preview(api: Api, connector: Connector) -> Result<SyncResult, String> {
+pub(crate) async fn preview(api: Api, connector: Connector) -> Result<SyncResult, String> {
     let mut sync = Sync::new(api, connector, true);
     sync.run().await.map(|()| sync.result.summarised())
 }
 
 /// Runs a connector's sync and records its outcome.
-pub async fn run(backend: Arc<dyn Backend>, connector: Connector) {
-    let mut sync = Sync::new(Api::new(backend), connector, false);
+pub(crate) async fn run(api: Api, connector: Connector) {
+    let mut sync = Sync::new(api, connector, false);
     let outcome = sync.run().await;
     let Sync { api, connector, result, networks, .. } = sync;
     let (name, failure) =

@@ -1,7 +1,6 @@
 //! The leader's periodic work: following work items, sending reminders and delivering saved views.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
@@ -13,12 +12,12 @@ use wardmesh_domain::state::sinks::{Sink, Topic};
 use wardmesh_domain::state::views::SavedView;
 use wardmesh_domain::state::work::WorkItem;
 
+use super::saved_views::deliver;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Backend;
 use crate::http::format::time;
 use crate::http::problem::Problem;
-use crate::routes::views::delivery::deliver;
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -28,77 +27,57 @@ const WATCHED_AFTER_CLOSING: Duration = Duration::from_hours(90 * 24);
 /// The warning before an acceptance expires.
 const WARNING: Duration = Duration::from_hours(14 * 24);
 
-/// Its caches last between steps.
-pub struct FollowUp(Api);
-
-impl FollowUp {
-    /// For one term of a leader.
-    pub fn new(backend: Arc<dyn Backend>) -> Self {
-        Self(Api::new(backend))
+/// Does everything that is due. What fails is logged, and tried again in the next round.
+pub(crate) async fn run(api: &Api) {
+    let (items, views, tenants) = {
+        let state = api.backend.state();
+        let items = WorkItem::all(&state).filter(|item| {
+            item.closed_at.is_none_or(|at| state.at().since(at) < WATCHED_AFTER_CLOSING)
+        });
+        let views = SavedView::all(&state).filter(|view| view.settings.sink.is_some());
+        let sinks =
+            Sink::all(&state).filter(|sink| sink.settings.filter.topics.contains(&Topic::Work));
+        (
+            items.map(|item| (item.tenant.clone(), item.number)).collect::<Vec<_>>(),
+            views.map(|view| (view.tenant.clone(), view.settings.name.clone())).collect::<Vec<_>>(),
+            sinks.map(|sink| sink.tenant.clone()).collect::<BTreeSet<_>>(),
+        )
+    };
+    let log = |what: &str, result: Result<(), Problem>| {
+        if let Err(problem) = result {
+            tracing::warn!(what, cause = problem.message(), "a follow-up failed and is repeated");
+        }
+    };
+    for (tenant, number) in items {
+        log("work item", track(api, &Principal::system(tenant), number).await);
     }
-
-    /// Does everything that is due. What fails is logged, and tried again in the next step.
-    pub async fn step(&self) {
-        let api = &self.0;
-        let (items, views, tenants) = {
-            let state = api.backend.state();
-            let items = WorkItem::all(&state).filter(|item| {
-                item.closed_at.is_none_or(|at| state.at().since(at) < WATCHED_AFTER_CLOSING)
-            });
-            let views = SavedView::all(&state).filter(|view| view.settings.sink.is_some());
-            let sinks =
-                Sink::all(&state).filter(|sink| sink.settings.filter.topics.contains(&Topic::Work));
-            (
-                items.map(|item| (item.tenant.clone(), item.number)).collect::<Vec<_>>(),
-                views
-                    .map(|view| (view.tenant.clone(), view.settings.name.clone()))
-                    .collect::<Vec<_>>(),
-                sinks.map(|sink| sink.tenant.clone()).collect::<BTreeSet<_>>(),
-            )
-        };
-        let log = |what: &str, result: Result<(), Problem>| {
-            if let Err(problem) = result {
-                tracing::warn!(
-                    what,
-                    cause = problem.message(),
-                    "a follow-up failed and is repeated"
-                );
-            }
-        };
-        for (tenant, number) in items {
-            log("work item", self.track(&Principal::system(tenant), number).await);
-        }
-        for tenant in tenants {
-            log("reminders", self.remind(&Principal::system(tenant)).await);
-        }
-        for (tenant, name) in views {
-            log("saved view", deliver(api, tenant, &name).await);
-        }
+    for tenant in tenants {
+        log("reminders", remind(api, &Principal::system(tenant)).await);
     }
-
-    async fn track(&self, principal: &Principal, number: u64) -> Result<(), Problem> {
-        let Some(item) =
-            self.0.view_of(principal).work_item(number).map(std::borrow::Cow::into_owned)
-        else {
-            return Ok(());
-        };
-        match self.0.track(principal, item).await? {
-            Some(tracked) => {
-                self.0.record_decision(&principal.tenant, Intent::TrackWork(tracked)).await
-            }
-            None => Ok(()),
-        }
+    for (tenant, name) in views {
+        log("saved view", deliver(api, tenant, &name).await);
     }
+}
 
-    async fn remind(&self, principal: &Principal) -> Result<(), Problem> {
-        let mut due = reminders(&self.0, principal);
-        due.retain(|((key, _), _)| !self.0.backend.state().has_reminded(&principal.tenant, key));
-        due.truncate(200);
-        if due.is_empty() {
-            Ok(())
-        } else {
-            self.0.record_decision(&principal.tenant, Intent::Remind(due)).await
-        }
+async fn track(api: &Api, principal: &Principal, number: u64) -> Result<(), Problem> {
+    let Some(item) = api.view_of(principal).work_item(number).map(std::borrow::Cow::into_owned)
+    else {
+        return Ok(());
+    };
+    match api.track(principal, item).await? {
+        Some(tracked) => api.record_decision(&principal.tenant, Intent::TrackWork(tracked)).await,
+        None => Ok(()),
+    }
+}
+
+async fn remind(api: &Api, principal: &Principal) -> Result<(), Problem> {
+    let mut due = reminders(api, principal);
+    due.retain(|((key, _), _)| !api.backend.state().has_reminded(&principal.tenant, key));
+    due.truncate(200);
+    if due.is_empty() {
+        Ok(())
+    } else {
+        api.record_decision(&principal.tenant, Intent::Remind(due)).await
     }
 }
 

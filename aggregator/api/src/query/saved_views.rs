@@ -11,15 +11,14 @@ use wardmesh_domain::state::notices::{Notice, Occasion};
 use wardmesh_domain::state::sinks::Topic;
 use wardmesh_domain::state::views::{Delivery, Listing, SavedView};
 
-use super::filters;
+use super::requester::Requester;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::format::time;
-use crate::http::parameters::Asked;
 use crate::http::problem::Problem;
+use crate::query::device_filter;
 use crate::query::segmentation::refusal;
 use crate::query::view::work::named_sites;
-use crate::routes::devices::filter::select;
 
 /// The devices of a view that notifies.
 const MEMBERS_MAX: usize = 10_000;
@@ -102,8 +101,7 @@ fn is_due(saved: &SavedView, now: Timestamp) -> bool {
 
 async fn prepare(api: &Api, saved: &SavedView, delivery: &mut Delivery) -> Result<(), Problem> {
     let (reader, settings) = (reader(api, saved)?, &saved.settings);
-    let (now, asked) =
-        (api.view_of(&reader).at(), Asked::with_query(&reader, &filters(&settings.query))?);
+    let now = api.view_of(&reader).at();
     let notice = |occasion, title: String, facts: Vec<(&str, String)>| Notice {
         occasion,
         id: format!("view-{}", settings.name),
@@ -148,7 +146,9 @@ async fn prepare(api: &Api, saved: &SavedView, delivery: &mut Delivery) -> Resul
             (Some((digest.file_name, digest.content)), Some((now, digest.figures)));
     }
     if settings.notifies {
-        let members = select(api, &asked).await?;
+        let (stored, requester) =
+            (device_filter::stored(&filters(&settings.query))?, Requester::new(reader.clone()));
+        let members = device_filter::select(api, &requester, &stored.parameters()).await?;
         if members.len() > MEMBERS_MAX {
             return Err(refusal(format!(
                 "It has more than {MEMBERS_MAX} devices, so it does not notify. Narrow its filters."
@@ -185,4 +185,11 @@ async fn prepare(api: &Api, saved: &SavedView, delivery: &mut Delivery) -> Resul
         delivery.runs.members = Some(members);
     }
     Ok(())
+}
+
+/// A view's query without the parameters that only shape its table.
+pub(crate) fn filters(query: &str) -> String {
+    let pairs = url::form_urlencoded::parse(query.as_bytes())
+        .filter(|(name, value)| !matches!(&**name, "columns" | "sort") && !value.is_empty());
+    url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
 }

@@ -1,0 +1,104 @@
+//! Risk profiles. Devices that agree in everything that the score reads share one, so a feed update scores it once.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::device_dispositions::Treatments;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::dispositions::Target;
+
+use super::concerns::{Cause, Concern};
+use super::{OpenFinding, Risk, Scorer};
+use crate::exposures::{Assessed, Equipment, Matcher, Placement, Traits, Unseen};
+
+/// The units and sites that a tenant's dispositions name. No other ID or site can change a score.
+#[derive(Debug, Default)]
+pub struct Named {
+    pub units: BTreeSet<DeviceId>,
+    pub sites: BTreeSet<SiteId>,
+}
+
+impl Named {
+    pub fn of(treatments: &Treatments, tenant: &TenantId) -> Self {
+        let mut named = Self { units: treatments.devices(tenant).collect(), ..Self::default() };
+        for row in treatments.shared().filter(|row| row.treatment.tenant == *tenant) {
+            named.sites.extend(row.site.clone());
+            match &row.target {
+                Target::Model(_) => {}
+                Target::Entry(id) => named.units.extend([id]),
+                Target::Patch((_, devices)) => named.units.extend(devices),
+            }
+        }
+        named
+    }
+}
+
+/// Everything that the score reads from a device. It is independent of the catalogue.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct ProfileKey {
+    traits: Traits,
+    placement: Placement,
+    os: Option<String>,
+    /// Its legacy and cleartext protocols and its contact with the internet, each with the bits of its strength.
+    conduct: Vec<(&'static str, u64)>,
+    findings: Vec<Arc<OpenFinding>>,
+}
+
+impl ProfileKey {
+    /// For the stand-in of listed equipment, `unseen` is that equipment.
+    pub fn of(
+        device: &Device,
+        unseen: Option<&Unseen>,
+        findings: Vec<Arc<OpenFinding>>,
+        named: &Named,
+        now: Timestamp,
+    ) -> Self {
+        let equipment = Equipment::of(device, unseen);
+        let mut placement = equipment.placement(now);
+        placement.unit.take_if(|id| !named.units.contains(id));
+        placement.sites.retain(|site| named.sites.contains(site));
+        let conduct = Concern::services(device).chain(Concern::internet(device)).map(|one| {
+            let name = match one.cause {
+                Cause::Legacy(name) | Cause::Cleartext(name) => name,
+                Cause::Inbound => "inbound",
+                _ => "outbound",
+            };
+            (name, one.strength.to_bits())
+        });
+        let os = device.os().map(str::to_owned);
+        Self { traits: equipment.traits(), placement, os, conduct: conduct.collect(), findings }
+    }
+}
+
+/// A profile with a copy of its first device, which stands for the others.
+pub struct Profile {
+    pub(crate) key: ProfileKey,
+    pub(crate) sample: Device,
+    pub(crate) unseen: Option<Unseen>,
+}
+
+impl Profile {
+    pub(crate) fn findings(&self) -> &[Arc<OpenFinding>] {
+        &self.key.findings
+    }
+
+    /// The exposures of each device of this profile.
+    pub(crate) fn assessed<'d, 'a: 'd>(&'d self, matcher: &Matcher<'a>) -> Assessed<'d> {
+        let equipment = Equipment::of(&self.sample, self.unseen.as_ref());
+        matcher.assess_placed(&self.sample.tenant, equipment, &self.key.placement)
+    }
+}
+
+impl Scorer<'_> {
+    /// Passes the risk of each device of a profile to `read`.
+    pub(crate) fn assess_profile<T>(
+        &mut self,
+        profile: &Profile,
+        read: impl FnOnce(&Risk<'_>) -> T,
+    ) -> T {
+        let assessed = profile.assessed(&self.matcher);
+        self.score(&profile.sample, &assessed, profile.findings(), read)
+    }
+}

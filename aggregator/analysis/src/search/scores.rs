@@ -1,0 +1,97 @@
+//! The half of the index that depends on vulnerability data: the score and remedies of each profile.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use wardmesh_common::map::HashKey;
+
+use super::{Attribute, Dictionary, Index};
+use crate::exposures::{Checked, Gap};
+use crate::risk::{Assessor, Profile, Risk, Step};
+
+const ASSESSED: usize = Attribute::ASSESSED.len();
+
+pub(super) struct Scored {
+    /// The number of its list of remedies.
+    pub(super) plan: u32,
+    pub(super) score: u8,
+    pub(super) is_end_of_life: bool,
+    /// It is retired and not seen.
+    pub(super) is_retired: bool,
+    pub(super) checked: Checked,
+    /// Numbers in [`Scores::columns`].
+    pub(super) cells: [u32; ASSESSED],
+}
+
+const UNSCORED: Scored = Scored {
+    plan: 0,
+    score: 0,
+    is_end_of_life: false,
+    is_retired: false,
+    checked: Checked::Not(Gap::NotYetAssessed),
+    cells: [0; ASSESSED],
+};
+
+/// The scores of one index's profiles under one [`Assessor`].
+pub struct Scores {
+    by_profile: Vec<Scored>,
+    pub(super) columns: [Dictionary; ASSESSED],
+    /// Distinct lists of remedies. The first is empty.
+    pub(super) plans: Vec<Arc<[Step]>>,
+    plan_numbers: BTreeMap<Arc<[Step]>, u32>,
+}
+
+/// Profiles to score. They outlive the index's lock.
+pub struct Unscored {
+    first: usize,
+    profiles: Vec<Option<Arc<Profile>>>,
+}
+
+impl Scores {
+    pub fn new(key: HashKey) -> Self {
+        Self {
+            by_profile: Vec::new(),
+            columns: std::array::from_fn(|_| Dictionary::new(key)),
+            plans: vec![Arc::default()],
+            plan_numbers: BTreeMap::from([(Arc::default(), 0)]),
+        }
+    }
+
+    /// The profiles that an index has gained; `None` if there are none.
+    pub fn missing(&self, index: &Index) -> Option<Unscored> {
+        let (first, profiles) = (self.by_profile.len(), index.profiles.from(self.by_profile.len()));
+        (!profiles.is_empty()).then(|| Unscored { first, profiles: profiles.to_vec() })
+    }
+
+    /// Scores those of the profiles that are still missing.
+    pub fn extend(&mut self, Unscored { first, profiles }: Unscored, assessor: &Assessor) {
+        let mut scorer = assessor.scorer();
+        for profile in profiles.iter().skip(self.by_profile.len() - first) {
+            let scored = match profile {
+                Some(profile) => scorer.assess_profile(profile, |risk| self.record(risk)),
+                None => UNSCORED,
+            };
+            self.by_profile.push(scored);
+        }
+    }
+
+    pub(super) fn get(&self, profile: u32) -> &Scored {
+        self.by_profile.get(profile as usize).unwrap_or(&UNSCORED)
+    }
+
+    fn record(&mut self, risk: &Risk<'_>) -> Scored {
+        let (score, values) = (risk.score(), Attribute::assessed_values(risk));
+        let plan = *self.plan_numbers.entry(risk.steps().into()).or_insert_with_key(|steps| {
+            self.plans.push(Arc::clone(steps));
+            self.plans.len() as u32 - 1
+        });
+        Scored {
+            plan,
+            score,
+            is_end_of_life: risk.end_of_life().is_some(),
+            is_retired: risk.assessed.is_retired,
+            checked: risk.checked,
+            cells: std::array::from_fn(|at| self.columns[at].intern(values[at])),
+        }
+    }
+}

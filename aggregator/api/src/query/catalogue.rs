@@ -1,0 +1,133 @@
+//! A tenant's compiled packs and vulnerability catalogue, as derived values.
+
+use std::sync::Arc;
+
+use wardmesh_analysis::exposures::{Catalogue, coverage_print};
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::profiling::Compiled;
+use wardmesh_domain::state::State;
+
+use super::derived::{Dated, Need, Pin, Recipe, Version};
+use super::requester::{Requester, Stamp};
+use crate::Api;
+use crate::http::problem::Problem;
+
+struct Packs(TenantId);
+
+impl Recipe for Packs {
+    type Value = Compiled;
+    const NAME: &str = "packs";
+
+    fn key(&self) -> String {
+        self.0.to_string()
+    }
+
+    fn version(&self, _: &Api, state: &State) -> Version {
+        Version::of(state.packs_hash())
+    }
+
+    fn build(
+        &self,
+        api: &Api,
+        pin: Pin<'_>,
+        _: Option<Arc<Compiled>>,
+    ) -> Result<Arc<Compiled>, Problem> {
+        let packs = pin().packs(&self.0);
+        let compiled = api.library.compile(&self.0, packs);
+        for (row, result) in &compiled.packs {
+            if let Err(cause) = result {
+                tracing::error!(tenant = %self.0, pack = row.pack.name, %cause, "an imported pack is ignored");
+            }
+        }
+        Ok(compiled)
+    }
+}
+
+/// The documents that devices are matched against.
+struct Documents(TenantId);
+
+impl Recipe for Documents {
+    type Value = Catalogue;
+    const NAME: &str = "catalogue";
+
+    fn key(&self) -> String {
+        self.0.to_string()
+    }
+
+    fn version(&self, _: &Api, state: &State) -> Version {
+        Version::of(state.matching_print())
+    }
+
+    fn build(
+        &self,
+        api: &Api,
+        pin: Pin<'_>,
+        _: Option<Arc<Catalogue>>,
+    ) -> Result<Arc<Catalogue>, Problem> {
+        let pin = pin();
+        let (published, packs) = (pin.published(), pin.packs(&self.0));
+        drop(pin);
+        let knowledge = api.library.compile(&self.0, packs).knowledge.clone();
+        Ok(Arc::new(Catalogue::prepared(&published, &self.0, knowledge)))
+    }
+}
+
+/// The same documents with the progress of imports, which decides how far a software is covered.
+struct Covered(TenantId, Dated<Catalogue>);
+
+impl Recipe for Covered {
+    type Value = Catalogue;
+    const NAME: &str = "coverage";
+
+    fn key(&self) -> String {
+        self.0.to_string()
+    }
+
+    fn inputs(&self) -> Option<Stamp> {
+        Some(self.1.stamp)
+    }
+
+    fn version(&self, _: &Api, state: &State) -> Version {
+        Version::of((self.1.serial, coverage_print(&state.imports(&self.0))))
+    }
+
+    fn build(
+        &self,
+        _: &Api,
+        pin: Pin<'_>,
+        _: Option<Arc<Catalogue>>,
+    ) -> Result<Arc<Catalogue>, Problem> {
+        Ok(Arc::new(self.1.value.with_imports(pin().imports(&self.0))))
+    }
+}
+
+impl Api {
+    /// The compiled packs of the caller's tenant.
+    pub(crate) async fn packs(&self, requester: &Requester) -> Result<Arc<Compiled>, Problem> {
+        let packs = self.packs_of(&requester.principal.tenant, self.need(requester));
+        Ok(packs.await?.read_by(requester))
+    }
+
+    /// The advisories, CVE records, SBOMs and recalls of the caller's tenant, ready to be matched.
+    pub(crate) async fn catalogue(&self, requester: &Requester) -> Result<Arc<Catalogue>, Problem> {
+        let catalogue = self.catalogue_of(&requester.principal.tenant, self.need(requester));
+        Ok(catalogue.await?.read_by(requester))
+    }
+
+    pub(super) async fn packs_of(
+        &self,
+        tenant: &TenantId,
+        need: Need,
+    ) -> Result<Dated<Compiled>, Problem> {
+        self.derive(Packs(tenant.clone()), need).await
+    }
+
+    pub(super) async fn catalogue_of(
+        &self,
+        tenant: &TenantId,
+        need: Need,
+    ) -> Result<Dated<Catalogue>, Problem> {
+        let documents = self.derive(Documents(tenant.clone()), need).await?;
+        self.derive(Covered(tenant.clone(), documents), need).await
+    }
+}

@@ -1,0 +1,308 @@
+//! Imports an equipment list: reads the file, matches its rows to devices and commits the differences.
+
+use super::requester::Requester;
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Consistency;
+use crate::http::consistency::{RETRY, WAIT_DEFAULT};
+use crate::http::problem::{Problem, kinds};
+use crate::http::propose::decided;
+use crate::http::table::TableLayout;
+use crate::query::aside;
+use crate::query::scans::visible_devices;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::cmms::import::{Plan, changed_values, emptied_fields};
+use wardmesh_analysis::cmms::list::{Line, Reader};
+use wardmesh_analysis::cmms::matching::Known;
+use wardmesh_analysis::files::Choices;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::state::assets::ASSETS_MAX;
+use wardmesh_domain::state::cmms::Lists;
+use wardmesh_domain::state::cmms::{DEFAULT_LIST, ListChange};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::Decision;
+use wardmesh_domain::state::intents::Intent;
+
+/// Result of a CMMS inventory import.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ImportView {
+    /// Whether this was a dry run that changed nothing.
+    dry_run: bool,
+    /// Name of the list.
+    list: String,
+    /// Number of rows matched to a device.
+    pub(crate) matched: usize,
+    /// Number of rows with no matching device.
+    pub(crate) unmatched: usize,
+    /// Number of rejected rows.
+    pub(crate) refused: usize,
+    /// Number of rows with remarks.
+    pub(crate) remarked: usize,
+    /// Number of new entries.
+    pub(crate) added: usize,
+    /// Number of entries with changed values.
+    pub(crate) updated: usize,
+    /// Number of entries that already had these values.
+    pub(crate) unchanged: usize,
+    /// Number of rows whose tags or custom fields changed.
+    #[serde(skip_serializing_if = "is_zero")]
+    annotated: usize,
+    /// The entries that a connector keeps although they are not in the file.
+    #[serde(skip)]
+    pub(crate) kept: usize,
+    /// Number of entries that are not in the file and are removed from the list.
+    pub(crate) removed: usize,
+    /// Asset tag, serial number or MAC address of each removed entry.
+    pub(crate) removed_entries: Vec<String>,
+    #[serde(flatten)]
+    pub(crate) layout: TableLayout,
+    /// Result for each row.
+    pub(crate) rows: Vec<RowView>,
+}
+
+/// Import result for one row.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ImportedRow)]
+pub(crate) struct RowView {
+    /// Line in the file, counted from 1.
+    pub(crate) line: u64,
+    /// Result: `matched`, `unmatched` (no such device was observed) or `refused`.
+    status: &'static str,
+    /// Identifier that matched: `serial`, `asset_tag`, `mac` or `ip`.
+    matched_by: Option<&'static str>,
+    /// ID of the matched device.
+    pub(crate) device: Option<String>,
+    /// Reasons for rejecting the row.
+    pub(crate) errors: Vec<String>,
+    /// Ignored cells and doubts, if there are any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) remarks: Vec<String>,
+}
+
+/// How much of the stored list an import may remove.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Removals {
+    All,
+    /// A tenth of the entries, and no whole field. A half-written export or a lost permission looks like more.
+    Few,
+    None,
+}
+
+/// Imports a file. Returns a log index that includes the changes, and the result.
+pub(crate) async fn run(
+    api: &Api,
+    asked: &Requester,
+    request: Request,
+    bytes: axum::body::Bytes,
+    removals: Removals,
+) -> Result<(u64, ImportView), Problem> {
+    // This node may not have the latest list yet, or the latest devices.
+    let current = api.backend.ready_to_read(Consistency::Linearizable).await;
+    current.map_err(|cause| api.unready(&cause))?;
+    if request.list != DEFAULT_LIST {
+        api.check_version(asked, Intent::ChangeList(ListChange::default()))?;
+    }
+    let (packs, reader, principal) =
+        (api.packs(asked).await?, api.clone(), asked.principal.clone());
+    let (view, intents) =
+        aside(move || request.prepare(&reader, &principal, &packs.knowledge, &bytes, removals))
+            .await??;
+    Ok((commit(api, asked, intents).await?, view))
+}
+
+const fn is_zero(count: &usize) -> bool {
+    *count == 0
+}
+
+/// The options of an import.
+pub(crate) struct Request {
+    pub(crate) dry_run: bool,
+    pub(crate) site: Option<SiteId>,
+    /// The list's full name, from [`list_name`](wardmesh_analysis::cmms::import::list_name).
+    pub(crate) list: String,
+    /// Rows in the result.
+    pub(crate) max_rows: usize,
+    pub(crate) choices: Choices,
+}
+
+impl Request {
+    /// The response, and the commands that make it true.
+    fn prepare(
+        self,
+        api: &Api,
+        principal: &Principal,
+        knowledge: &Knowledge,
+        bytes: &[u8],
+        removals: Removals,
+    ) -> Result<(ImportView, Vec<Intent>), Problem> {
+        let (state, tenant) = (|| api.view_of(principal), &principal.tenant);
+        let sites: Vec<_> =
+            state().sites().map(|site| (site.id.clone(), site.title.clone())).collect();
+        if let Some(site) =
+            self.site.as_ref().filter(|site| sites.iter().all(|(id, _)| id != *site))
+        {
+            return Err(Problem::no_such("site", site)
+                .hint("Add it with 'wardmesh sites add', or use --list."));
+        }
+        let has_fields = state().apply_version() >= 3;
+        let custom = has_fields.then(|| state().custom_fields());
+        let reader = Reader {
+            knowledge,
+            sites: &sites,
+            site: self.site.as_ref(),
+            custom: custom.as_deref(),
+        };
+        let (mut lines, mut layout) =
+            reader.read(bytes, &self.choices).map_err(|faults| Problem::field("", faults))?;
+        let lists = state().lists();
+        let is_v1 = state().apply_version() < 2;
+        Known::new(visible_devices(api, principal), lists.items(tenant), |id| state().whole_of(id))
+            .assign(&self.list, &mut lines);
+        if !lines.iter().any(Line::is_accepted) {
+            layout.remarks.push("no row can be imported, so the list is unchanged".to_owned());
+        } else if let fields @ [_, ..] = &emptied_fields(&lists, tenant, &self.list, &lines)[..] {
+            let lost = format!("no row has a value for {} any more", fields.join(", "));
+            if removals != Removals::All {
+                let detail = format!(
+                    "{lost}, so nothing was changed; if that is intended, sync with --allow-removals"
+                );
+                return Err(Problem::new(&kinds::REFUSED, detail));
+            }
+            layout.remarks.push(format!("{lost}: the import removes the stored values"));
+        }
+        if is_v1 && lines.iter().any(|line| line.shares_name) {
+            layout.remarks.push(
+                "until 'wardmesh cluster upgrade', only the last row with each tag is listed"
+                    .to_owned(),
+            );
+        }
+        let [matched, unmatched, refused] = ["matched", "unmatched", "refused"]
+            .map(|status| lines.iter().filter(|line| line.status() == status).count());
+        let remarked = lines.iter().filter(|line| !line.remarks.is_empty()).count();
+        let rows = RowView::select(&lines, self.max_rows);
+        let (annotated, values) = changed_values(&lines, |key| state().listed_values(key));
+        let mut plan = if is_v1 {
+            Plan::version_1(&lists, tenant, lines)
+        } else {
+            Plan::new(&lists, tenant, &self.list, lines)
+        };
+        let missing = plan.removed.len();
+        let may_remove = match removals {
+            Removals::All => true,
+            Removals::Few => missing <= ((missing + plan.updated + plan.unchanged) / 10).max(1),
+            Removals::None => false,
+        };
+        if !may_remove {
+            plan.removed.clear();
+        }
+        let room = state().room_in_lists();
+        if plan.added > room + plan.removed.len() {
+            let detail = format!(
+                "Cannot add {} entries: all lists together hold at most {ASSETS_MAX}.",
+                plan.added
+            );
+            return Err(Problem::new(&kinds::REFUSED, detail));
+        }
+        let view = ImportView {
+            dry_run: self.dry_run,
+            list: self.list,
+            matched,
+            unmatched,
+            refused,
+            remarked,
+            added: plan.added,
+            updated: plan.updated,
+            unchanged: plan.unchanged,
+            annotated,
+            kept: missing - plan.removed.len(),
+            removed: plan.removed.len(),
+            removed_entries: plan
+                .removed
+                .iter()
+                .take(self.max_rows)
+                .map(|key| key.trim_end().to_owned())
+                .collect(),
+            layout: layout.into(),
+            rows,
+        };
+        let intents = match (self.dry_run, is_v1) {
+            (true, _) => Vec::new(),
+            (false, true) => plan.version_1_intents(state().next_list()),
+            (false, false) => plan.intents(
+                &ListChange { site: self.site, ..template(&lists, tenant, &view.list) },
+                room,
+            ),
+        };
+        Ok((
+            view,
+            intents.into_iter().chain(values.into_iter().filter(|_| !self.dry_run)).collect(),
+        ))
+    }
+}
+
+impl RowView {
+    fn select(lines: &[Line], most: usize) -> Vec<Self> {
+        let mut lines: Vec<_> = lines.iter().collect();
+        lines.sort_by_key(|line| (line.errors.is_empty(), line.remarks.is_empty()));
+        lines.truncate(most);
+        lines.sort_by_key(|line| line.line);
+        let view = |line: &Line| Self {
+            line: line.line as u64,
+            status: line.status(),
+            matched_by: line.matched_by,
+            device: line.listed.device.map(|device| device.to_string()),
+            errors: line.errors.clone(),
+            remarks: line.remarks.clone(),
+        };
+        lines.into_iter().map(view).collect()
+    }
+}
+
+/// Retries for all parts of one import, enough to outlast a change of leader.
+const TRIES: u32 = 30;
+
+/// An empty change to the list as it is in `lists`.
+pub(crate) fn template(lists: &Lists, tenant: &TenantId, name: &str) -> ListChange {
+    let (site, base) =
+        lists.list(tenant, name).map(|list| (list.site.clone(), list.revision)).unwrap_or_default();
+    let import = getrandom::u64().unwrap_or(base);
+    ListChange { list: name.to_owned(), site, import, base, ..ListChange::default() }
+}
+
+/// Commits every part, even if the caller disconnects. Returns a log index that includes them.
+pub(crate) async fn commit(
+    api: &Api,
+    asked: &Requester,
+    intents: Vec<Intent>,
+) -> Result<u64, Problem> {
+    let task = tokio::spawn(propose_all(api.clone(), asked.principal.clone(), intents));
+    let index = task.await.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))??;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(index)
+}
+
+async fn propose_all(api: Api, principal: Principal, intents: Vec<Intent>) -> Result<u64, Problem> {
+    let (mut index, mut tries) = (api.view_of(&principal).applied(), 0);
+    for (done, intent) in intents.into_iter().enumerate() {
+        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
+        let action = Action::Decide(Decision { tenant, by, reason: String::new(), intent });
+        let receipt;
+        (receipt, index) = loop {
+            match api.agree(&principal, action.clone()).await {
+                Err(problem) if problem.kind().status >= 500 && tries < TRIES => tries += 1,
+                Err(problem) if done > 0 => {
+                    return Err(
+                        problem.hint("Part of the list was changed. Repeat the request to finish.")
+                    );
+                }
+                agreed => break agreed?,
+            }
+            tokio::time::sleep(RETRY).await;
+        };
+        decided(receipt, "list", "")?;
+    }
+    Ok(index)
+}

@@ -1,0 +1,68 @@
+//! A node's one API, whose derived data the routers and the leader's tasks share.
+
+use std::sync::Arc;
+
+use axum::Router;
+use wardmesh_analysis::exposures::Catalogue;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::connectors::Connector;
+
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::backend::Backend;
+use crate::http::{self, LocalApi};
+use crate::query::requester::Requester;
+use crate::query::upkeep::Upkeep;
+use crate::query::{connectors, follow_up, risk_trend};
+
+/// The API of one node.
+#[derive(Clone)]
+pub struct NodeApi(Api);
+
+impl NodeApi {
+    /// Its readiness probe waits for the index of a large inventory, which [`Self::keep_current`] builds.
+    pub fn new(backend: Arc<dyn Backend>) -> Self {
+        Self(Api { upkeep: Arc::new(Upkeep::starting()), ..Api::new(backend) })
+    }
+
+    /// The routers of the HTTP port and of the metrics port. The second has its own request limits.
+    pub fn routers(&self) -> (Router, Router) {
+        let probes =
+            Api { upkeep: Arc::clone(&self.0.upkeep), ..Api::new(Arc::clone(&self.0.backend)) };
+        (http::main_router(self.0.clone()), http::probe_router(probes))
+    }
+
+    /// The same routes without a socket.
+    pub fn local(&self) -> LocalApi {
+        LocalApi::of(http::main_router(self.0.clone()))
+    }
+
+    /// Refreshes derived data in the background until the future is dropped.
+    pub async fn keep_current(&self) {
+        self.0.keep_current().await;
+    }
+
+    /// A tenant's current catalogue.
+    ///
+    /// # Errors
+    /// The build failed, with the cause in words.
+    pub async fn catalogue(&self, tenant: TenantId) -> std::io::Result<Arc<Catalogue>> {
+        let catalogue = self.0.catalogue(&Requester::new(Principal::system(tenant))).await;
+        catalogue.map_err(|problem| std::io::Error::other(problem.message()))
+    }
+
+    /// Follows work items, sends reminders and delivers saved views. A failure is logged, and the next call tries again.
+    pub async fn follow_up(&self) {
+        follow_up::run(&self.0).await;
+    }
+
+    /// Measures and commits the risk of each tenant that has no measurement in this clock hour.
+    pub async fn record_risk(&self) {
+        risk_trend::record_due(&self.0).await;
+    }
+
+    /// Runs a connector's sync and records its outcome.
+    pub async fn sync_connector(self, connector: Connector) {
+        connectors::run(self.0, connector).await;
+    }
+}

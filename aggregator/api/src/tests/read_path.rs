@@ -1,0 +1,298 @@
+//! The read path's promises: readers never delay a command, answers state their age, and feeds rebuild little.
+
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::Request;
+use serde_json::{Value, json};
+use wardmesh_analysis::finding_query::FindingQuery;
+use wardmesh_common::event::{Event, EventKind};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::feeds::Feed;
+use wardmesh_domain::state::imports::{Part, PartImport};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::testkit::{Fleet, flow, host, tenant};
+use wardmesh_store::rollups::{Query, Rollups};
+
+use super::fake::{Client, Fake, fake};
+use super::risks::{Hospital, advisory, event, pump, rows};
+use crate::access::principal::Principal;
+use crate::query::requester::Requester;
+use crate::{Api, NodeApi};
+
+/// Only a deadlock takes this long.
+const DEADLINE: Duration = Duration::from_secs(60);
+
+/// Two devices, of which the first is an affected pump.
+async fn hospital() -> Hospital {
+    let mut hospital = Hospital::new();
+    (1..=2).for_each(|station| hospital.hear(0, event(station, 5, &["telnet.banner=login"])));
+    hospital.hear(
+        0,
+        Event { kind: EventKind::Signal, ..event(1, 6, &["signal.name=legacy-protocol"]) },
+    );
+    hospital.import(advisory(1, "3.0")).await;
+    hospital.patch("devices/10.0.0.1", pump("2.0")).await;
+    hospital
+}
+
+async fn label_second_pump(hospital: &Hospital) -> u64 {
+    let answer = hospital.try_patch("devices/10.0.0.2", pump("2.1")).await;
+    answer.header("wardmesh-applied-index").parse().unwrap()
+}
+
+/// Applies a command from another thread, and fails if the caller's read keeps it waiting.
+fn apply_meanwhile(node: &Arc<Fake>) {
+    let ((applied, has_applied), node) = (mpsc::channel(), Arc::clone(node));
+    std::thread::spawn(move || applied.send(node.apply(Action::Tick)));
+    has_applied.recv_timeout(DEADLINE).unwrap();
+}
+
+/// Blocks rebuilds of a value until it is dropped.
+struct Blocked<'a>(&'a Fake);
+
+impl<'a> Blocked<'a> {
+    fn new(node: &'a Fake, value: &'static str) -> Self {
+        node.rebuilt.lock().clear();
+        *node.blocked.lock() = Some(value);
+        Self(node)
+    }
+
+    async fn is_reached(&self) {
+        while !self.0.blocked.lock().is_some_and(|value| self.0.rebuilt.lock().contains(&value)) {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    }
+}
+
+impl Drop for Blocked<'_> {
+    fn drop(&mut self) {
+        *self.0.blocked.lock() = None;
+    }
+}
+
+#[tokio::test]
+async fn a_command_applies_in_the_middle_of_a_findings_search() {
+    let Hospital { node, .. } = hospital().await;
+    let (api, principal) = (Api::new(Arc::clone(&node) as _), Principal::anyone());
+    let (view, query) = (
+        api.pinned(&principal),
+        FindingQuery { text: Some("legacy".into()), ..FindingQuery::default() },
+    );
+    let before = view.applied();
+    assert_eq!(view.select_findings(&query).inspect(|_| apply_meanwhile(&node)).count(), 1);
+    assert_eq!((view.applied(), node.state.lock().applied()), (before, before + 1));
+}
+
+#[tokio::test]
+async fn a_command_applies_in_the_middle_of_a_rollup_scan() {
+    let (mut fleet, rollups, mut state) =
+        (Fleet::at(&["north"]), Rollups::default(), Default::default());
+    rollups.record(&mut state, |state| {
+        fleet.state.record_flows();
+        fleet.hear(&mut fleet.feed(1), &[104, 443].map(|port| flow(host(1), host(2), port, 5, 9)));
+        std::mem::swap(state, &mut fleet.state);
+    });
+    let node = Arc::new(Fake { state: state.into(), rollups: Some(rollups), ..fake() });
+    let api = Api::new(Arc::clone(&node) as _);
+    let count = move |rows: &mut usize, _: &_, _: &crate::query::view::View<'_>| {
+        apply_meanwhile(&node);
+        *rows += 1;
+    };
+    assert_eq!(
+        api.fold_traffic(&Principal::anyone(), Query::all(tenant()), 0, count).await.unwrap().0,
+        2
+    );
+}
+
+#[tokio::test]
+async fn a_command_applies_in_the_middle_of_an_index_build() {
+    let hospital = hospital().await;
+    let (api, caller) =
+        (Api::new(Arc::clone(&hospital.node) as _), Requester::new(Principal::anyone()));
+    // A slow query holds the index, so the next build stops between reading the state and writing its rows.
+    let ((entered, has_entered), (release, is_released)) =
+        (tokio::sync::oneshot::channel(), mpsc::channel());
+    let slow =
+        api.look_up(&caller, move |_| (entered.send(()), is_released.recv_timeout(DEADLINE)).1);
+    let build = async {
+        has_entered.await.unwrap();
+        let rule = json!({"class": "infusion-pump", "owner": "Biomed"}).to_string();
+        let request =
+            Request::put("/api/v1/label-rules/pumps").header("content-type", "application/json");
+        assert!(hospital.client.send(request.body(Body::from(rule)).unwrap()).await.status < 300);
+        hospital.node.rebuilt.lock().clear();
+        let meanwhile = async {
+            while !hospital.node.rebuilt.lock().contains(&"inventory") {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+            for _ in 0..20 {
+                apply_meanwhile(&hospital.node);
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+            release.send(()).unwrap();
+        };
+        tokio::join!(api.look_up(&caller, |_| ()), meanwhile).0
+    };
+    let (slow, build) = tokio::join!(slow, build);
+    assert!(slow.unwrap().is_ok() && build.is_ok());
+}
+
+#[tokio::test]
+async fn every_list_returns_its_callers_write_under_min_index() {
+    let hospital = hospital().await;
+    let description: Value = serde_json::from_str(&crate::http::openapi_json()).unwrap();
+    let device =
+        rows(&hospital.client, "devices?ip=10.0.0.2").await[0]["id"].as_str().unwrap().to_owned();
+    let is_list = |item: &Value| {
+        let schema = &item["get"]["responses"]["200"]["content"]["application/json"]["schema"];
+        schema["$ref"].as_str().is_some_and(|name| name.contains("/List_"))
+    };
+    let lists = description["paths"].as_object().unwrap().iter().filter(|(_, item)| is_list(item));
+    let lists = lists.map(|(path, _)| path.replace("/devices/{id}", &format!("/devices/{device}")));
+    let lists: Vec<_> = lists.filter(|path| !path.contains('{')).collect();
+    assert!(lists.len() > 45, "{lists:?}");
+    for path in &lists {
+        hospital.client.fetch(&format!("{path}?max_age=1h")).await;
+    }
+    let written = label_second_pump(&hospital).await;
+    let fresh = Client::on(crate::http::router(Arc::clone(&hospital.node) as _));
+    for path in &lists {
+        let path = format!("{path}?max_age=1h&min_index={written}");
+        let (answer, expected) =
+            (hospital.client.fetch(&path).await.json(), fresh.fetch(&path).await.json());
+        assert!(answer["meta"]["applied_index"].as_u64() >= Some(written), "{path}: {answer}");
+        assert_eq!(answer["data"], expected["data"], "{path}");
+    }
+    assert_eq!(rows(&hospital.client, &format!("exposures?min_index={written}")).await.len(), 2);
+}
+
+#[tokio::test]
+async fn with_a_build_blocked_max_age_answers_state_the_older_index() {
+    let hospital = hospital().await;
+    let (client, fetch) = (&hospital.client, async |path: &str| hospital.client.fetch(path).await);
+    let before = fetch("/api/v1/exposures").await.json();
+    let blocked = Blocked::new(&hospital.node, "catalogue");
+    hospital.node.advance(5);
+    hospital.import(advisory(2, "3.0")).await;
+    let imported = hospital.node.state.lock().applied();
+
+    let older = fetch("/api/v1/exposures?max_age=1m").await;
+    let (header, older) = (older.header("wardmesh-applied-index").to_owned(), older.json());
+    assert_eq!((&older["data"], &older["meta"]["updating"]), (&before["data"], &json!(true)));
+    for member in ["applied_index", "as_of"] {
+        assert_eq!(older["meta"][member], before["meta"][member]);
+    }
+    assert_eq!(header, before["meta"]["applied_index"].to_string());
+    assert!(fetch("/console/devices").await.text.contains("An update is under way"));
+    // A name needs no catalogue.
+    assert_eq!(
+        fetch("/api/v1/devices/10.0.0.1/history").await.json()["meta"]["applied_index"],
+        imported
+    );
+
+    let path = format!("exposures?max_age=1m&min_index={imported}");
+    let unblock = async move { blocked.is_reached().await };
+    let (strict, current, ()) =
+        tokio::join!(rows(client, &path), rows(client, "exposures?limit=9"), unblock);
+    assert_eq!((strict.len(), current.len()), (2, 2));
+    assert_eq!(fetch("/api/v1/exposures?max_age=1m").await.json()["meta"].get("updating"), None);
+}
+
+#[tokio::test]
+async fn a_firewall_gets_its_feed_while_the_catalogue_or_the_inventory_is_rebuilt() {
+    let hospital = hospital().await;
+    let group = json!({"name": "pumps", "filter": "class=infusion-pump"}).to_string();
+    let created = hospital.client.post("/api/v1/groups", &group).await;
+    assert!(created.status < 300, "{}", created.text);
+    let feed = async || hospital.client.fetch("/api/v1/groups/pumps/feed").await.text;
+    let before = feed().await;
+    assert!(before.contains("10.0.0.1"), "{before}");
+
+    let blocked = Blocked::new(&hospital.node, "catalogue");
+    hospital.import(advisory(2, "3.0")).await;
+    assert_eq!(feed().await, before);
+    drop(blocked);
+    let blocked = Blocked::new(&hospital.node, "inventory");
+    let request =
+        Request::put("/api/v1/label-rules/none").header("content-type", "application/json");
+    let rule = json!({"class": "printer", "owner": "IT"}).to_string();
+    assert!(hospital.client.send(request.body(Body::from(rule)).unwrap()).await.status < 300);
+    assert_eq!(feed().await, before);
+    blocked.is_reached().await;
+}
+
+#[tokio::test]
+async fn a_feed_rebuilds_only_what_it_changes_once_for_routes_and_tasks() {
+    let hospital = hospital().await;
+    let (node, api) = (&hospital.node, NodeApi::new(Arc::clone(&hospital.node) as _));
+    let client = Client::on(api.routers().0);
+    let rebuilt = async || {
+        for path in ["exposures?limit=9", "risks?limit=9", "devices?q=pump"] {
+            rows(&client, path).await;
+        }
+        api.catalogue(tenant()).await.unwrap();
+        api.follow_up().await;
+        api.record_risk().await;
+        std::mem::take(&mut *node.rebuilt.lock())
+    };
+    let file = |name: &str| {
+        let part = Part {
+            feed: Feed::Nvd,
+            name: name.into(),
+            generation: 0,
+            as_of: node.state.lock().at(),
+        };
+        node.apply(
+            Intent::RecordFeedPart(PartImport { part, filtered_out: vec![(2026, 7)] })
+                .into_action(tenant()),
+        );
+    };
+    rebuilt().await;
+    // The first file of a feed changes what is covered.
+    file("2025");
+    assert_eq!(rebuilt().await, ["coverage", "assessment", "survey"]);
+    for name in ["2025", "2026", "modified"] {
+        file(name);
+        assert_eq!(rebuilt().await, [""; 0], "{name}");
+    }
+    hospital.import(advisory(2, "3.0")).await;
+    assert_eq!(rebuilt().await, ["catalogue", "coverage", "assessment", "survey"]);
+}
+
+#[tokio::test]
+async fn the_console_waits_for_the_visitors_own_write() {
+    let hospital = hospital().await;
+    let page = async |cookie: String| {
+        let request = Request::get("/console/vulnerabilities").header("cookie", cookie);
+        hospital.client.send(request.body(Body::empty()).unwrap()).await.text
+    };
+    let form = page(String::new()).await;
+    let form = hospital.client.fetch("/console/admin/feeds").await.text + &form;
+    let csrf = form.split_once("name=\"csrf\" value=\"").unwrap().1.split('"').next().unwrap();
+    let body = format!(
+        "--b\r\nContent-Disposition: form-data; name=\"csrf\"\r\n\r\n{csrf}\r\n\
+         --b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.json\"\r\n\r\n{}\r\n--b--\r\n",
+        advisory(2, "3.0")
+    );
+    let upload = Request::post("/console/admin/feeds/advisories")
+        .header("content-type", "multipart/form-data; boundary=b");
+    let imported = hospital.client.send(upload.body(Body::from(body)).unwrap()).await;
+    let cookie = imported.header("set-cookie").split(';').next().unwrap().to_owned();
+    let written = hospital.node.state.lock().applied();
+    assert_eq!(cookie, format!("wardmesh_written={written}"), "{}", imported.text);
+
+    // The cookie of a later write makes the page wait, while other visitors get the previous result.
+    page(cookie).await;
+    let blocked = Blocked::new(&hospital.node, "catalogue");
+    hospital.import(advisory(3, "3.0")).await;
+    let cookie = format!("wardmesh_written={}", hospital.node.state.lock().applied());
+    let other = async move {
+        let text = page(String::new()).await;
+        drop(blocked);
+        text
+    };
+    let (own, other) = tokio::join!(page(cookie), other);
+    assert_eq!((own.contains("A-3"), other.contains("A-3")), (true, false));
+}
