@@ -303,6 +303,7 @@ leg_bench() {
         && short query longest_search_p99_ms --devices 2000 --seconds 1 --advisories 50 \
         && short query filter_ratio,longest_search_p99_ms --devices 2000 --seconds 1 --cves 500 \
         && short query slowest_page_p95_ms,first_visit_kib --devices 6000 --advisories 50 --console 3 --rate 500 \
+        && short query page_ratio,new_cve_max_ms --imports 5 --devices 2000 --cves 500 --rate 500 \
         && short fleet resident_mib,growth_mib,storm_longest_ms --sensors 60 --seconds 4 \
         && short drain drained_per_s,ingest_per_s,live_p99_ms --spooled 100000
 }

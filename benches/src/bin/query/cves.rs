@@ -88,6 +88,12 @@ fn record(number: u64) -> Value {
     }})
 }
 
+/// A file with one further CVE of Windows 7, and the CVE's ID.
+pub(super) fn new_file(number: u64) -> (String, Value) {
+    let number = number * RECORDS_PER_KEPT * WATCHED.len() as u64;
+    (id(number), json!({"format": "NVD_CVE", "vulnerabilities": [record(number)]}))
+}
+
 fn write_feeds(folder: &Path, records: u64) -> anyhow::Result<Vec<PathBuf>> {
     fs::create_dir(folder)?;
     let feeds = (0..YEARS).map(|year| {

@@ -1,6 +1,6 @@
 //! `query`: pages of devices from a node on one core, with 100,000 devices in its state and ingest
 //! running. With `--advisories`, searches and the risk ranking instead, on shared cores. With `--console`, the web console.
-//! With `--cves`, the import of NVD's feeds and questions about exposures.
+//! With `--cves`, the import of NVD's feeds and questions about exposures. With `--imports`, the console during imports.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -14,16 +14,17 @@ use rustix::process::Pid;
 use rustix::thread::{CpuSet, sched_setaffinity};
 use wardmesh_benches::client::{Batches, Enrolled, Session, enrol, socket};
 use wardmesh_benches::cluster::{self, Cluster, option};
-use wardmesh_benches::events::mixed;
+use wardmesh_benches::events::event_of;
 use wardmesh_benches::latencies::Latencies;
 use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::clock;
-use wardmesh_common::event::Event;
+use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::net::MacAddress;
 
 mod console;
 mod cves;
+mod imports;
 
 /// Connections that ask at once, each for one page after the other.
 const READERS: usize = 4;
@@ -54,6 +55,9 @@ fn main() -> ExitCode {
 }
 
 fn bench() -> anyhow::Result<()> {
+    if let seconds @ 1.. = option("--imports", 0)? {
+        return imports::bench(Duration::from_secs(seconds));
+    }
     let devices = option("--devices", 100_000)?;
     let seconds = option("--seconds", 3)?;
     let rate = option("--rate", 5_000)?;
@@ -375,7 +379,8 @@ fn ask(address: &str, path: &str, deadline: Instant) -> anyhow::Result<Latencies
 /// As little of HTTP/1.1 as reads an answer: the reader must not be what is measured.
 struct Http {
     stream: BufReader<TcpStream>,
-    address: String,
+    /// The request headers, each with its line end.
+    headers: String,
     line: String,
     body: Vec<u8>,
 }
@@ -386,12 +391,16 @@ impl Http {
         stream.set_nodelay(true)?;
         let (line, body) = (String::new(), Vec::new());
         let stream = BufReader::with_capacity(64 << 10, stream);
-        Ok(Self { stream, address: address.to_owned(), line, body })
+        Ok(Self { stream, headers: format!("Host: {address}\r\n"), line, body })
+    }
+
+    fn with_token(self, token: &str) -> Self {
+        Self { headers: format!("{}Authorization: Bearer {token}\r\n", self.headers), ..self }
     }
 
     /// Reads the answer into `body` and returns its length.
     fn get(&mut self, path: &str) -> anyhow::Result<usize> {
-        let request = format!("GET {path} HTTP/1.1\r\nHost: {}\r\n\r\n", self.address);
+        let request = format!("GET {path} HTTP/1.1\r\n{}\r\n", self.headers);
         self.stream.get_mut().write_all(request.as_bytes())?;
         let (mut length, mut ok) = (0, false);
         loop {
@@ -418,23 +427,34 @@ impl Http {
 /// The sensor that sees the devices.
 struct Writer {
     enrolled: Enrolled,
+    /// The number of its first device.
+    first: u64,
     devices: u64,
     next: u64,
     /// Gives some devices new host names, which the search index must follow.
     renames: bool,
     has_banners: bool,
+    has_scanners: bool,
 }
 
 impl Writer {
     fn new(enrolled: Enrolled, devices: u64) -> Self {
-        Self { enrolled, devices, next: 0, renames: false, has_banners: false }
+        Self {
+            enrolled,
+            first: 0,
+            devices,
+            next: 0,
+            renames: false,
+            has_banners: false,
+            has_scanners: false,
+        }
     }
 
     /// Of twenty devices one is a printer, which speaks no DICOM: that would weigh more. Another is taken
     /// for a telephone until it does. Makers take turns.
     fn event(&self, number: u64) -> Event {
-        let mut event = mixed(number, self.devices, clock::now());
-        let station = number % self.devices;
+        let (station, turn) = (self.first + number % self.devices, number / self.devices);
+        let mut event = event_of(station, (station + turn) % 10, number, clock::now());
         if let Some(MacAddress(mac)) = &mut event.device.mac {
             let block = BLOCKS[(station % BLOCKS.len() as u64) as usize];
             mac[..3].copy_from_slice(&block);
@@ -445,6 +465,10 @@ impl Writer {
         }
         if self.has_banners && event.attributes.iter().any(|said| said.key == "dhcp.hostname") {
             event.attributes.push(cves::banner(station));
+        }
+        if self.has_scanners && turn == 9 && station % imports::DEVICES_PER_FINDING == 2 {
+            let name = Attribute { key: "signal.name".into(), values: vec!["arp-scan".to_owned()] };
+            return Event { kind: EventKind::Signal, attributes: vec![name], ..event };
         }
         let class = match station % KINDS {
             0 => "Hewlett-Packard JetDirect",
