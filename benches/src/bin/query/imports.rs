@@ -15,11 +15,11 @@ use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_cli::local::Node;
 
-use super::{Http, Writer, cves, once, wait_until_settled};
+use super::{Http, Writer, console, cves, once, wait_until_settled};
 
 const SITES: u64 = 20;
 
-/// One device in this many scans its network, which raises a finding.
+/// One device in this many scans its network, which raises a finding. Together they form one campaign.
 pub(super) const DEVICES_PER_FINDING: u64 = 5;
 
 /// A user waits this long between two pages.
@@ -49,7 +49,9 @@ pub(super) fn bench(period: Duration) -> anyhow::Result<()> {
         (&cluster.mesh.nodes()[leader], &cluster.mesh.nodes()[leader].ingest_address);
     let mut writers = Vec::new();
     for site in 0..SITES {
-        let enrolled = enrol(&cluster.mesh, &format!("site-{site}"), 1 + site as u8, 1)?.pop();
+        let name = format!("site-{site}");
+        cluster.mesh.add_site(&name, &name)?;
+        let enrolled = enrol(&cluster.mesh, &name, 1 + site as u8, 1)?.pop();
         let own = Writer::new(enrolled.context("a sensor")?, devices / SITES);
         let mut writer =
             Writer { first: site * own.devices, has_banners: true, has_scanners: true, ..own };
@@ -110,6 +112,7 @@ pub(super) fn bench(period: Duration) -> anyhow::Result<()> {
     report_waits(&waits, &lock_waits(node)?, &mut report);
     report.summary("page_ratio", disturbed / quiet);
     report.summary("new_cve_max_ms", answered.millis(1_000));
+    console::hold(node)?;
     stop.store(true, Ordering::Release);
     let sent = ingesting.into_iter().map(|(sensor, task)| Ok((sensor, runtime.block_on(task)??)));
     cluster::verify(&cluster.mesh, &sent.collect::<anyhow::Result<Vec<_>>>()?)?;
