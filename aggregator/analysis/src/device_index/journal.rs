@@ -35,6 +35,10 @@ impl Journal {
         *self = Self { start: self.start + self.changes.len() as u64 + 1, ..Self::default() };
     }
 
+    pub(super) fn ends_at(&self, cursor: Option<u64>) -> bool {
+        cursor == Some(self.start + self.changes.len() as u64)
+    }
+
     /// Advances a cursor and returns the changes that it passed; `None` if some are missing.
     pub(super) fn read(&mut self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
         let end = self.start + self.changes.len() as u64;

@@ -65,8 +65,6 @@ pub fn run(
         }
         // What could not be written has ended the process.
         let _ = log.mark();
-        // A step at a time, so that what is applied does not wait.
-        while !stop.load(Ordering::Acquire) && !replica.facets().refresh(&replica.state()) {}
         std::thread::sleep(PERIOD);
     }
     let _ = log.mark();
