@@ -14,6 +14,9 @@ use super::{Attribute, Filter, Scope, Search, Selection, Slot};
 /// Texts that agree in this many bytes are ordered by device ID.
 const KEY_LENGTH: usize = 64;
 
+/// A filter that has not filled its page after steps of this many rows is rare, and is faster to answer from the columns.
+const STEP_MAX: usize = 2_048;
+
 /// The keys of an attribute's first values are computed once for a page. Most attributes have no more.
 const KEYS_CACHED: usize = 1024;
 
@@ -123,6 +126,9 @@ impl Search<'_> {
             self.index.slots.range((from, Bound::Unbounded)).map(|(_, slot)| *slot).peekable();
         let (mut slots, mut step) = (Vec::new(), limit + 1);
         while slots.len() <= limit && rows.peek().is_some() {
+            if step > STEP_MAX {
+                return self.select(filter).page(order, after, limit);
+            }
             slots.extend(self.select_among(rows.by_ref().take(step), filter).slots);
             step *= 2;
         }
