@@ -14,6 +14,7 @@ use wardmesh_domain::state::device_dispositions::{Remedy, Treatment};
 mod advised;
 mod assessment;
 #[allow(missing_docs)]
+mod carry;
 mod catalogue;
 mod components;
 #[allow(missing_docs)]

@@ -122,6 +122,13 @@ impl Advised {
             cves.filter(|_| self.likelihood.is_some()).map(|cve| likelihood(cve)).collect();
     }
 
+    /// Whether its records give any software the same hit as another's.
+    pub(super) fn matches_like(&self, other: &Self) -> bool {
+        (&self.notice, &self.rows, &self.details) == (&other.notice, &other.rows, &other.details)
+            && (&self.exploited, &self.likelihoods) == (&other.exploited, &other.likelihoods)
+            && self.descriptions == other.descriptions
+    }
+
     /// The EPSS probability of one of its CVEs, in parts per million.
     #[doc(hidden)]
     pub fn likelihood_of(&self, cve: &str) -> Option<u32> {

@@ -17,6 +17,7 @@ use wardmesh_domain::state::imports::Imports;
 use wardmesh_domain::state::records::{Origin, StoredRecord};
 
 use super::assessment::Assessment;
+use super::carry::Carried;
 use super::components::ComponentIndex;
 use super::coverage::{Check, Feeds, Gap};
 use super::memo::Memo;
@@ -54,6 +55,7 @@ pub struct Catalogue {
     assessments: Memo<Arc<Assessment>, Vec<Software>>,
     parts: Arc<Memo<Arc<Part>, Software>>,
     checks: Memo<Check, Software>,
+    pub(super) carried: Arc<Carried>,
 }
 
 type SortedIds = Vec<(Box<str>, u32)>;
@@ -110,6 +112,7 @@ impl Catalogue {
             assessments,
             parts,
             checks,
+            carried: Arc::default(),
         }
     }
 
@@ -119,6 +122,15 @@ impl Catalogue {
         let catalogue = Self::new(published, tenant, knowledge);
         catalogue.index();
         catalogue
+    }
+
+    /// Keeps the previous catalogue's matches of the advisories that have not changed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn following(self, previous: &Self) -> Self {
+        let carried =
+            Carried::new(previous.parts.entries(), &previous.advisories, &self.advisories);
+        Self { carried: Arc::new(carried), ..self }
     }
 
     /// The same documents and matches under another progress of imports, which decides coverage.
@@ -141,6 +153,7 @@ impl Catalogue {
             assessments: Memo::default(),
             parts: Arc::clone(&self.parts),
             checks: Memo::default(),
+            carried: Arc::clone(&self.carried),
         }
     }
 

@@ -18,7 +18,11 @@ impl<T, K> Default for Memo<T, K> {
     }
 }
 
-impl<T: Clone, K: Hash + Eq> Memo<T, K> {
+impl<T: Clone, K: Clone + Hash + Eq> Memo<T, K> {
+    pub(super) fn entries(&self) -> HashMap<K, T> {
+        self.0.read().clone()
+    }
+
     pub(super) fn get<Q>(&self, key: &Q, compute: impl FnOnce() -> T) -> T
     where
         K: Borrow<Q>,

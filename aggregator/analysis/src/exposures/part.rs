@@ -94,6 +94,8 @@ pub struct Part {
     pub is_folded: bool,
     /// The highest version that a hit names as its fix.
     pub(crate) fixed_version: Option<String>,
+    /// The advisory that names that version.
+    pub(super) fixed_by: Option<u32>,
     pub(super) names: Names,
     /// The advisories that name the software and have no hit, because its version or its packages are not known.
     pub(super) undecided: Vec<u32>,
@@ -101,7 +103,7 @@ pub struct Part {
 
 impl Part {
     pub(super) fn new(software: Arc<Software>, name: String, hits: Vec<Hit>) -> Self {
-        let (buckets, fixed_version, names, undecided) = Default::default();
+        let (buckets, fixed_version, fixed_by, names, undecided) = Default::default();
         let mut part = Self {
             software,
             name,
@@ -109,6 +111,7 @@ impl Part {
             buckets,
             is_folded: false,
             fixed_version,
+            fixed_by,
             names,
             undecided,
         };
@@ -124,7 +127,17 @@ impl Part {
         // A system that is only known as Linux or Windows would match thousands of records.
         let is_vague = software.kind == Kind::OperatingSystem && software.is_unversioned();
         let (mut hits, mut undecided, mut fixes) = (Vec::new(), Vec::new(), Vec::new());
+        let earlier = catalogue.carried.take(&software, &names);
         for at in index.advisories(&names) {
+            if let Some((part, old)) =
+                earlier.as_ref().and_then(|one| Some((&one.part, one.position(at)?)))
+            {
+                hits.extend(
+                    part.position(old).map(|hit| Hit { advisory: at, ..part.hits[hit].clone() }),
+                );
+                undecided.extend(part.undecided.binary_search(&old).map(|_| at));
+                continue;
+            }
             let advised = &catalogue.advisories[at as usize];
             match evaluator
                 .evaluate(advised)
@@ -134,18 +147,28 @@ impl Part {
                 None if software.is_distribution() => undecided.push(at),
                 Some(found) => {
                     hits.push(Hit::recorded(at, advised, &found));
-                    fixes.extend(found.fixed_version());
+                    fixes.extend(found.fixed_version().map(|version| (version, at)));
                 }
                 None => {}
             }
         }
-        let newest = fixes.into_iter().max_by_key(|version| crate::search::natural_key(version));
+        let (newest, fixed_by) = fixes
+            .into_iter()
+            .max_by_key(|(version, _)| crate::search::natural_key(version))
+            .unzip();
         // A hospital cannot update a component by itself.
         let fixed_version = newest.filter(|_| !software.is_from_sbom()).map(str::to_owned);
         hits.shrink_to_fit();
         let name = if hits.is_empty() { String::new() } else { catalogue.standard_name(&software) };
         let part = Self::new(Arc::clone(&software), name, hits);
-        Self { is_folded: part.hits.len() >= FOLDED_FROM, fixed_version, names, undecided, ..part }
+        Self {
+            is_folded: part.hits.len() >= FOLDED_FROM,
+            fixed_version,
+            fixed_by,
+            names,
+            undecided,
+            ..part
+        }
     }
 
     /// Fills the buckets.

@@ -62,13 +62,14 @@ impl Recipe for Documents {
         &self,
         api: &Api,
         pin: Pin<'_>,
-        _: Option<Arc<Catalogue>>,
+        previous: Option<Arc<Catalogue>>,
     ) -> Result<Arc<Catalogue>, Problem> {
         let pin = pin();
         let (published, packs) = (pin.published(), pin.packs(&self.0));
         drop(pin);
         let knowledge = api.library.compile(&self.0, packs).knowledge.clone();
-        Ok(Arc::new(Catalogue::prepared(&published, &self.0, knowledge)))
+        let catalogue = Catalogue::prepared(&published, &self.0, knowledge);
+        Ok(Arc::new(previous.iter().fold(catalogue, |new, old| new.following(old))))
     }
 }
 

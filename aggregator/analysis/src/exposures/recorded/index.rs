@@ -26,7 +26,7 @@ pub(in crate::exposures) enum Naming {
 }
 
 /// The keys that name one software.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(in crate::exposures) struct Names {
     pub(in crate::exposures) keys: HashMap<Box<str>, Naming>,
     /// Some record names its maker.
