@@ -21,7 +21,7 @@ use crate::http::page::Cursor;
 use crate::http::page::{List, ListRequest, PageParameters, take};
 use crate::http::parameters::{Asked, Parameters};
 use crate::http::problem::Problem;
-use crate::query::view::View;
+use crate::query::view::Pinned;
 
 mod change;
 mod counts;
@@ -141,16 +141,18 @@ async fn one(
     let packets =
         FindingPackets::of(&api, &asked, &finding.ok_or_else(|| Problem::no_such("finding", id))?)
             .await;
-    let state = api.view(&asked);
-    let (view, tag) = find(&state, id)?;
-    Ok(tag.on(fresh.one(state.applied(), view.with_packets(packets)), &headers))
+    api.read_pinned(asked, move |state, _| {
+        let (view, tag) = find(state, id)?;
+        Ok(tag.on(fresh.one(state.applied(), view.with_packets(packets)), &headers))
+    })
+    .await
 }
 
 fn read_id(id: &str) -> Result<FindingId, Problem> {
     id.parse().map_err(|cause| Problem::parameter("id", cause))
 }
 
-fn find(state: &View<'_>, id: FindingId) -> Result<(FindingView, Tag), Problem> {
+fn find(state: &Pinned<'_>, id: FindingId) -> Result<(FindingView, Tag), Problem> {
     let (finding, hash) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
     let view = FindingView::of(state, &finding);
     // Names and reached devices change without the finding's row.

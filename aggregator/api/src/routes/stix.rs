@@ -33,17 +33,16 @@ async fn export(
     let redact = parameters.read("redact")?.unwrap_or(false);
     let id = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    // A worm has thousands of members, so the state is released between them.
-    let described = |id| {
-        let view = api.view(&asked);
-        let finding = view.finding(id)?.0.into_owned();
-        let facts = view.finding_facts(&finding);
-        Some((finding, facts))
-    };
-    let root = described(id).ok_or_else(|| Problem::no_such("finding", id))?;
-    let members =
-        if has_parts(&root.0.rule) { api.view(&asked).linked(&root.0) } else { Vec::new() };
-    let members: Vec<_> = members.into_iter().filter_map(described).collect();
-    let applied = api.view(&asked).applied();
-    Ok(fresh.one(applied, bundle(&root, &members, redact)))
+    api.read_pinned(asked, move |view, _| {
+        let described = |id| {
+            let finding = view.finding(id)?.0.into_owned();
+            let facts = view.finding_facts(&finding);
+            Some((finding, facts))
+        };
+        let root = described(id).ok_or_else(|| Problem::no_such("finding", id))?;
+        let members = if has_parts(&root.0.rule) { view.linked(&root.0) } else { Vec::new() };
+        let members: Vec<_> = members.into_iter().filter_map(described).collect();
+        Ok(fresh.one(view.applied(), bundle(&root, &members, redact)))
+    })
+    .await
 }

@@ -15,6 +15,7 @@ use utoipa_axum::routes;
 use wardmesh_connectors::sinks::feed::Reader;
 use wardmesh_connectors::sinks::formats::render;
 use wardmesh_connectors::sinks::message::Kind;
+use wardmesh_connectors::sinks::message::Message;
 use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sinks::{Filter, Format, SinkType, Topic};
@@ -30,6 +31,7 @@ use crate::http::parameters::{Asked, Parameters};
 use crate::http::permits::permit;
 use crate::http::problem::{Problem, kinds};
 use crate::http::serve::Draining;
+use crate::query::aside;
 
 /// Leaves most of the node's connections to other requests.
 const STREAMS_MAX: usize = 128;
@@ -195,7 +197,7 @@ impl Follower {
         let began = Instant::now();
         let chunk = loop {
             if self.api.view_of(&self.principal).last_change() > self.reader.cursor.change {
-                break self.read();
+                break self.read().await?;
             }
             if self.draining.as_ref().is_none_or(Draining::has_begun)
                 || self.until.is_some_and(|until| until <= Instant::now())
@@ -215,11 +217,26 @@ impl Follower {
         self.api.who(&self.headers, self.principal.from).await.ok().map(|_| chunk)
     }
 
-    fn read(&mut self) -> String {
+    /// Moves past one entry. Fails if the node is stopping.
+    async fn step(&mut self) -> Result<Option<Message>, Problem> {
+        {
+            let view = self.api.view_of(&self.principal);
+            if !view.is_at_campaign(&self.reader) {
+                return Ok(view.next_change(&mut self.reader));
+            }
+        }
+        let (api, principal, mut reader) =
+            (self.api.clone(), self.principal.clone(), self.reader.clone());
+        let message;
+        (message, self.reader) =
+            aside(move || (api.pinned(&principal).next_change(&mut reader), reader)).await?;
+        Ok(message)
+    }
+
+    async fn read(&mut self) -> Option<String> {
         let (mut chunk, mut told) = (String::new(), self.reader.cursor.change);
         for _ in 0..CHUNK_CHANGES {
-            let Some(message) = self.api.view_of(&self.principal).next_change(&mut self.reader)
-            else {
+            let Some(message) = self.step().await.ok()? else {
                 continue;
             };
             let data = match message.kind {
@@ -232,6 +249,6 @@ impl Follower {
         if told < self.reader.cursor.change {
             chunk += &position(self.reader.cursor.change);
         }
-        chunk
+        Some(chunk)
     }
 }

@@ -1,6 +1,7 @@
 //! Reads the change feed for one sink or stream.
 
 use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::changes::{Change, Changed};
 use wardmesh_domain::state::findings::Severity;
@@ -21,6 +22,12 @@ pub struct Reader {
 impl Reader {
     pub(crate) fn is_at_end(&self, state: &State) -> bool {
         self.cursor.change >= state.last_change()
+    }
+
+    /// Whether the next entry is a campaign or an incident, which takes too long to render under the state's lock.
+    pub fn is_at_campaign(&self, state: &State) -> bool {
+        let next = state.changes_after(self.cursor.change).next().map(|change| &change.subject);
+        matches!(next, Some(Changed::Finding(finding)) if has_parts(&finding.rule))
     }
 
     /// Moves past one entry, and returns its message if the filter accepts it.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::changes::{Change, Changed, FindingChange, Transition};
 use wardmesh_domain::state::sinks::{Progress, Sink, SinkType, Topic};
@@ -157,7 +158,10 @@ impl Worker {
             let is_noise = |one: &Message| {
                 self.queue.is_digest() && one.kind == Kind::Finding(Transition::Updated)
             };
-            batch.extend(self.reader.step(&state()).filter(|one| !is_noise(one)));
+            let state = state();
+            let is_long = self.reader.is_at_campaign(&state);
+            let message = unlock_if(is_long, state, |state| self.reader.step(state));
+            batch.extend(message.filter(|one| !is_noise(one)));
         }
         let state = state();
         self.shortfall.set_behind(!self.reader.is_at_end(&state), state.at());
@@ -205,7 +209,8 @@ impl Worker {
             let subject = Changed::Finding(FindingChange::of(finding, Transition::Updated));
             let change =
                 Change { number: 0, tenant: tenant.clone(), at: finding.changed_at, subject };
-            batch.extend(self.reader.render(&state, &change));
+            let is_long = has_parts(&finding.rule);
+            batch.extend(unlock_if(is_long, state, |state| self.reader.render(state, &change)));
         }
         batch
     }
@@ -293,4 +298,18 @@ fn is_in_incident(state: &State, tenant: &TenantId, message: &Message) -> bool {
     finding
         .and_then(|finding| state.incident_of(finding))
         .is_some_and(|incident| state.status_of(incident).is_pending())
+}
+
+/// Passes the state to `read`. A long read gets a copy-on-write clone, so that `apply` does not wait for it.
+fn unlock_if<T>(
+    is_long: bool,
+    state: impl Deref<Target = State>,
+    read: impl FnOnce(&State) -> T,
+) -> T {
+    if !is_long {
+        return read(&state);
+    }
+    let pin = State::clone(&state);
+    drop(state);
+    read(&pin)
 }

@@ -13,6 +13,7 @@ use wardmesh_analysis::risk::{DeviceFindings, FindingCursor, Named, OpenFinding,
 use wardmesh_analysis::search::{Index, Row, Scope};
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::profiling::Compiled;
 use wardmesh_domain::state::cmms::{Item, Lists};
 use wardmesh_domain::state::devices::Device;
@@ -218,7 +219,13 @@ impl Writer {
         if changed.is_some_and(|changed| changed.len() <= LOCKED_DEVICES_MAX) {
             let state = api.backend.state();
             findings = self.findings.advance(&state);
+            // A campaign has as many parts as there are findings, and a merge may concern one.
+            let is_campaign = |id: &FindingId| {
+                state.finding(&self.tenant, *id).is_some_and(|one| has_parts(&one.rule))
+            };
             if findings.len() <= LOCKED_FINDINGS_MAX
+                && !findings.iter().any(is_campaign)
+                && self.merges == state.merge_print()
                 && self.prints == Prints::of(&state, &self.tenant)
                 && state.devices_written_since(self.devices).nth(LOCKED_DEVICES_MAX).is_none()
             {

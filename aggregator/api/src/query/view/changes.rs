@@ -21,6 +21,10 @@ impl View<'_> {
         }
     }
 
+    pub(crate) fn is_at_campaign(&self, reader: &Reader) -> bool {
+        reader.is_at_campaign(&self.state)
+    }
+
     pub(crate) fn next_change(&self, reader: &mut Reader) -> Option<Message> {
         reader.step(&self.state)
     }

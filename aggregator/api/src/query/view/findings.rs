@@ -17,6 +17,7 @@ use wardmesh_domain::state::suppressions::Suppression;
 
 use super::{Pinned, View};
 
+/// Reading one finding is a scan too, because a campaign can have as many parts as there are findings.
 impl Pinned<'_> {
     /// Findings in the order of their ids. Of a cross-site finding, a site-scoped caller gets its own part.
     pub(crate) fn findings(&self) -> impl DoubleEndedIterator<Item = Cow<'_, Finding>> {
@@ -47,6 +48,35 @@ impl Pinned<'_> {
                         .is_some_and(|one| query.verdicts.contains(&one.as_str())))
                 && query.text.as_ref().is_none_or(|text| self.mentions(finding, text))
         })
+    }
+
+    pub(crate) fn finding_facts(&self, finding: &Finding) -> FindingFacts {
+        FindingFacts::seen_through(&self.state, finding, |id| {
+            self.shown(self.state.device(self.tenant(), self.whole_of(id))?)
+        })
+    }
+
+    pub(crate) fn members_of(
+        &self,
+        finding: &Finding,
+        role: Role,
+    ) -> BTreeMap<DeviceId, Cow<'_, Member>> {
+        self.state.members_of(finding, role)
+    }
+
+    /// A device's part in a finding: `affected`, or reached by its source, and then `answered` or `reached`.
+    pub(crate) fn involvement(&self, finding: &Finding, device: DeviceId) -> Option<&'static str> {
+        if self.state.involves(finding, Role::Affected, device) {
+            return Some("affected");
+        }
+        let reached = self.members_of(finding, Role::Reached).remove(&self.whole_of(device))?;
+        Some(if reached.answered { "answered" } else { "reached" })
+    }
+
+    pub(crate) fn linked(&self, finding: &Finding) -> Vec<FindingId> {
+        let mut linked = self.state.linked(finding);
+        linked.retain(|id| self.finding(*id).is_some());
+        linked
     }
 
     /// Whether a finding's words, or the names and addresses of its devices, contain a lower-case text.
@@ -98,29 +128,6 @@ impl View<'_> {
         finding.is_some_and(|finding| self.principal.sees_all_of(&finding.sites))
     }
 
-    pub(crate) fn finding_facts(&self, finding: &Finding) -> FindingFacts {
-        FindingFacts::seen_through(&self.state, finding, |id| {
-            self.shown(self.state.device(self.tenant(), self.whole_of(id))?)
-        })
-    }
-
-    pub(crate) fn members_of(
-        &self,
-        finding: &Finding,
-        role: Role,
-    ) -> BTreeMap<DeviceId, Cow<'_, Member>> {
-        self.state.members_of(finding, role)
-    }
-
-    /// A device's part in a finding: `affected`, or reached by its source, and then `answered` or `reached`.
-    pub(crate) fn involvement(&self, finding: &Finding, device: DeviceId) -> Option<&'static str> {
-        if self.state.involves(finding, Role::Affected, device) {
-            return Some("affected");
-        }
-        let reached = self.members_of(finding, Role::Reached).remove(&self.whole_of(device))?;
-        Some(if reached.answered { "answered" } else { "reached" })
-    }
-
     pub(crate) fn finding_traffic(&self, finding: &Finding) -> Facts {
         wardmesh_analysis::findings::traffic(&self.state, finding)
     }
@@ -135,11 +142,5 @@ impl View<'_> {
 
     pub(crate) fn suppression_of(&self, finding: &Finding) -> Option<&Suppression> {
         self.state.suppression_of(finding).filter(|one| self.sees_suppression(one))
-    }
-
-    pub(crate) fn linked(&self, finding: &Finding) -> Vec<FindingId> {
-        let mut linked = self.state.linked(finding);
-        linked.retain(|id| self.finding(*id).is_some());
-        linked
     }
 }

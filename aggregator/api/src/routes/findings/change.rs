@@ -77,7 +77,7 @@ pub(super) async fn change(
     let (receipt, index) = api.agree(&asked.principal, Action::UpdateFinding(update)).await?;
     decided(receipt, "finding", id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
-    let (view, tag) = find(&api.view(&asked), id)?;
+    let (view, tag) = api.read_pinned(asked, move |state, _| find(state, id)).await?;
     // If-None-Match is for reads (RFC 9110 section 13.1.2).
     Ok(applied_at(index, tag.on(Json(view).into_response(), &HeaderMap::new())))
 }

@@ -48,30 +48,32 @@ pub(super) async fn list(
     request: ListRequest,
 ) -> Result<Response, Problem> {
     let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
-    let (id, wanted) = (read_id(&id)?, parameters.all_of("role", &FindingRoles::words())?);
-    let state = api.view(&asked);
-    let (finding, _) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
-    let roles =
-        Role::ALL.iter().filter(|role| wanted.is_empty() || wanted.contains(&role.as_str()));
-    let key = |role: Role, id: u128| [&[role as u8][..], &id.to_be_bytes()].concat();
-    let after = paging.cursor.as_ref().map(|cursor| &cursor.key);
-    let rows = roles
-        .flat_map(|role| state.members_of(&finding, *role))
-        .map(|(id, member)| (key(member.role, id.0.0), id, member))
-        .filter(|(key, ..)| Some(key) > after)
-        .filter_map(|(key, id, member)| Some((key, state.device(id)?, member)));
-    let taken = paging.take(
-        rows,
-        |(key, ..)| key.clone(),
-        |(_, device, member)| FindingDevice {
-            host: state.attached_host(device),
-            role: member.role.as_str(),
-            answered: member.answered,
-            detail: Some(member.detail.clone()).filter(|text| !text.is_empty()),
-            first_seen: time(member.first_seen),
-            last_seen: time(member.last_seen),
-        },
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    api.read_pinned(asked, move |state, asked| {
+        let parameters = asked.parameters();
+        let (id, wanted) = (read_id(&id)?, parameters.all_of("role", &FindingRoles::words())?);
+        let (finding, _) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
+        let roles =
+            Role::ALL.iter().filter(|role| wanted.is_empty() || wanted.contains(&role.as_str()));
+        let key = |role: Role, id: u128| [&[role as u8][..], &id.to_be_bytes()].concat();
+        let after = paging.cursor.as_ref().map(|cursor| &cursor.key);
+        let rows = roles
+            .flat_map(|role| state.members_of(&finding, *role))
+            .map(|(id, member)| (key(member.role, id.0.0), id, member))
+            .filter(|(key, ..)| Some(key) > after)
+            .filter_map(|(key, id, member)| Some((key, state.device(id)?, member)));
+        let taken = paging.take(
+            rows,
+            |(key, ..)| key.clone(),
+            |(_, device, member)| FindingDevice {
+                host: state.attached_host(device),
+                role: member.role.as_str(),
+                answered: member.answered,
+                detail: Some(member.detail.clone()).filter(|text| !text.is_empty()),
+                first_seen: time(member.first_seen),
+                last_seen: time(member.last_seen),
+            },
+        )?;
+        Ok(fresh.list(asked, taken.items, paging.page(taken.last, None, None), fresh.meta(state)))
+    })
+    .await
 }

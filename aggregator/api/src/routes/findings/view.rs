@@ -12,7 +12,7 @@ use wardmesh_domain::state::notes::Note;
 
 use super::packets::FindingPackets;
 use crate::http::format::{given, time, time_of};
-use crate::query::view::View;
+use crate::query::view::Pinned;
 
 /// A host that a finding names.
 #[derive(ToSchema)]
@@ -181,7 +181,7 @@ impl FindingNote {
 }
 
 impl FindingView {
-    pub(super) fn of(state: &View<'_>, finding: &Finding) -> Self {
+    pub(super) fn of(state: &Pinned<'_>, finding: &Finding) -> Self {
         let facts = state.finding_facts(finding);
         let mut devices: Vec<_> = finding.devices.iter().map(|id| state.whole_of(*id)).collect();
         let mut seen = BTreeSet::new();
@@ -235,7 +235,7 @@ impl FindingView {
     }
 
     /// Adds the part that any of these devices has in the finding.
-    pub(super) fn for_devices(state: &View<'_>, finding: &Finding, devices: &[DeviceId]) -> Self {
+    pub(super) fn for_devices(state: &Pinned<'_>, finding: &Finding, devices: &[DeviceId]) -> Self {
         let involvement = devices.iter().filter_map(|id| state.involvement(finding, *id)).min();
         Self { involvement, ..Self::of(state, finding) }
     }

@@ -244,13 +244,18 @@ async fn block(
     let lifetime = lifetime.ok_or_else(|| {
         Problem::field("/duration", "the duration must be like 90m, 24h or 7d, and at most 30d")
     })?;
-    let (block, sites) = {
+    let (block, site) = {
         let state = api.view(&asked);
         let (finding, _) = id
             .parse()
             .ok()
             .and_then(|id| state.finding(id))
             .ok_or_else(|| Problem::no_such("finding", &id))?;
+        let [site] = finding.sites.as_slice() else {
+            return Err(refusal(
+                "a block needs a finding at exactly one site: for a campaign, use its linked findings",
+            ));
+        };
         let (facts, affected) = state.offence(&finding);
         (
             Block {
@@ -260,13 +265,8 @@ async fn block(
                 peer: new.peer,
                 expires: state.at().plus(lifetime),
             },
-            finding.sites.clone(),
+            site.clone(),
         )
-    };
-    let [site] = sites.as_slice() else {
-        return Err(refusal(
-            "a block needs a finding at exactly one site: for a campaign, use its linked findings",
-        ));
     };
     let site = api.inventory_at(&asked, site.as_str()).await?;
     let (name, draft) =

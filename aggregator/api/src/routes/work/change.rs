@@ -27,6 +27,7 @@ use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, kinds};
 use crate::http::propose::{decided, label, refused};
+use crate::query::aside;
 use crate::query::segmentation::refusal;
 use crate::query::work::remedy_filter;
 
@@ -168,7 +169,7 @@ fn severity_named(word: &str) -> Severity {
 /// Completes a task from its subject, and returns the default title.
 async fn describe(api: &Api, asked: &Asked, task: &mut Task) -> Result<String, Problem> {
     let missing = Problem::no_such(task.origin.as_str(), format!("{:.80}", task.subject));
-    let catalogue = api.catalogue(&asked).await?;
+    let catalogue = api.catalogue(asked).await?;
     match task.origin {
         Origin::Advisory => {
             let (_, advised) = catalogue.find(&task.subject).ok_or(missing)?;
@@ -212,19 +213,21 @@ async fn describe(api: &Api, asked: &Asked, task: &mut Task) -> Result<String, P
             Ok(remedy.instruction(None))
         }
         Origin::Finding => {
-            let view = api.view(asked);
-            let (finding, _) =
-                task.subject.parse().ok().and_then(|id| view.finding(id)).ok_or(missing)?;
+            let (api, principal, id) =
+                (api.clone(), asked.principal.clone(), task.subject.parse().ok());
+            let found = aside(move || {
+                let view = api.pinned(&principal);
+                let (finding, _) = view.finding(id?)?;
+                Some((view.finding_facts(&finding).title, finding.into_owned()))
+            });
+            let (title, finding) = found.await?.ok_or(missing)?;
             task.severity = finding.severity;
             if task.sites.is_empty() {
                 task.sites.clone_from(&finding.sites);
             }
             // Its title may name other sites.
             let is_whole = finding.sites.iter().all(|site| task.sites.contains(site));
-            Ok(format!(
-                "Respond: {}",
-                if is_whole { view.finding_facts(&finding).title } else { finding.rule.clone() }
-            ))
+            Ok(format!("Respond: {}", if is_whole { title } else { finding.rule }))
         }
     }
 }

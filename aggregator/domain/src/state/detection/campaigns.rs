@@ -63,14 +63,24 @@ impl State {
         })
     }
 
-    /// The unsuppressed activity of a rule or an indicator.
-    fn activity(&self, tenant: &TenantId, name: &str) -> Vec<Activity<'_>> {
-        let sources = self.contexts_of_rule(tenant, name).filter_map(|context| {
-            Some((
-                Cow::Borrowed(self.finding_by_cause(&context.cause)?),
-                context.intervals.as_slice(),
-            ))
-        });
+    /// The unsuppressed activity of a rule or an indicator. Activity outside `sites` may be left out.
+    fn activity(
+        &self,
+        tenant: &TenantId,
+        name: &str,
+        sites: Option<&[SiteId]>,
+    ) -> Vec<Activity<'_>> {
+        let may_be_there = |context: &&Context| {
+            let place = context.cause.subject.get(name.len() + " at ".len()..).unwrap_or_default();
+            sites.is_none_or(|sites| sites.iter().any(|site| place.starts_with(site.as_str())))
+        };
+        let sources =
+            self.contexts_of_rule(tenant, name).filter(may_be_there).filter_map(|context| {
+                Some((
+                    Cow::Borrowed(self.finding_by_cause(&context.cause)?),
+                    context.intervals.as_slice(),
+                ))
+            });
         let mut all: Vec<_> = sources.collect();
         if let Some(finding) = self.finding_by_cause(&cause(tenant, INDICATOR_SEEN, name)) {
             for (site, share) in self.context_of(finding).into_iter().flat_map(|one| &one.shares) {
@@ -113,7 +123,7 @@ impl State {
         if self.tables.sites.len() < CAMPAIGN_SITES_MIN {
             return;
         }
-        let activity = self.activity(tenant, name);
+        let activity = self.activity(tenant, name, None);
         let mut by_site = BTreeMap::<&SiteId, Vec<Spell>>::new();
         for (finding, intervals) in &activity {
             finding
@@ -185,7 +195,7 @@ impl State {
                 finding.sites.iter().filter_map(|site| find(NOTICED, &noticed_at(about, site)));
             return parts.map(|part| part.id).collect();
         }
-        let parts = self.activity(tenant, about).into_iter();
+        let parts = self.activity(tenant, about, Some(&finding.sites)).into_iter();
         parts.filter(|(part, _)| self.is_part_of(part, finding)).map(|(part, _)| part.id).collect()
     }
 
