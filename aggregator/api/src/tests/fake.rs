@@ -48,6 +48,8 @@ pub(crate) struct Fake {
     pub(crate) facets: Option<Facets>,
     /// The derived values that were built anew, in order.
     pub(crate) rebuilt: Mutex<Vec<&'static str>>,
+    /// The number of pins that were taken.
+    pub(crate) pins: Mutex<u32>,
     /// Rebuilds of this value wait until it is taken out.
     pub(crate) blocked: Mutex<Option<&'static str>>,
     pub(crate) leaderless: bool,
@@ -100,6 +102,7 @@ pub(crate) fn fake() -> Fake {
         stored,
         rollups: Some(Rollups::default()),
         facets: None,
+        pins: Mutex::default(),
         rebuilt: Mutex::default(),
         blocked: Mutex::default(),
         leaderless: false,
@@ -171,6 +174,11 @@ impl Fake {
 impl Backend for Fake {
     fn facets(&self) -> Option<&Facets> {
         self.facets.as_ref()
+    }
+
+    fn pinned(&self) -> Arc<State> {
+        *self.pins.lock() += 1;
+        Arc::new(self.state.lock().clone())
     }
 
     fn rebuilding(&self, value: &'static str) {

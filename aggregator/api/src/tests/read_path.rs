@@ -6,13 +6,14 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
+use wardmesh_analysis::device_index::Facets;
 use wardmesh_analysis::finding_query::FindingQuery;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::feeds::Feed;
 use wardmesh_domain::state::imports::{Part, PartImport};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::testkit::{Fleet, flow, host, tenant};
+use wardmesh_domain::state::testkit::{Dice, Fleet, flow, host, says, tenant};
 use wardmesh_store::rollups::{Query, Rollups};
 
 use super::fake::{Client, Fake, fake};
@@ -295,4 +296,88 @@ async fn the_console_waits_for_the_visitors_own_write() {
     };
     let (own, other) = tokio::join!(page(cookie), other);
     assert_eq!((own.contains("A-3"), other.contains("A-3")), (true, false));
+}
+
+#[tokio::test]
+async fn a_campaign_is_never_read_under_the_lock() {
+    let fleet = Fleet::at(&["a", "b", "c", "d"]);
+    let mut feeds = [1, 2, 3, 4].map(|sensor| fleet.feed(sensor));
+    let (client, node) =
+        Client::of(Fake { state: fleet.state.into(), facets: Some(Facets::default()), ..fake() });
+    let mut scan = |site: usize| {
+        let scan = event(site as u64 + 1, 5, &["signal.name=host-scan"]);
+        let frame = feeds[site].batch(&[Event { kind: EventKind::Signal, ..scan }]);
+        node.apply(Action::Ingest(vec![feeds[site].submission(frame)]));
+    };
+    let pins = async |path: &str| {
+        *node.pins.lock() = 0;
+        client.fetch(&format!("/api/v1/{path}")).await;
+        *node.pins.lock()
+    };
+    pins("devices").await;
+    scan(0);
+    assert_eq!(pins("devices").await, 0, "a small update needs no pin");
+    (1..4).for_each(scan);
+    assert_eq!(pins("devices").await, 1);
+    let campaign = rows(&client, "findings?rule=campaign").await.remove(0);
+    for path in ["", "/devices", "/stix"] {
+        assert_eq!(pins(&format!("findings/{}{path}", campaign["id"].as_str().unwrap())).await, 1);
+    }
+}
+
+#[tokio::test]
+async fn matches_that_are_carried_over_equal_new_ones() {
+    let (mut hospital, mut dice) = (Hospital::new(), Dice::new(48));
+    for station in 1..=4 {
+        let banner = format!("http.server=Apache/2.4.{}", station * 10);
+        hospital.hear(0, event(station, 5, &[&banner]));
+    }
+    let mut seen = 0;
+    for round in 0..40 {
+        let id = format!("CVE-2026-{}", 1_000 + dice.roll(9));
+        let file = match dice.roll(8) {
+            0 => {
+                json!({"catalogVersion": format!("2026.01.{round:02}"), "vulnerabilities": [{"cveID": id}]})
+            }
+            choice => json!({"format": "NVD_CVE", "vulnerabilities": [{"cve": {
+                "id": id, "lastModified": format!("2026-01-01T00:{round:02}:00.000"),
+                "vulnStatus": if choice == 1 { "Rejected" } else { "Analyzed" },
+                "metrics": {"cvssMetricV31": [{"type": "Primary", "cvssData": {
+                    "vectorString": "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H", "baseScore": 1 + dice.roll(9)}}]},
+                "configurations": [{"nodes": [{"operator": "OR", "cpeMatch": [{"vulnerable": true,
+                    "criteria": "cpe:2.3:a:apache:http_server:*:*:*:*:*:*:*:*",
+                    "versionEndExcluding": format!("2.4.{}", dice.roll(50))}]}]}],
+            }}]}),
+        };
+        hospital.import(file).await;
+        let fresh = Client::on(crate::http::router(Arc::clone(&hospital.node) as _));
+        for path in ["exposures?limit=99", "risks?limit=9", "risks/actions?limit=9"] {
+            let carried = rows(&hospital.client, path).await;
+            assert_eq!(carried, rows(&fresh, path).await, "round {round}: {path}");
+            seen = seen.max(carried.len());
+        }
+    }
+    assert!(seen > 10, "only {seen} exposures were compared");
+}
+
+#[tokio::test]
+async fn a_rare_filter_pages_through_all_of_its_devices_in_order() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut feed = fleet.feed(1);
+    for block in 0..20 {
+        let mac = |station| format!("00:1b:21:00:{block:02x}:{station:02x}");
+        let name = |station| match (block % 9, station) {
+            (0, 7 | 200) => "dhcp.vendor_class=JetDirect printer",
+            _ => "dhcp.hostname=ward",
+        };
+        fleet.hear(&mut feed, &Vec::from_iter((0..250).map(|at| says(&mac(at), 5, &[name(at)]))));
+    }
+    let (client, _) =
+        Client::of(Fake { state: fleet.state.into(), facets: Some(Facets::default()), ..fake() });
+    let mut expected = rows(&client, "devices?limit=1000").await;
+    expected.retain(|row| row["class"] == "printer");
+    assert_eq!(expected.len(), 6);
+    for limit in [1, 4, 100] {
+        assert_eq!(rows(&client, &format!("devices?class=printer&limit={limit}")).await, expected);
+    }
 }
