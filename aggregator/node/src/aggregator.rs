@@ -14,7 +14,6 @@ use wardmesh_api::NodeApi;
 use wardmesh_api::access::oidc::Oidc;
 use wardmesh_api::access::tls::TlsFiles;
 use wardmesh_api::access::{AdminToken, SignInSettings};
-use wardmesh_api::backend::Backend;
 use wardmesh_api::metrics::Metrics;
 use wardmesh_api::{http, startup};
 use wardmesh_common::id::NodeId;

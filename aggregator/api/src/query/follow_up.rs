@@ -15,7 +15,6 @@ use wardmesh_domain::state::work::WorkItem;
 use super::saved_views::deliver;
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::Backend;
 use crate::http::format::time;
 use crate::http::problem::Problem;
 

@@ -25,7 +25,6 @@ use super::scans::visible_devices;
 use super::view::View;
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::Backend;
 use crate::http::problem::Problem;
 
 /// Measures and commits the risk of each tenant that has no measurement in this clock hour.

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use axum::response::Response;
-use utoipa::{IntoParams, ToSchema};
+use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

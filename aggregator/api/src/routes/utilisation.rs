@@ -1,6 +1,6 @@
 //! When devices are in use, and what an outage would interrupt.
 
-use utoipa::{IntoParams, ToSchema};
+use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use wardmesh_analysis::utilisation::Calendar;
