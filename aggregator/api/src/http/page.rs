@@ -6,6 +6,7 @@
 use axum::extract::FromRequestParts;
 use axum::http::HeaderValue;
 use axum::http::request::Parts;
+use axum::response::Response;
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use wardmesh_common::time::Timestamp;
@@ -19,6 +20,7 @@ use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::query::history::MissingPeriod;
 use crate::query::requester::Requester;
+use crate::query::view::View;
 
 /// Items of a page where the request names no number.
 pub(crate) const LIMIT_DEFAULT: usize = 100;
@@ -118,6 +120,22 @@ pub(crate) struct ListRequest {
 }
 
 impl ListRequest {
+    /// Answers with the requested page of `rows`, whose keys must be unique and ascending.
+    pub(crate) fn answer<I, K, T: Serialize>(
+        &self,
+        view: &View<'_>,
+        rows: impl Iterator<Item = I>,
+        key: impl Fn(&I) -> K,
+        render: impl FnMut(&I) -> T,
+    ) -> Result<Response, Problem>
+    where
+        K: Ord + Into<Vec<u8>> + for<'k> TryFrom<&'k [u8]>,
+    {
+        let Self { asked, paging, fresh } = self;
+        let Taken { items, last } = paging.take(rows, key, render)?;
+        Ok(fresh.list(asked, items, paging.page(last, None, None), fresh.meta(view)))
+    }
+
     /// Returns the caller, and makes this a request for current data, whose response others may reuse.
     pub(super) fn detach(&mut self) -> Requester {
         let current = Requester::new(self.asked.principal.clone());

@@ -117,14 +117,13 @@ fn find(api: &Api, asked: &Asked, id: &str) -> Result<(ChangeView, bool), Proble
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ChangeView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
-    let taken = paging.take(
+    let view = api.view(&request.asked);
+    request.answer(
+        &view,
         view.undoables(),
         |change| descending(change.number),
         |change| ChangeView::of(&view, change),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// Get a change

@@ -193,14 +193,13 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<Connector, Problem> {
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ConnectorView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
-    let taken = paging.take(
+    let view = api.view(&request.asked);
+    request.answer(
+        &view,
         view.rows::<Connector>(),
         |one| one.settings.name.clone().into_bytes(),
         |one| ConnectorView::of(one),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// Add a connector

@@ -225,8 +225,7 @@ impl HostView {
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<HostView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
+    let state = api.view(&request.asked);
     let hosts = state.rows::<DetectionSettings>().flat_map(|settings| {
         settings.hosts.iter().map(|host| HostView {
             site: settings.site.as_ref().map(SiteId::to_string),
@@ -238,6 +237,5 @@ async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, 
     });
     let mut hosts: Vec<_> = hosts.collect();
     hosts.sort_by_cached_key(HostView::key);
-    let taken = paging.take(hosts.into_iter(), HostView::key, HostView::clone)?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    request.answer(&state, hosts.into_iter(), HostView::key, HostView::clone)
 }

@@ -124,15 +124,14 @@ async fn list_exercises(State(api): State<Api>, asked: Asked) -> Result<Response
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<DrillSummary>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let drills = view.drills().filter_map(with_exercise);
-    let taken = paging.take(
+    request.answer(
+        &view,
         drills,
         |(drill, _)| descending(drill.id),
         |(drill, exercise)| DrillSummary::of(drill, exercise),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// Start a drill

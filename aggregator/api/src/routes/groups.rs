@@ -125,14 +125,13 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<DeviceGroup, Problem> {
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<GroupView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
-    let taken = paging.take(
+    let view = api.view(&request.asked);
+    request.answer(
+        &view,
         view.device_groups(),
         |one| one.settings.name.as_bytes().to_vec(),
         |one| GroupView::of(one, view.at()),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// A new device group. Either `policy` or `filter` is required.

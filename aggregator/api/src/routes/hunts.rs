@@ -47,14 +47,13 @@ fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<HuntView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
-    let taken = paging.take(
+    let state = api.view(&request.asked);
+    request.answer(
+        &state,
         state.hunts(),
         |hunt| descending(hunt.id),
         |hunt| HuntView::without_hits(&state, hunt),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 /// Get an IOC hunt and its hits

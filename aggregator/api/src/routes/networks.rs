@@ -102,17 +102,15 @@ fn key(Network { site, prefix, .. }: &Network) -> Vec<u8> {
         PageParameters, ReadParameters),
     responses((status = 200, body = List<NetworkView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
+    let parameters = request.asked.parameters();
     let sites: Vec<SiteId> = parameters.all_read("site")?;
     let blind: Option<bool> = parameters.read("blind_spot")?;
-    let state = api.view(&asked);
+    let state = api.view(&request.asked);
     let rows = state.rows::<SiteNetwork>().filter(|row| {
         (sites.is_empty() || sites.contains(&row.network.site))
             && (blind.is_none() || blind == state.is_blind_spot(row))
     });
-    let taken = paging.take(rows, |row| key(&row.network), |row| NetworkView::of(&state, row))?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    request.answer(&state, rows, |row| key(&row.network), |row| NetworkView::of(&state, row))
 }
 
 /// A network to create or update. An omitted member keeps its value; null clears it.

@@ -75,19 +75,18 @@ async fn save(
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<PolicyView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
-    let state = api.view(&asked);
+    let parameters = request.asked.parameters();
+    let state = api.view(&request.asked);
     let policies = match parameters.read("device")? {
         Some(device) => state.policies_of(device),
         None => state.latest_policies(),
     };
-    let taken = paging.take(
+    request.answer(
+        &state,
         policies.into_iter(),
         |one| one.name.as_bytes().to_vec(),
         |one| PolicyView::summary(&state, one),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 /// Get a policy with its definition and its status at each site

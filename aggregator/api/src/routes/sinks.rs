@@ -242,14 +242,13 @@ fn find<'a>(view: &'a View<'_>, name: &str) -> Result<&'a Sink, Problem> {
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SinkView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
-    let taken = paging.take(
+    let view = api.view(&request.asked);
+    request.answer(
+        &view,
         view.rows::<Sink>(),
         |sink| sink.settings.name.clone().into_bytes(),
         |sink| SinkView::of(&view, sink),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// Add a sink

@@ -130,14 +130,13 @@ impl TokenView {
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<TokenView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
-    let taken = paging.take(
+    let state = api.view(&request.asked);
+    request.answer(
+        &state,
         state.tokens().rev(),
         |token| descending(token.number),
         |token| TokenView::of(token, state.at()),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 /// Create a sensor enrolment token

@@ -249,14 +249,13 @@ fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ViewView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
-    let taken = paging.take(
+    let view = api.view(&request.asked);
+    request.answer(
+        &view,
         view.saved_views(),
         |one| one.settings.name.clone().into_bytes(),
         |one| ViewView::of(&view, one),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// A sink that carries work items or views.
@@ -276,8 +275,7 @@ struct WorkSink {
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<WorkSink>)))]
 async fn sinks(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let all = view.usable_sinks().map(|sink| &sink.settings).filter_map(|one| {
         let topics: Vec<_> = one
             .filter
@@ -288,7 +286,8 @@ async fn sinks(State(api): State<Api>, request: ListRequest) -> Result<Response,
             .collect();
         (!topics.is_empty()).then_some((one, topics))
     });
-    let taken = paging.take(
+    request.answer(
+        &view,
         all,
         |(one, _)| one.name.clone().into_bytes(),
         |(one, topics)| WorkSink {
@@ -296,8 +295,7 @@ async fn sinks(State(api): State<Api>, request: ListRequest) -> Result<Response,
             kind: one.kind.as_str(),
             topics: topics.clone(),
         },
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// Get a saved view

@@ -175,8 +175,7 @@ fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem> {
         PageParameters, ReadParameters),
     responses((status = 200, body = List<WorkView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
+    let parameters = request.asked.parameters();
     let (statuses, sites) = (
         parameters.all_of("status", &WorkStatuses::words())?,
         parameters.all_read::<SiteId>("site")?,
@@ -185,7 +184,7 @@ async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, 
         parameters.all_read("device")?,
         parameters.one("q")?.unwrap_or_default().trim().to_lowercase(),
     );
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let passes = |name, value: &str| {
         parameters.all(name).next().is_none()
             || parameters.all(name).any(|one| one.trim().eq_ignore_ascii_case(value))
@@ -224,7 +223,8 @@ async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, 
     };
     let mut wanted: Vec<_> = wanted.collect();
     wanted.sort_by_cached_key(|item| key(item));
-    let taken = paging.take(
+    request.answer(
+        &view,
         wanted.into_iter(),
         |item| key(item),
         |item| {
@@ -237,8 +237,7 @@ async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, 
                 ..WorkView::of(Cow::Borrowed(&here), view.at())
             }
         },
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
 
 /// Get a work item

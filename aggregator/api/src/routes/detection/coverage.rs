@@ -81,12 +81,11 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
+    let parameters = request.asked.parameters();
     let wanted = parameters.read::<SiteId>("site")?;
     let is_wanted = |site: &SiteId| wanted.as_ref().is_none_or(|wanted| wanted == site);
     let sites: Vec<_> = api
-        .view(&asked)
+        .view(&request.asked)
         .sites()
         .filter(|site| is_wanted(&site.id))
         .map(|site| (site.id.clone(), site.last_event))
@@ -94,20 +93,22 @@ pub(super) async fn list(
     let fault = match api.backend.rollups() {
         None => Some("traffic rollups are turned off: set rollups.days above 0"),
         Some(rollups) if rollups.is_rebuilding() => Some("the traffic rollups are being rebuilt"),
-        Some(_) if api.view(&asked).apply_version() < 3 => {
+        Some(_) if api.view(&request.asked).apply_version() < 3 => {
             Some("the cluster's upgrade is not finished")
         }
         Some(_) => None,
     };
     let key = format!("coverage {:?}", Vec::from_iter(sites.iter().map(|(site, _)| site)));
-    let requester = asked.tolerating(REUSED_FOR, parameters.read("min_index")?.unwrap_or(0));
+    let requester =
+        request.asked.tolerating(REUSED_FOR, parameters.read("min_index")?.unwrap_or(0));
     let seen = match fault {
         None => {
-            api.reuse(&requester, &key, scan(api.clone(), asked.principal.clone(), sites)).await?
+            api.reuse(&requester, &key, scan(api.clone(), request.asked.principal.clone(), sites))
+                .await?
         }
         Some(_) => std::sync::Arc::default(),
     };
-    let (state, nothing, mut rows) = (api.view(&asked), Seen::default(), Vec::new());
+    let (state, nothing, mut rows) = (api.view(&request.asked), Seen::default(), Vec::new());
     for site in state.sites().filter(|site| is_wanted(&site.id)) {
         let sight = Sight {
             seen: seen.get(&site.id).unwrap_or(&nothing),
@@ -130,6 +131,5 @@ pub(super) async fn list(
         }));
     }
     rows.sort_by(|(one, _), (other, _)| one.cmp(other));
-    let taken = paging.take(rows.into_iter(), |(key, _)| key.clone(), |(_, view)| view.clone())?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    request.answer(&state, rows.into_iter(), |(key, _)| key.clone(), |(_, view)| view.clone())
 }

@@ -103,10 +103,9 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
+    let parameters = request.asked.parameters();
     let site = parameters.read("site")?;
-    let state = api.view(&asked);
+    let state = api.view(&request.asked);
     let mut rows: Vec<_> = state
         .rows::<Expectation>()
         .filter(|row| site.as_ref().is_none_or(|site| row.site == *site))
@@ -118,7 +117,7 @@ pub(super) async fn list(
             .and_then(|id| state.summary(id))
             .map_or_else(|| end.to_owned(), |device| device.name)
     };
-    let taken = paging.take(rows.into_iter(), key, |row| ExpectedBehaviour {
+    request.answer(&state, rows.into_iter(), key, |row| ExpectedBehaviour {
         id: row.number,
         site: row.site.to_string(),
         rule: row.rule.clone(),
@@ -129,8 +128,7 @@ pub(super) async fn list(
         by: row.by.clone(),
         reason: row.reason.clone(),
         at: time(row.at),
-    })?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    })
 }
 
 /// Withdraw an expected behaviour

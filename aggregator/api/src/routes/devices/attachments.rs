@@ -81,14 +81,13 @@ pub(super) async fn list(
     Path(id): Path<String>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let id = api.resolve_device(&asked, &id).await?;
-    let state = api.view(&asked);
+    let id = api.resolve_device(&request.asked, &id).await?;
+    let state = api.view(&request.asked);
     let places = (0_u64..).zip(state.attachments_of(&*find(&state, id)?));
-    let taken = paging.take(
+    request.answer(
+        &state,
         places,
         |(rank, _)| rank.to_be_bytes(),
         |(_, place)| AttachmentView::of(*place),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }

@@ -44,19 +44,18 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
     let view = |field: &CustomField| FieldView {
         name: field.name.clone(),
         r#type: field.kind.clone(),
         choices: field.choices.clone(),
     };
-    let state = api.view(&asked);
-    let taken = paging.take(
+    let state = api.view(&request.asked);
+    request.answer(
+        &state,
         state.custom_fields().into_iter(),
         |field| field.name.clone().into_bytes(),
         view,
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 /// Add a custom field

@@ -127,14 +127,13 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
-    let taken = paging.take(
+    let state = api.view(&request.asked);
+    request.answer(
+        &state,
         state.label_rules().into_iter(),
         |rule| rule.name.clone().into_bytes(),
         RuleView::of,
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 /// Add or replace a label rule

@@ -42,8 +42,7 @@ pub(super) struct EquipmentList {
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<EquipmentList>)))]
 pub(super) async fn all(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
+    let state = api.view(&request.asked);
     let view = |list: &&Stored| EquipmentList {
         name: list.name.clone(),
         site: list.site.as_ref().map(ToString::to_string),
@@ -51,8 +50,7 @@ pub(super) async fn all(State(api): State<Api>, request: ListRequest) -> Result<
         matched: list.matched,
         changed_at: time(list.changed_at),
     };
-    let taken = paging.take(state.rows::<Stored>(), |list| list.name.as_bytes().to_vec(), view)?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    request.answer(&state, state.rows::<Stored>(), |list| list.name.as_bytes().to_vec(), view)
 }
 
 /// Delete an equipment list

@@ -54,14 +54,13 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let state = api.view(&asked);
-    let taken = paging.take(
+    let state = api.view(&request.asked);
+    request.answer(
+        &state,
         all(&state).into_iter(),
         |(key, _)| key.clone().into_bytes(),
         |(_, view)| view.clone(),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 fn all(state: &crate::query::view::View<'_>) -> BTreeMap<String, SwitchView> {

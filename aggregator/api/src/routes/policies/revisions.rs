@@ -37,15 +37,14 @@ async fn list(
     Path(name): Path<String>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    api.policy(&asked, &name, None)?;
-    let state = api.view(&asked);
-    let taken = paging.take(
+    api.policy(&request.asked, &name, None)?;
+    let state = api.view(&request.asked);
+    request.answer(
+        &state,
         state.policy_revisions(&name).into_iter(),
         |one| one.number.to_be_bytes(),
         |one| PolicyView::summary(&state, one),
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&state)))
+    )
 }
 
 /// The differences between two revisions. An entry that moved is both removed and added.

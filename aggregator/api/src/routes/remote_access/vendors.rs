@@ -155,11 +155,9 @@ fn key(api: &Api, asked: &Asked, name: &str, site: Option<SiteId>) -> Result<Ven
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<VendorView>)))]
 async fn list(State(api): State<Api>, request: ListRequest) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let current = view.vendor_approvals().filter(|one| one.until.is_none());
-    let taken = paging.take(current, |one| one.index.to_be_bytes(), |one| VendorView::of(one))?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    request.answer(&view, current, |one| one.index.to_be_bytes(), |one| VendorView::of(one))
 }
 
 /// Approve a vendor's remote access

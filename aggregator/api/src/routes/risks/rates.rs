@@ -68,9 +68,7 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let changes = view.rows::<SiteRates>().filter_map(SiteChange::of);
-    let taken = paging.take(changes, |one| one.site.clone().into_bytes(), |one| one.clone())?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    request.answer(&view, changes, |one| one.site.clone().into_bytes(), |one| one.clone())
 }

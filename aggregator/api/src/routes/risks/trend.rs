@@ -66,29 +66,26 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
+    let parameters = request.asked.parameters();
     let period = parameters.read("days")?.unwrap_or(DAYS_DEFAULT);
     if !(1..=DAYS_MAX).contains(&period) {
         return Err(Problem::parameter("days", format!("must be from 1 to {DAYS_MAX}")));
     }
     let named = Some(parameters.all_read::<SiteId>("site")?).filter(|sites| !sites.is_empty());
-    let sites = named.or_else(|| asked.principal.sites.clone());
+    let sites = named.or_else(|| request.asked.principal.sites.clone());
 
     let (filter, chosen) = (Filter { external: Some(false), ..Filter::default() }, sites.clone());
-    let present =
-        api.search(&asked, move |found| found.index.select(&filter).risk(chosen.as_deref()));
+    let present = api
+        .search(&request.asked, move |found| found.index.select(&filter).risk(chosen.as_deref()));
     let present = present.await?;
 
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let (today, mut days) = (day(view.at()), recorded(&view, sites.as_deref()));
     days.insert(today, (view.at(), present));
     let shown = days
         .range(today.saturating_sub(period - 1)..)
         .filter(|(_, one)| tally::devices(&one.1) > 0);
-    let taken =
-        paging.take(shown, |(day, _)| day.to_be_bytes(), |(_, one)| RiskDay::of(one, today))?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    request.answer(&view, shown, |(day, _)| day.to_be_bytes(), |(_, one)| RiskDay::of(one, today))
 }
 
 /// The sum of some sites' histories, or the history of the tenant, by day.

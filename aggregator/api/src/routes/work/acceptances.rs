@@ -53,10 +53,9 @@ pub(super) async fn list(
     State(api): State<Api>,
     request: ListRequest,
 ) -> Result<Response, Problem> {
-    let ListRequest { asked, paging, fresh } = request;
-    let parameters = asked.parameters();
+    let parameters = request.asked.parameters();
     let (sites, within) = (parameters.all_read::<SiteId>("site")?, parameters.span("within")?);
-    let view = api.view(&asked);
+    let view = api.view(&request.asked);
     let wanted = view.acceptances().into_iter().filter(|one| {
         (sites.is_empty()
             || one.sites.is_empty()
@@ -65,7 +64,8 @@ pub(super) async fn list(
                 one.treatment.treat.until.is_some_and(|until| until <= view.at().plus(span))
             })
     });
-    let taken = paging.take(
+    request.answer(
+        &view,
         (0_u64..).zip(wanted),
         |(rank, _)| rank.to_be_bytes(),
         |(_, one)| {
@@ -88,6 +88,5 @@ pub(super) async fn list(
                 expired: treat.until.is_some_and(|until| until <= view.at()),
             }
         },
-    )?;
-    Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
+    )
 }
