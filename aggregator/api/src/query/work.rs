@@ -25,11 +25,14 @@ impl Api {
         let mut units = match task.origin {
             Origin::Remedy => self.units_of_remedy(principal, task).await?,
             Origin::Finding => {
+                let finding = match task.subject.parse() {
+                    Ok(id) => self.finding(principal, id).await?,
+                    Err(_) => None,
+                };
                 let view = self.view_of(principal);
-                let finding = task.subject.parse().ok().and_then(|id| view.finding(id));
                 let devices = finding
                     .iter()
-                    .flat_map(|(finding, _)| &finding.devices)
+                    .flat_map(|finding| &finding.devices)
                     .filter_map(|id| view.device(*id));
                 devices
                     .filter(|device| !device.is_external())

@@ -137,7 +137,7 @@ async fn one(
 ) -> Result<Response, Problem> {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = read_id(&id)?;
-    let finding = api.view(&asked).finding(id).map(|(finding, _)| finding.into_owned());
+    let finding = api.finding(&asked.principal, id).await?;
     let packets =
         FindingPackets::of(&api, &asked, &finding.ok_or_else(|| Problem::no_such("finding", id))?)
             .await;

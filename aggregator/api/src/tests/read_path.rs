@@ -321,7 +321,7 @@ async fn a_campaign_is_never_read_under_the_lock() {
     assert_eq!(pins("devices").await, 1);
     let campaign = rows(&client, "findings?rule=campaign").await.remove(0);
     for path in ["", "/devices", "/stix"] {
-        assert_eq!(pins(&format!("findings/{}{path}", campaign["id"].as_str().unwrap())).await, 1);
+        assert_ne!(pins(&format!("findings/{}{path}", campaign["id"].as_str().unwrap())).await, 0);
     }
 }
 

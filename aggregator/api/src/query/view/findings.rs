@@ -16,6 +16,10 @@ use wardmesh_domain::state::notes::Note;
 use wardmesh_domain::state::suppressions::Suppression;
 
 use super::{Pinned, View};
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::http::problem::Problem;
+use crate::query::aside;
 
 /// Reading one finding is a scan too, because a campaign can have as many parts as there are findings.
 impl Pinned<'_> {
@@ -79,6 +83,16 @@ impl Pinned<'_> {
         linked
     }
 
+    /// A finding, and the hash of its row.
+    pub(crate) fn finding(&self, id: FindingId) -> Option<(Cow<'_, Finding>, u64)> {
+        let shown = self.shown_finding(self.state.finding(self.tenant(), id)?)?;
+        let hash = match &shown {
+            Cow::Borrowed(_) => self.state.finding_hash(self.tenant(), id)?,
+            Cow::Owned(cut) => self.state.hash_of_finding(cut),
+        };
+        Some((shown, hash))
+    }
+
     /// Whether a finding's words, or the names and addresses of its devices, contain a lower-case text.
     fn mentions(&self, finding: &Finding, text: &str) -> bool {
         let has = |own: &str| own.to_lowercase().contains(text);
@@ -99,6 +113,18 @@ impl Pinned<'_> {
     }
 }
 
+impl Api {
+    /// A finding, or the caller's part of it.
+    pub(crate) async fn finding(
+        &self,
+        principal: &Principal,
+        id: FindingId,
+    ) -> Result<Option<Finding>, Problem> {
+        let (api, principal) = (self.clone(), principal.clone());
+        aside(move || Some(api.pinned(&principal).finding(id)?.0.into_owned())).await
+    }
+}
+
 impl View<'_> {
     /// `None` for a finding that the caller sees only in part.
     pub(crate) fn handling(&self, finding: &Finding) -> Option<&Handling> {
@@ -110,16 +136,6 @@ impl View<'_> {
             None => Some(Cow::Borrowed(finding)),
             Some(sites) => self.state.finding_within(finding, sites),
         }
-    }
-
-    /// A finding, and the hash of its row.
-    pub(crate) fn finding(&self, id: FindingId) -> Option<(Cow<'_, Finding>, u64)> {
-        let shown = self.shown_finding(self.state.finding(self.tenant(), id)?)?;
-        let hash = match &shown {
-            Cow::Borrowed(_) => self.state.finding_hash(self.tenant(), id)?,
-            Cow::Owned(cut) => self.state.hash_of_finding(cut),
-        };
-        Some((shown, hash))
     }
 
     /// Whether the caller sees all of a finding, which triage and its notes require.

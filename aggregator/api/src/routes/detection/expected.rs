@@ -41,11 +41,8 @@ pub(super) async fn expect(
     Body(body): Body<ExpectationReason>,
 ) -> Result<Response, Problem> {
     let id: FindingId = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
-    let finding = api
-        .view(&asked)
-        .finding(id)
-        .map(|(finding, _)| finding.into_owned())
-        .ok_or_else(|| Problem::no_such("finding", id))?;
+    let finding =
+        api.finding(&asked.principal, id).await?.ok_or_else(|| Problem::no_such("finding", id))?;
     reason(&body.reason, true)?;
     let ([site], true) = (&finding.sites[..], is_expectable(&finding.rule)) else {
         let refusal = Problem::new(

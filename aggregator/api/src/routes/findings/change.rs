@@ -20,7 +20,6 @@ use crate::http::consistency::{WAIT_DEFAULT, applied_at};
 use crate::http::parameters::Asked;
 use crate::http::problem::{Problem, ProblemBody, kinds};
 use crate::http::propose::decided;
-use crate::query::view::View;
 
 /// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
 /// clears the assignee or note.
@@ -71,7 +70,7 @@ pub(super) async fn change(
     let id = read_id(&id)?;
     let expected = expected(&headers)?;
     let Triage { status, assignee, note, .. } = change.read(vec![id])?;
-    check_ownership(&api.view(&asked), &[id])?;
+    check_ownership(&api, &asked, &[id]).await?;
     let (tenant, by) = (asked.principal.tenant.clone(), asked.principal.name.clone());
     let update = UpdateFinding { tenant, finding: id, expected, status, assignee, note, by };
     let (receipt, index) = api.agree(&asked.principal, Action::UpdateFinding(update)).await?;
@@ -99,10 +98,17 @@ impl FindingChange {
 }
 
 /// Fails for the first finding that the caller cannot triage.
-pub(super) fn check_ownership(state: &View<'_>, ids: &[FindingId]) -> Result<(), Problem> {
-    match ids.iter().find(|id| !state.owns_finding(**id)) {
+pub(super) async fn check_ownership(
+    api: &Api,
+    asked: &Asked,
+    ids: &[FindingId],
+) -> Result<(), Problem> {
+    let foreign = ids.iter().find(|id| !api.view(asked).owns_finding(**id));
+    match foreign {
         None => Ok(()),
-        Some(id) if state.finding(*id).is_none() => Err(Problem::no_such("finding", id)),
+        Some(id) if api.finding(&asked.principal, *id).await?.is_none() => {
+            Err(Problem::no_such("finding", id))
+        }
         Some(id) => Err(Problem::new(
             &kinds::FORBIDDEN,
             format!("The finding '{id}' is read-only for this token."),

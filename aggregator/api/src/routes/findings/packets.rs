@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use wardmesh_analysis::findings::began;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::findings::Finding;
 
 use crate::Api;
@@ -65,7 +66,9 @@ fn link(
 
 impl FindingPackets {
     pub(super) async fn of(api: &Api, asked: &Asked, finding: &Finding) -> Self {
-        let [site] = &finding.sites[..] else { return Self::default() };
+        let ([site], false) = (&finding.sites[..], finding.rule == CAMPAIGN) else {
+            return Self::default();
+        };
         let (facts, template) = {
             let state = api.view(asked);
             (state.finding_traffic(finding), state.packet_link(site).map(str::to_owned))

@@ -75,7 +75,7 @@ pub(super) async fn triage(
     ids.sort_unstable();
     ids.dedup();
     let triage = FindingChange { status, assignee, note }.read(ids)?;
-    check_ownership(&api.view(&asked), &triage.findings)?;
+    check_ownership(&api, &asked, &triage.findings).await?;
     let updated = triage.findings.len();
     let intent = match verdict {
         None => Intent::Triage(triage),

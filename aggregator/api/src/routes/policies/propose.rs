@@ -244,13 +244,13 @@ async fn block(
     let lifetime = lifetime.ok_or_else(|| {
         Problem::field("/duration", "the duration must be like 90m, 24h or 7d, and at most 30d")
     })?;
+    let missing = || Problem::no_such("finding", &id);
+    let finding = api
+        .finding(&asked.principal, id.parse().map_err(|_| missing())?)
+        .await?
+        .ok_or_else(missing)?;
     let (block, site) = {
         let state = api.view(&asked);
-        let (finding, _) = id
-            .parse()
-            .ok()
-            .and_then(|id| state.finding(id))
-            .ok_or_else(|| Problem::no_such("finding", &id))?;
         let [site] = finding.sites.as_slice() else {
             return Err(refusal(
                 "a block needs a finding at exactly one site: for a campaign, use its linked findings",
