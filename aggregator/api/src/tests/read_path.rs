@@ -381,3 +381,17 @@ async fn a_rare_filter_pages_through_all_of_its_devices_in_order() {
         assert_eq!(rows(&client, &format!("devices?class=printer&limit={limit}")).await, expected);
     }
 }
+
+#[tokio::test]
+async fn the_released_list_of_open_findings_agrees_with_a_pinned_view() {
+    let mut hospital = Hospital::new();
+    hospital.hear(0, Event { kind: EventKind::Signal, ..event(1, 6, &["signal.name=host-scan"]) });
+    let node = hospital.node;
+    let (api, principal) = (Api::new(Arc::clone(&node) as _), Principal::anyone());
+    let pinned = api.pinned(&principal).open_findings_by_device();
+    let state = node.state.lock();
+    let open = state.open_findings_by_device(&tenant(), None);
+    let rules = open.iter().map(|(id, all)| (pinned[id].len(), all.len(), &*all[0].rule));
+    assert_eq!(Vec::from_iter(rules), [(1, 1, "host-scan")]);
+    assert!(state.open_findings_by_device(&tenant(), Some(&["south".parse().unwrap()])).is_empty());
+}

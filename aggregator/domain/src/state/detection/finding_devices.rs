@@ -199,6 +199,22 @@ impl State {
         devices.iter().copied().filter(is_new).collect()
     }
 
+    /// The pending, unsuppressed findings above informational of each device, at some sites or at all.
+    #[must_use]
+    pub fn open_findings_by_device(
+        &self,
+        tenant: &TenantId,
+        sites: Option<&[SiteId]>,
+    ) -> BTreeMap<DeviceId, Vec<&Finding>> {
+        let mut open = BTreeMap::<_, Vec<_>>::new();
+        for finding in self.findings(tenant, None) {
+            for device in self.open_devices(finding, sites) {
+                open.entry(device).or_default().push(finding);
+            }
+        }
+        open
+    }
+
     /// The sorted devices for which a finding is open, as a caller limited to some sites sees it.
     #[doc(hidden)]
     pub fn open_devices(&self, finding: &Finding, sites: Option<&[SiteId]>) -> Vec<DeviceId> {
