@@ -44,7 +44,7 @@ fn add_unknown(backup: &Path, drafts: &Path) {
         Content { sites: Vec::new(), expires_at: None, version: 9, body: (0..=255).collect() };
     let change =
         Change { kind: KIND.into(), key: "key".into(), expected: None, content: Some(content) };
-    let intent = Intent::WriteDocuments(Batch { scope: None, changes: vec![change] });
+    let intent = Intent::WriteDocuments(Batch::new(None, vec![change]));
     let index = state.applied() + 1;
     state.apply(index, &Command::new(state.at(), intent.into_action(TenantId::default_tenant())));
     let mut meta = SnapshotFile::open(backup).unwrap().meta;

@@ -50,9 +50,11 @@ macro_rules! guides {
 
 guides! {
     "address-conflict",
+    "admin-token-used",
     "arp-poisoning",
     "arp-scan",
     "audit-undelivered",
+    "backup-failing",
     "beacon",
     "bulk-dicom-transfer",
     "campaign",

@@ -1,4 +1,4 @@
-//! The time and size of the latest backup.
+//! The time and size of the latest backup, and the outcome of the latest scheduled one.
 
 use wardmesh_common::time::Timestamp;
 
@@ -25,5 +25,26 @@ impl LatestBackup {
 
 impl Kind for LatestBackup {
     const NAME: &str = "backup";
+    const VERSION: u16 = 1;
+}
+
+/// The latest report of a scheduled backup. It is stored for the default tenant, under [`LatestBackup::KEY`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BackupSchedule {
+    /// The time of the report.
+    pub at: Timestamp,
+    /// The time after which the next backup is overdue.
+    pub due: Timestamp,
+    /// Whether the files are encrypted.
+    pub is_encrypted: bool,
+    /// The cause, if the backup failed.
+    pub error: Option<String>,
+}
+
+record!(BackupSchedule { at, due, is_encrypted, error });
+
+impl Kind for BackupSchedule {
+    const NAME: &str = "backup-schedule";
     const VERSION: u16 = 1;
 }

@@ -7,22 +7,30 @@
 use std::fmt;
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
+use crate::state::State;
 use crate::state::documents::{Change, Content, Document};
 use crate::state::storage::record::{Record, record};
 
 mod answers;
+mod approvers;
 mod backup;
 mod lists;
+mod people;
 mod scans;
 mod support;
 #[cfg(test)]
 mod tests;
 
 pub use answers::NeedAnswers;
-pub use backup::LatestBackup;
+pub use approvers::Approvers;
+pub use backup::{BackupSchedule, LatestBackup};
 pub use lists::ListDates;
+pub use people::{
+    Account, Holder, Invitation, PROVIDER_PREFIX, Person, PersonalCredential, SessionActivity,
+};
 pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult};
 pub use support::ModelSupport;
 
@@ -87,6 +95,26 @@ pub fn decode<K: Kind>(row: &Document) -> Result<Typed<'_, K>, Unreadable> {
         if version == K::VERSION { K::read(&mut body) } else { K::migrate(version, &mut body) };
     let typed = value.filter(|_| body.is_empty()).map(|value| Typed { row, value });
     typed.ok_or_else(|| Unreadable::Malformed { kind: K::NAME, key: row.key.clone() })
+}
+
+/// One document of a tenant, whatever its sites.
+///
+/// # Errors
+/// As for [`decode`].
+pub fn find<'a, K: Kind>(
+    state: &'a State,
+    tenant: &TenantId,
+    key: &str,
+) -> Result<Option<Typed<'a, K>>, Unreadable> {
+    state.document(tenant, K::NAME, key).map(decode).transpose()
+}
+
+/// A tenant's documents of one kind in key order, whatever their sites.
+pub fn all<'a, K: Kind>(
+    state: &'a State,
+    tenant: &'a TenantId,
+) -> impl Iterator<Item = Result<Typed<'a, K>, Unreadable>> {
+    state.documents(tenant, K::NAME).map(decode)
 }
 
 impl Change {

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use super::*;
+use crate::state::credentials::Role;
 use crate::state::documents::{
     ABSENT, BODY_BYTES_MAX, Batch, CHANGES_MAX, DOCUMENTS_OF_KIND_MAX, NAME_BYTES_MAX,
 };
@@ -49,7 +50,7 @@ fn raw(kind: &str, key: &str, version: u16, body: Vec<u8>) -> Change {
 
 fn write(fleet: &mut Fleet, changes: impl IntoIterator<Item = Change>) -> Receipt {
     let changes = changes.into_iter().collect();
-    fleet.decide(Intent::WriteDocuments(Batch { scope: None, changes }))
+    fleet.decide(Intent::WriteDocuments(Batch::new(None, changes)))
 }
 
 fn ports(fleet: &Fleet) -> Vec<(String, u16)> {
@@ -96,7 +97,7 @@ fn an_author_changes_only_documents_within_its_sites() {
         (at("all", &["north"]).expecting(ABSENT), false),
         (Change::delete::<Login>("both"), false),
     ] {
-        let batch = Batch { scope: Some(sites(&["north"])), changes: vec![change.clone()] };
+        let batch = Batch::new(Some(sites(&["north"])), vec![change.clone()]);
         let receipt = fleet.decide(Intent::WriteDocuments(batch));
         assert_eq!(receipt != Receipt::NotFound, is_allowed, "{change:?}: {receipt:?}");
     }
@@ -190,6 +191,35 @@ fn kinds_keep_their_encoding() {
     let result = ScanResult { at, is_confirmed: true, is_fixed: false };
     let support =
         ModelSupport { vendor: text("a"), model: text("b"), ends_at: at, source: text("c") };
+    let person = Person {
+        name: text("a"),
+        address: text("b"),
+        roles: vec![Role::Admin],
+        sites: Some(sites(&["c"])),
+        teams: vec![text("d")],
+        is_disabled: false,
+        generation: 1,
+    };
+    let secret = |own| Secret::new(text(own));
+    let account = Account {
+        step: 1,
+        recovery_codes: vec![secret("d")],
+        ..Account::new(text("a"), secret("b"), secret("c"), text("e"))
+    };
+    let credential = PersonalCredential {
+        generation: 1,
+        has_second_factor: true,
+        issuer: text("a"),
+        subject: text("b"),
+        provider_session: text("c"),
+    };
+    let approvers = Approvers { credentials: [(text("a"), (text("b"), vec![text("c")]))].into() };
+    let schedule = BackupSchedule {
+        at,
+        due: Timestamp::from_nanos(2),
+        is_encrypted: true,
+        error: Some(text("a")),
+    };
     let samples = [
         Change::put("sample", Vec::new(), &backup),
         Change::put("sample", Vec::new(), &answers),
@@ -198,6 +228,13 @@ fn kinds_keep_their_encoding() {
         Change::put("sample", Vec::new(), &ScanImport { at }),
         Change::put("sample", Vec::new(), &check),
         Change::put("sample", Vec::new(), &ScanHost { results: [(text("a"), result)].into() }),
+        Change::put("sample", Vec::new(), &person),
+        Change::put("sample", Vec::new(), &account),
+        Change::put("sample", Vec::new(), &Invitation { hash: [1; 32], issuer: text("a") }),
+        Change::put("sample", Vec::new(), &credential),
+        Change::put("sample", Vec::new(), &SessionActivity { at }),
+        Change::put("sample", Vec::new(), &approvers),
+        Change::put("sample", Vec::new(), &schedule),
     ]
     .map(|change| {
         let content = change.content.unwrap();

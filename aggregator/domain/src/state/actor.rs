@@ -4,6 +4,7 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 
 use super::effects::Effects;
 use super::receipt::Receipt;
+use super::storage::record::record;
 use super::{Entry, State};
 
 /// The author of a decision.
@@ -24,6 +25,19 @@ pub(super) struct Call<'a> {
 
 /// The action, target and detail of an audit entry. They are hashed: reword them only under a new apply version.
 pub(super) type Audit<'a> = (&'a str, String, String);
+
+/// An audit entry that a caller words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Note {
+    /// The action, such as `member` or `denied`.
+    pub what: String,
+    /// Its target.
+    pub about: String,
+    /// Details, in words.
+    pub detail: String,
+}
+
+record!(Note { what, about, detail });
 
 /// The behaviour of an intent that carries a `T`.
 pub(super) struct Handler<T> {

@@ -4,9 +4,12 @@
 //! altering all that follow.
 
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use wardmesh_common::id::SiteId;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
+use super::Scope;
 use super::State;
 use super::command::{Action, Signed};
 use super::detection::changes::Changed;
@@ -71,8 +74,61 @@ impl Deed {
     }
 }
 
+/// Separates the parts of [`Signed::from`], a released type that cannot gain a field.
+const SEPARATOR: char = '\u{1f}';
+
+/// The value of [`Signed::from`] that also names the caller's credential and its issuer. It needs apply version 4.
+#[doc(hidden)]
+pub fn with_credential(address: &str, credential: &str, issuer: &str) -> String {
+    format!("{address}{SEPARATOR}{credential}{SEPARATOR}{issuer}")
+}
+
+/// Facts about an entry that are outside its hash, because released programs verify the chain. Since apply version 4.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Provenance {
+    number: u64,
+    /// The number under which the change may be undone.
+    pub change: u64,
+    /// Empty if the cluster acted by itself.
+    pub credential: String,
+    pub issuer: String,
+    /// The sites that the change touched. Empty means every site.
+    pub sites: Vec<SiteId>,
+}
+
+record!(Provenance { number, change, credential, issuer, sites });
+
+impl Entity for Provenance {
+    type Key = u64;
+
+    const KIND: u8 = 205;
+
+    fn key(&self) -> u64 {
+        self.number % DEEDS_MAX
+    }
+}
+
 impl State {
-    /// Remembers a change.
+    #[doc(hidden)]
+    pub fn provenance(&self, deed: &Deed) -> Option<&Provenance> {
+        self.tables.provenances.get(&deed.key()).filter(|row| row.number == deed.number)
+    }
+
+    /// The sites of a scope. Empty means every site.
+    pub(super) fn sites_in(&self, tenant: &TenantId, scope: Scope) -> Vec<SiteId> {
+        match scope {
+            Scope::Tenant => Vec::new(),
+            Scope::Sites(sites) => sites,
+            Scope::Devices(devices) => {
+                let devices = devices.into_iter().filter_map(|id| self.device(tenant, id));
+                let sites = devices.flat_map(|device| &device.sites).map(|presence| &presence.site);
+                BTreeSet::from_iter(sites).into_iter().cloned().collect()
+            }
+        }
+    }
+
+    /// Appends an audit entry.
     pub(super) fn note_deed(
         &mut self,
         at: Timestamp,
@@ -81,6 +137,21 @@ impl State {
     ) {
         let number = self.core.deeds;
         self.core.deeds = number.saturating_add(1);
+        let sites = std::mem::take(&mut self.scratch.sites);
+        let mut caller =
+            self.scratch.from.splitn(if self.is_v4_or_later() { 3 } else { 1 }, SEPARATOR);
+        let [from, credential, issuer] =
+            [(); 3].map(|()| clipped(caller.next().unwrap_or_default()).to_owned());
+        if self.is_v4_or_later() {
+            let change = self.applied + 1;
+            self.tables.provenances.insert(Provenance {
+                number,
+                change,
+                credential,
+                issuer,
+                sites,
+            });
+        }
         let chain = self.core.chains.entry(tenant.clone()).or_insert((0, BEGINNING));
         let deed = Deed {
             number,
@@ -88,7 +159,7 @@ impl State {
             place: chain.0.saturating_add(1),
             at,
             by: clipped(by).to_owned(),
-            from: clipped(&self.scratch.from).to_owned(),
+            from,
             reason: clipped_to(reason, REASON_LENGTH_MAX).to_owned(),
             what: clipped(what).to_owned(),
             about: clipped(&about).to_owned(),

@@ -7,6 +7,7 @@ mod declare;
 use wardmesh_common::id::{DeviceId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
+pub use super::actor::Note;
 use super::actor::{Actor, Audit, Call, Handler, Scope};
 use super::command::Action;
 use super::detection::settings;
@@ -261,19 +262,6 @@ declare::intents! {
     }
 }
 
-/// Something that somebody did, or wanted to.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Note {
-    /// What: `member`, `denied`.
-    pub what: String,
-    /// What it was done to.
-    pub about: String,
-    /// More of it, in words.
-    pub detail: String,
-}
-
-record!(Note { what, about, detail });
-
 const NOTE: Handler<Note> = Handler {
     apply: |_, _, _| Receipt::Accepted,
     audit: Some(|note| (&note.what, note.about.clone(), note.detail.clone())),
@@ -321,6 +309,7 @@ impl State {
             && let Some(audit) = intent.audit()
         {
             self.keep(tenant, &intent.devices());
+            self.scratch.sites = self.sites_in(tenant, intent.scope());
             self.note_deed(entry.at, (tenant, by, reason), audit);
         }
         receipt

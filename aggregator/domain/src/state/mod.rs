@@ -206,6 +206,8 @@ struct Scratch {
     row: Vec<u8>,
     /// Where this command was asked for.
     from: String,
+    /// The sites of the next audit entry.
+    sites: Vec<SiteId>,
     /// What this command forgot.
     forgotten: Vec<Device>,
     flows: flows::Flows,

@@ -248,4 +248,5 @@ tables! {
     documents: super::documents::Document, "documents", since 4;
     suppression_terms: super::suppression_terms::SuppressionTerms, "terms of suppressions", since 4;
     exception_counts: super::exceptions::ExceptionCount, "counts of exceptions", since 4;
+    provenances: super::audit::Provenance, "credentials of audit entries", since 4;
 }

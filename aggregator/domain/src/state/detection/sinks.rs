@@ -83,9 +83,11 @@ pub enum Topic {
     Work,
     /// Deliveries of the saved views that name the sink. Since apply version 3.
     Views,
+    /// Work and findings that were assigned, by mail to their owners. Since apply version 4.
+    Assignments,
 }
 
-words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit", Heartbeat => "heartbeat", Work => "work", Views => "views" });
+words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit", Heartbeat => "heartbeat", Work => "work", Views => "views", Assignments => "assignments" });
 
 /// The changes that a sink or stream receives.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,6 +11,8 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use crate::state::State;
+use crate::state::actor::Actor;
+use crate::state::actor::Note;
 use crate::state::actor::{Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
@@ -125,24 +127,46 @@ pub struct Batch {
     pub scope: Option<Vec<SiteId>>,
     /// At most one for each document.
     pub changes: Vec<Change>,
+    /// The audit entry; `None` for the cluster's own bookkeeping, such as the time of a session's latest use.
+    pub entry: Option<Note>,
 }
 
-record!(Batch { scope, changes });
+record!(Batch { scope, changes, entry });
 
 pub(in crate::state) const WRITE: Handler<Batch> = Handler {
-    apply: |state, call, batch| state.write_documents(call, batch),
-    audit: Some(|batch| {
-        let kinds: BTreeSet<_> = batch.changes.iter().map(|change| change.kind.as_str()).collect();
-        let each = batch.changes.iter().map(|Change { kind, key, content, .. }| {
-            format!("{} {kind}/{key}", if content.is_some() { "put" } else { "delete" })
-        });
-        let detail = format!("{} in all: {}", batch.changes.len(), Vec::from_iter(each).join("; "));
-        ("document", Vec::from_iter(kinds).join(", "), detail)
-    }),
+    apply: |state, call, batch| {
+        let receipt = state.write_documents(call, batch);
+        if let (Receipt::Updated { .. }, Some(Note { what, about, detail })) =
+            (&receipt, &batch.entry)
+        {
+            let Actor { tenant, by, reason } = call.actor;
+            state.note_deed(
+                call.entry.at,
+                (tenant, by, reason),
+                (what, about.clone(), detail.clone()),
+            );
+        }
+        receipt
+    },
+    audit: None,
     scope: |batch| batch.scope.clone().map_or(Scope::Tenant, Scope::Sites),
 };
 
 impl Batch {
+    /// A batch whose audit entry lists its keys.
+    pub fn new(scope: Option<Vec<SiteId>>, changes: Vec<Change>) -> Self {
+        let kinds: BTreeSet<_> = changes.iter().map(|change| change.kind.as_str()).collect();
+        let each = changes.iter().map(|Change { kind, key, content, .. }| {
+            format!("{} {kind}/{key}", if content.is_some() { "put" } else { "delete" })
+        });
+        let entry = Note {
+            what: "document".to_owned(),
+            about: Vec::from_iter(kinds).join(", "),
+            detail: format!("{} in all: {}", changes.len(), Vec::from_iter(each).join("; ")),
+        };
+        Self { scope, changes, entry: Some(entry) }
+    }
+
     /// Checks the limits that need no state.
     fn check_form(&self) -> Result<(), String> {
         let count = self.changes.len();

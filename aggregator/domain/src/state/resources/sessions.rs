@@ -27,7 +27,7 @@ pub struct Login {
     /// SHA-256 of the cookie's value.
     #[doc(hidden)]
     pub hash: [u8; 32],
-    /// SHA-256 of the admin or API token, with which the session ends. `None` for OIDC.
+    /// SHA-256 of the admin or API token, with which the session ends. `None` for OIDC and passwords.
     #[doc(hidden)]
     pub token: Option<[u8; 32]>,
     #[doc(hidden)]
@@ -45,11 +45,6 @@ impl Login {
     #[doc(hidden)]
     pub const fn id(&self) -> u64 {
         id_of(&self.hash)
-    }
-
-    #[doc(hidden)]
-    pub const fn method(&self) -> &'static str {
-        if self.token.is_some() { "token" } else { "oidc" }
     }
 }
 
@@ -70,6 +65,22 @@ pub struct Session {
 
 record!(Session { tenant, name, at, login });
 
+impl Session {
+    /// `token`, `oidc` or `password`.
+    pub fn method(&self) -> &'static str {
+        match self.login.token {
+            Some(_) => "token",
+            None if self.name.starts_with("oidc:") => "oidc",
+            None => "password",
+        }
+    }
+
+    /// The ID in the API.
+    pub fn id(&self) -> String {
+        format!("ses_{:016x}", self.login.id())
+    }
+}
+
 impl Entity for Session {
     type Key = u64;
     const KIND: u8 = 170;
@@ -83,11 +94,8 @@ impl Removable for Session {}
 
 pub(in crate::state) const SIGN_IN: Handler<Login> = Handler {
     apply: |state, call, login| state.sign_in(call, login),
-    audit: Some(|login| {
-        let roles: Vec<_> = login.roles.iter().map(|role| role.as_str()).collect();
-        let detail = format!("by {} as {} until {}", login.method(), roles.join(", "), login.until);
-        ("sign-in", format!("ses_{:016x}", login.id()), detail)
-    }),
+    // `sign_in` writes the entry, because the method follows from the name.
+    audit: None,
     scope: |_| Scope::Tenant,
 };
 
@@ -143,8 +151,24 @@ impl State {
         } else if of_tenant().count() >= SESSIONS_MAX {
             return Receipt::Refused(format!("The limit of {SESSIONS_MAX} sessions is reached."));
         }
-        let (tenant, name, login) = (tenant.clone(), name.to_owned(), login.clone());
-        self.tables.sessions.insert(Session { tenant, name, at: now, login });
+        let session = Session {
+            tenant: tenant.clone(),
+            name: name.to_owned(),
+            at: now,
+            login: login.clone(),
+        };
+        let method = match session.method() {
+            "password" if !self.is_v4_or_later() => "oidc",
+            method => method,
+        };
+        let roles: Vec<_> = login.roles.iter().map(|role| role.as_str()).collect();
+        let detail = format!("by {method} as {} until {}", roles.join(", "), login.until);
+        self.note_deed(
+            call.entry.at,
+            (tenant, name, call.actor.reason),
+            ("sign-in", session.id(), detail),
+        );
+        self.tables.sessions.insert(session);
         Receipt::Accepted
     }
 }

@@ -458,7 +458,7 @@ fn version_4() -> Vec<Action> {
     let regroupings =
         [&merges[..], &[Regrouping::Release(one), Regrouping::Separate(one)]].concat();
     [
-        Intent::WriteDocuments(Batch { scope: Some(sites), changes }),
+        Intent::WriteDocuments(Batch::new(Some(sites), changes)),
         Intent::Believe(beliefs),
         Intent::Regroup(regroupings),
     ]
