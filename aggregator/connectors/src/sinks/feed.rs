@@ -27,7 +27,23 @@ impl Reader {
     /// Whether the next entry is a campaign or an incident, which takes too long to render under the state's lock.
     pub fn is_at_campaign(&self, state: &State) -> bool {
         let next = state.changes_after(self.cursor.change).next().map(|change| &change.subject);
-        matches!(next, Some(Changed::Finding(finding)) if has_parts(&finding.rule))
+        match next {
+            Some(Changed::Finding(finding)) => has_parts(&finding.rule),
+            Some(Changed::Audit(number)) if self.filter.topics.contains(&Topic::Assignments) => {
+                let id = state.deed(*number).and_then(|entry| entry.about.parse().ok());
+                id.and_then(|id| state.finding(&self.tenant, id))
+                    .is_some_and(|one| has_parts(&one.rule))
+            }
+            _ => false,
+        }
+    }
+
+    /// The mail to the owners of the next entry's subject. Call this before [`Self::step`].
+    pub(super) fn assignment(&self, state: &State) -> Option<Message> {
+        let next = state.changes_after(self.cursor.change).next()?;
+        let is_wanted = self.filter.topics.contains(&Topic::Assignments)
+            && next.number == self.cursor.change + 1;
+        is_wanted.then(|| super::assignments::message(self, state, next))?
     }
 
     /// Moves past one entry, and returns its message if the filter accepts it.
@@ -85,6 +101,6 @@ impl Reader {
     fn audit(&self, state: &State, number: u64) -> Option<Message> {
         let is_wanted = self.filter.topics.contains(&Topic::Audit) && self.filter.sites.is_none();
         let deed = state.deed(number).filter(|deed| is_wanted && deed.tenant == self.tenant)?;
-        Some(Message::audit(self, deed))
+        Some(Message::audit(self, state, deed))
     }
 }

@@ -1,6 +1,9 @@
-//! Findings about other systems: failing sinks and connectors, and entries that will be evicted before they are delivered.
+//! Findings about other systems: failing sinks, connectors and backups, and entries that will be evicted before they are delivered.
 
+use super::Environment;
+use std::collections::BTreeSet;
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::documents::{BackupSchedule, LatestBackup, find};
 use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::audit::DEEDS_MAX;
 use wardmesh_domain::state::changes::CHANGES_MAX;
@@ -16,6 +19,8 @@ const FAILING_AFTER: std::time::Duration = std::time::Duration::from_secs(30);
 const AUDIT_BACKLOG_MAX: u64 = DEEDS_MAX / 10 * 9;
 
 const SINK_BACKLOG_MAX: u64 = CHANGES_MAX as u64 / 2;
+
+const FILES_OF: &str = "Deliveries from node ";
 
 /// The key of a failing connector's finding.
 #[doc(hidden)]
@@ -66,7 +71,69 @@ pub fn review(state: &State, tenant: &TenantId) -> Alerts {
         Severity::Medium,
         is_at_risk.then(title),
     );
+    review_backups(state, tenant, &mut alerts);
     alerts
+}
+
+/// Raises each failed or overdue backup once, so that a schedule that was turned off can be resolved.
+fn review_backups(state: &State, tenant: &TenantId, alerts: &mut Alerts) {
+    let Ok(Some(stored)) = find::<BackupSchedule>(state, tenant, LatestBackup::KEY) else { return };
+    let (key, latest) = (AlertKey::new("backup-failing", None, "backups"), stored.value);
+    let known = state.finding_of(tenant, &key);
+    let (since, title) = match &latest.error {
+        Some(cause) => (latest.at, format!("The scheduled backup failed: {cause:.300}")),
+        None if latest.due < state.at() => (
+            latest.due,
+            format!(
+                "A scheduled backup is overdue: the last one is of {:.10}",
+                latest.at.to_rfc3339_millis()
+            ),
+        ),
+        None => {
+            return alerts.clear.extend(known.filter(|one| one.status.is_pending()).map(|_| key));
+        }
+    };
+    if known.is_none_or(|known| known.last_seen < since) {
+        alerts.raise.push(Alert::new(key, Severity::Medium, title, state.at()));
+    }
+}
+
+/// The finding about the secret files that one node lacks. A follower needs them when it becomes the leader.
+#[doc(hidden)]
+pub fn review_files(
+    state: &State,
+    tenant: &TenantId,
+    environment: &Environment,
+    faults: &[String],
+) -> Alerts {
+    let key = AlertKey::new("sink-failing", None, &format!("{FILES_OF}{}", environment.node));
+    let (known, mut alerts) = (state.finding_of(tenant, &key), Alerts::default());
+    match faults.first() {
+        Some(_) if known.is_none_or(|one| one.status == Status::Resolved) => {
+            let title = format!(
+                "{FILES_OF}{} would fail after a failover, because it lacks a secret file",
+                environment.node
+            );
+            let mut alert = Alert::new(key, Severity::High, title, state.at());
+            alert.detail.insert("node".to_owned(), environment.node.clone());
+            alert.detail.insert("error".to_owned(), faults.join("; "));
+            alerts.raise.push(alert);
+        }
+        None if known.is_some_and(|one| one.status.is_pending()) => alerts.clear.push(key),
+        _ => {}
+    }
+    alerts
+}
+
+/// The names of the secret files that a tenant's sinks and connectors read.
+#[doc(hidden)]
+pub fn secret_files(state: &State, tenant: &TenantId) -> BTreeSet<String> {
+    let sinks = Sink::all(state).filter(|sink| sink.tenant == *tenant);
+    let connectors = Connector::all(state).filter(|connector| connector.tenant == *tenant);
+    let of_sinks = sinks.flat_map(|sink| [&sink.settings.url_file, &sink.settings.secret_file]);
+    let of_connectors =
+        connectors.flat_map(|one| [&one.settings.url_file, &one.settings.secret_file]);
+    of_sinks.chain(of_connectors).flatten().cloned().collect()
 }
 
 fn fault(state: &State, sink: &Sink) -> Option<String> {

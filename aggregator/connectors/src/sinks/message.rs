@@ -12,6 +12,7 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::campaign_title;
 use wardmesh_domain::correlate::CAMPAIGN;
+use wardmesh_domain::documents::{Person, find};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::announced::{NewExposure, Unit};
 use wardmesh_domain::state::audit::Deed;
@@ -88,6 +89,9 @@ pub struct Message {
     /// The name and content of a file for mail to attach.
     #[serde(skip)]
     pub(crate) file: Option<(String, String)>,
+    /// The recipients of mail, if they are not those of the sink.
+    #[serde(skip)]
+    pub(crate) to: Vec<String>,
 }
 
 fn kind<S: Serializer>(kind: &Kind, to: S) -> Result<S::Ok, S::Error> {
@@ -129,11 +133,12 @@ impl Message {
             patient_safety: String::new(),
             link: String::new(),
             file: None,
+            to: Vec::new(),
         }
     }
 
     /// The key includes the time, because a restored backup uses numbers again.
-    fn of_change(kind: Kind, change: &Change) -> Self {
+    pub(super) fn of_change(kind: Kind, change: &Change) -> Self {
         let key = format!("chg_{}_{}", change.at.as_millis(), change.number);
         Self::new(kind, &change.tenant, key, change.number, change.at)
     }
@@ -288,7 +293,8 @@ impl Message {
     }
 
     /// The facts are the entry as `GET /audit` has it, so a receiver can verify the hash chain.
-    pub(super) fn audit(reader: &Reader, deed: &Deed) -> Self {
+    pub(super) fn audit(reader: &Reader, state: &State, deed: &Deed) -> Self {
+        let provenance = state.provenance(deed);
         let hash = HEXLOWER.encode(&deed.hash());
         let given = |text: &str| (!text.is_empty()).then(|| text.to_owned());
         let by = if deed.by.is_empty() { "unknown" } else { &deed.by };
@@ -308,6 +314,9 @@ impl Message {
                 "reason": given(&deed.reason),
                 "hash": hash,
                 "previous": HEXLOWER.encode(&deed.previous),
+                "person": find::<Person>(state, &deed.tenant, &deed.by).ok().flatten().map(|one| one.value.name),
+                "credential": provenance.and_then(|one| given(&one.credential)),
+                "issuer": provenance.and_then(|one| given(&one.issuer)),
             }),
             link: format!("{}/console/admin/audit", reader.link_url),
             ..Self::new(

@@ -5,6 +5,8 @@
 //!            └──► GET /api/v1/stream
 //! ```
 
+mod assignments;
+mod deferred;
 pub mod exposures;
 #[allow(missing_docs)]
 pub mod feed;

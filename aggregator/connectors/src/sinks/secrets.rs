@@ -73,6 +73,12 @@ impl Environment {
         Some(Timestamp::EPOCH.plus(modified.duration_since(std::time::UNIX_EPOCH).ok()?))
     }
 
+    /// The reason why a secret cannot be read on this node, if there is one. Blocks.
+    #[doc(hidden)]
+    pub fn secret_fault(&self, tenant: &TenantId, name: &str) -> Option<String> {
+        self.secret_lines(tenant, name).err()
+    }
+
     /// Errors never quote the content.
     pub(crate) fn secret(&self, tenant: &TenantId, name: &str) -> Result<String, String> {
         self.read_secret(tenant, name, false)

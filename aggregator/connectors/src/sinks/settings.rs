@@ -73,7 +73,16 @@ pub fn check(settings: &Settings) -> Result<(), String> {
             url.as_ref().is_some_and(holds_secret),
             "the URL contains a credential, which would be stored in backups: use --url-file or --secret-file",
         ),
-        (is_email && settings.to.is_empty(), "type email needs at least one recipient (--to)"),
+        (
+            is_email
+                && settings.to.is_empty()
+                && (filter.topics != [Topic::Assignments] || settings.from.is_none()),
+            "type email needs at least one recipient (--to); for the topic assignments alone, --from is enough",
+        ),
+        (
+            !is_email && filter.topics.contains(&Topic::Assignments),
+            "only type email can receive the topic assignments",
+        ),
         (!is_email && has_mail_options, "--to, --from and --username apply only to type email"),
         (
             is_email && has_secret != settings.username.is_some(),

@@ -32,6 +32,8 @@ struct Notice {
 pub(super) struct Shortfall {
     /// A refused recipient, until the next complete delivery.
     pub(super) refusal: Option<String>,
+    /// A deferred recipient, until it has all its copies.
+    pub(super) deferral: Option<String>,
     /// Why nothing could be sent from this node, such as a missing secret file.
     pub(super) setup_error: Option<String>,
     loss: Option<Notice>,
@@ -115,8 +117,10 @@ impl Shortfall {
             notice.as_ref().map(|notice| notice.text.as_str())
         });
         let slow = self.behind_since.filter(|since| now.since(*since) >= SLOW_AFTER).map(|_| SLOW);
-        let parts: Vec<_> =
-            [loss, repeat, self.refusal.as_deref(), slow].into_iter().flatten().collect();
+        let parts: Vec<_> = [loss, repeat, self.refusal.as_deref(), self.deferral.as_deref(), slow]
+            .into_iter()
+            .flatten()
+            .collect();
         let works =
             repeat.is_none() || self.accepted_at.is_some_and(|at| now.since(at) < REPEAT_NOTICE);
         let prefix = if works { PARTIAL } else { "" };

@@ -11,6 +11,7 @@ use wardmesh_domain::state::testkit::{Fleet, sink, sink_filter, site, tenant};
 use super::feed::Reader;
 use super::message::Message;
 
+mod assignments;
 mod feed;
 mod formats;
 mod transport;

@@ -8,8 +8,10 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::changes::{Change, Changed, FindingChange, Transition};
+use wardmesh_domain::state::sinks::Cursor;
 use wardmesh_domain::state::sinks::{Progress, Sink, SinkType, Topic};
 
+use super::deferred::Deferred;
 use super::exposures::Current;
 use super::feed::Reader;
 use super::message::{Kind, Message};
@@ -48,6 +50,9 @@ pub struct Worker {
     /// The heartbeat and exposures that are due.
     repeats: Vec<Message>,
     is_reminding: bool,
+    deferred: Deferred,
+    /// The position before the queue. The committed one stays behind it while deferred copies wait.
+    settled: Cursor,
     /// The exposures that hold now, for Alertmanager.
     pub exposures: Current,
     pub progress: Progress,
@@ -72,6 +77,8 @@ impl Worker {
             reminders: Vec::new(),
             repeats: Vec::new(),
             is_reminding: false,
+            deferred: Deferred::default(),
+            settled: progress.cursor,
             exposures: Current::default(),
             progress,
         }
@@ -84,6 +91,11 @@ impl Worker {
         send: impl FnOnce(&[Message]) -> Result<(), Failure>,
     ) -> Duration {
         let now = state().at();
+        if let Some(copies) = self.deferred.due(now).filter(|_| self.queue.is_empty()) {
+            let sent = send(&copies);
+            self.resent(&copies, sent, now);
+            return Duration::ZERO;
+        }
         if self.backoff.is_none()
             && let Some(mut batch) = self.queue.reopen()
         {
@@ -112,7 +124,7 @@ impl Worker {
             self.queue.rewind();
             return self.backoff.unwrap_or_default().clamp(BACKOFF_MIN, BACKOFF_MAX / 2);
         };
-        let count = batch.len() as u64;
+
         match send(batch) {
             Ok(()) => {
                 self.shortfall.refusal = None;
@@ -122,16 +134,34 @@ impl Worker {
                 self.shortfall.refusal = Some(cause);
                 self.accepted(now)
             }
-            Err(Failure { kind: Fault::Deferred, cause, .. }) => {
-                if !self.is_reminding {
-                    self.progress.missed += count;
-                }
-                self.shortfall.lose("a recipient's mail", &cause, now);
+            Err(Failure { kind: Fault::Deferred, cause, left, .. }) => {
+                self.deferred.add(left, self.settled, now);
+                self.shortfall.deferral = Some(cause);
                 self.accepted(now)
             }
             Err(failure) if self.is_rejection(failure.kind) => self.rejected(failure, now),
             Err(failure) => self.failed(failure, now),
         }
+    }
+
+    /// Takes the result of another attempt at deferred copies.
+    fn resent(&mut self, copies: &[Message], sent: Result<(), Failure>, now: Timestamp) {
+        let (left, cause) = match sent {
+            Ok(()) => (Vec::new(), String::new()),
+            Err(Failure { kind: Fault::Partial, cause, .. }) => {
+                self.shortfall.refusal = Some(cause);
+                (Vec::new(), String::new())
+            }
+            Err(Failure { kind: Fault::Deferred, cause, left, .. }) => (left, cause),
+            Err(Failure { cause, .. }) => (copies.to_vec(), cause),
+        };
+        let lost = self.deferred.keep(&left, now);
+        if lost > 0 {
+            self.progress.missed += lost;
+            self.shortfall.lose("a recipient's mail", &cause, now);
+        }
+        self.shortfall.deferral = self.deferred.cursor().map(|_| cause);
+        self.settle(now);
     }
 
     /// Takes the result of checking the sink's files, so that a sink with nothing to send can fail too.
@@ -160,8 +190,10 @@ impl Worker {
             };
             let state = state();
             let is_long = self.reader.is_at_campaign(&state);
-            let message = unlock_if(is_long, state, |state| self.reader.step(state));
-            batch.extend(message.filter(|one| !is_noise(one)));
+            let (personal, message) = unlock_if(is_long, state, |state| {
+                (self.reader.assignment(state), self.reader.step(state))
+            });
+            batch.extend(message.filter(|one| !is_noise(one)).into_iter().chain(personal));
         }
         let state = state();
         self.shortfall.set_behind(!self.reader.is_at_end(&state), state.at());
@@ -219,7 +251,8 @@ impl Worker {
     fn settle(&mut self, now: Timestamp) {
         let since = self.progress.failure.as_ref().map_or(now, |(since, _)| *since);
         self.progress.failure = self.shortfall.report(now).map(|cause| (since, cause));
-        self.progress.cursor = self.reader.cursor;
+        self.settled = self.reader.cursor;
+        self.progress.cursor = self.deferred.cursor().unwrap_or(self.settled);
     }
 
     fn accepted(&mut self, now: Timestamp) -> Duration {

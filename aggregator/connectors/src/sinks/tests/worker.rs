@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+use wardmesh_domain::documents::{BackupSchedule, LatestBackup};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::audit::DEEDS_MAX;
+use wardmesh_domain::state::documents;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::sinks::{Checkpoint, Sink};
@@ -286,17 +289,70 @@ fn the_heartbeat_stops_while_a_lost_message_is_reported() {
 }
 
 #[test]
-fn mail_that_a_deferred_recipient_lacks_stays_reported_after_the_next_delivery() {
-    let mut fleet = Fleet::at(&["north"]);
-    let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));
-    ["a", "b"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));
-    for _ in 0..2 {
-        worker.step(|| &fleet.state, |_| Err(Failure::new("oncall@".to_owned(), Fault::Deferred)));
+fn a_deferred_copy_is_sent_again_also_by_a_new_leader_and_is_reported_if_it_is_lost() {
+    for is_accepted in [true, false] {
+        let mut fleet = Fleet::at(&["north"]);
+        let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));
+        let defer = |batch: &[Message]| {
+            let left = batch
+                .iter()
+                .map(|one| Message { to: vec!["oncall@example.org".to_owned()], ..one.clone() });
+            Err(Failure {
+                left: left.collect(),
+                ..Failure::new("oncall@".to_owned(), Fault::Deferred)
+            })
+        };
+        raise(&mut fleet, "a", Severity::High);
+        for _ in 0..2 {
+            worker.step(|| &fleet.state, defer);
+        }
+        raise(&mut fleet, "b", Severity::High);
+        assert_eq!(offer(&mut worker, &fleet, |_| false), ["b"]);
+        assert!(error(&worker).contains("oncall@"));
+        checkpoint(&worker, &mut fleet);
+        assert_eq!(
+            offer(&mut Worker::new(stored(&fleet), String::new()), &fleet, |_| false),
+            ["a", "b"]
+        );
+
+        wait(&mut fleet, if is_accepted { 60 } else { 3_600 });
+        let (copies, _) = step(&mut worker, &fleet, is_accepted);
+        assert_eq!(
+            json!(copies.iter().map(|one| (&one.title, &one.to)).collect::<Vec<_>>()),
+            json!([["a", ["oncall@example.org"]]])
+        );
+        assert_eq!(
+            (worker.progress.missed, error(&worker).is_empty()),
+            (u64::from(!is_accepted), is_accepted)
+        );
+        assert_eq!(worker.progress.cursor.change, fleet.state.last_change());
     }
-    raise(&mut fleet, "c", Severity::High);
-    assert_eq!(offer(&mut worker, &fleet, |_| false), ["c"]);
-    assert_eq!(worker.progress.missed, 2);
-    assert!(error(&worker).contains("oncall@"));
+}
+
+#[test]
+fn a_failed_or_overdue_backup_is_a_finding_until_one_succeeds_or_it_is_resolved() {
+    let mut fleet = Fleet::at(&[]);
+    let report = |fleet: &mut Fleet, error: Option<&str>| {
+        wait(fleet, 1);
+        let mut schedule = BackupSchedule::default();
+        (schedule.at, schedule.due, schedule.error) =
+            (fleet.now, fleet.now.plus(Duration::from_hours(1)), error.map(str::to_owned));
+        let change = documents::Change::put(LatestBackup::KEY, Vec::new(), &schedule);
+        fleet.decide(Intent::WriteDocuments(documents::Batch::new(None, vec![change])));
+        is_pending(fleet, "backup-failing")
+    };
+    assert_eq!(
+        [None, Some("disk full"), None].map(|error| report(&mut fleet, error)),
+        [false, true, false]
+    );
+    wait(&mut fleet, 3_601);
+    assert!(is_pending(&mut fleet, "backup-failing"));
+    fleet.decide(Intent::Alerts(Alerts {
+        raise: Vec::new(),
+        clear: vec![AlertKey::new("backup-failing", None, "backups")],
+    }));
+    wait(&mut fleet, 3_600);
+    assert!(!is_pending(&mut fleet, "backup-failing"));
 }
 
 #[test]

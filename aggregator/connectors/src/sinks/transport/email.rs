@@ -1,8 +1,7 @@
 //! Plain-text mail over SMTP. A password is sent only over verified TLS.
 
-use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
-use std::time::{Duration, Instant};
 
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart};
@@ -20,9 +19,6 @@ use super::{DROPPED, Failure, Fault, TIMEOUT, Target, Transport, is_dropped};
 use crate::outbound::{Trust, with_advice};
 use crate::sinks::formats::{batch_key, text};
 use crate::sinks::message::Message;
-
-/// How long all recipients wait for one that is refused with a temporary error.
-const DEFERRAL_MAX: Duration = Duration::from_mins(2);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Tls {
@@ -42,8 +38,6 @@ pub(super) struct Email {
     trust: Trust,
     login: Option<(String, String)>,
     oauth: Option<OAuth>,
-    /// Since when the server has deferred a recipient.
-    deferred: Cell<Option<Instant>>,
     sink: String,
     from: Mailbox,
     to: Vec<Mailbox>,
@@ -83,7 +77,6 @@ impl Email {
             trust: trust.clone(),
             login: settings.username.clone().zip(target.secret.clone()),
             oauth: OAuth::of(target, trust)?,
-            deferred: Cell::default(),
             sink: settings.name.clone(),
             from,
             to,
@@ -151,12 +144,12 @@ impl Email {
         Ok(connection)
     }
 
-    /// Goes on after a refused recipient (RFC 5321 appendix D.1).
+    /// Goes on after a refused recipient (RFC 5321 appendix D.1), and returns the refusals.
     fn deliver(
         &self,
         connection: &mut SmtpConnection,
         mail: &lettre::Message,
-    ) -> Result<(), Failure> {
+    ) -> Result<Vec<Refusal>, Failure> {
         let (bytes, addresses) = (mail.formatted(), mail.envelope().to());
         let is_international = addresses
             .iter()
@@ -175,23 +168,19 @@ impl Email {
         });
         let options = options.map(|(.., option)| option).collect();
         connection.command(Mail::new(Some(self.from.email.clone()), options)).map_err(describe)?;
-        let (mut refused, mut is_deferred) = (Vec::new(), false);
+        let mut refused = Vec::new();
         for address in addresses {
             match connection.command(Rcpt::new(address.clone(), Vec::new())) {
                 Ok(_) => {}
                 Err(cause) if cause.status().is_some() => {
-                    is_deferred |= cause.is_transient();
-                    refused.push(format!("{address} ({})", status(&cause)));
+                    let (address, status) = (address.to_string(), status(&cause));
+                    refused.push(Refusal { address, status, is_deferred: cause.is_transient() });
                 }
                 Err(cause) => return Err(describe(cause).into()),
             }
         }
-        let cause = format!("the mail server refused {:.400}", refused.join(", "));
-        // Greylisting passes, but a full mailbox must not hold up the others for good.
-        let since = self.deferred.take().unwrap_or_else(Instant::now);
-        self.deferred.set(is_deferred.then_some(since));
-        if refused.len() == addresses.len() || is_deferred && since.elapsed() < DEFERRAL_MAX {
-            return Err(cause.into());
+        if refused.len() == addresses.len() {
+            return Ok(refused);
         }
         connection.command(Data).map_err(describe)?;
         connection.message(&bytes).map_err(|cause| match cause.status() {
@@ -199,31 +188,30 @@ impl Email {
             None if !is_timeout(&cause) => Failure::new(describe(cause), Fault::Doubtful),
             _ => describe(cause).into(),
         })?;
-        if refused.is_empty() {
-            Ok(())
-        } else {
-            let kind = if is_deferred { Fault::Deferred } else { Fault::Partial };
-            Err(Failure::new(format!("{cause}; the other recipients got the mail"), kind))
-        }
+        Ok(refused)
     }
-}
 
-impl Transport for Email {
-    fn send(&self, batch: &[Message]) -> Result<(), Failure> {
+    /// Sends one mail.
+    fn send_to(&self, to: &[Mailbox], batch: &[Message]) -> Result<Vec<Refusal>, Failure> {
         // Keeps out-of-office replies away (RFC 3834).
         let automatic = HeaderValue::new(
             HeaderName::new_from_ascii_str("Auto-Submitted"),
             "auto-generated".to_owned(),
         );
-        let mail = self
-            .to
+        let mail = to
             .iter()
             .cloned()
             .fold(lettre::Message::builder(), |mail, to| mail.to(to))
             .from(self.from.clone())
             .message_id(Some(format!(
-                "<{}.{}@{}>",
+                "<{}{}.{}@{}>",
                 batch_key(batch),
+                // A mailbox that is on the sink's list too must not take its own mail for a duplicate.
+                if batch.iter().any(|message| message.id.starts_with("assigned-")) {
+                    ".own"
+                } else {
+                    ""
+                },
                 self.sink,
                 self.from.email.domain()
             )))
@@ -236,6 +224,88 @@ impl Transport for Email {
         connection.abort();
         delivered
     }
+
+    /// Groups the recipients who get the same messages, by the messages' positions.
+    fn mails(&self, batch: &[Message]) -> BTreeMap<Vec<usize>, Vec<Mailbox>> {
+        let mut by_recipient: Vec<(Mailbox, Vec<usize>)> = Vec::new();
+        for (position, message) in batch.iter().enumerate() {
+            // A person's address was checked when it was stored.
+            let own: Vec<_> =
+                message.to.iter().filter_map(|address| mailbox(address).ok()).collect();
+            let everybody =
+                if self.to.is_empty() { std::slice::from_ref(&self.from) } else { &self.to };
+            for to in if message.to.is_empty() { everybody } else { &own } {
+                match by_recipient.iter_mut().find(|(known, _)| known.email == to.email) {
+                    Some((_, positions)) => positions.push(position),
+                    None => by_recipient.push((to.clone(), vec![position])),
+                }
+            }
+        }
+        let mut mails: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (to, positions) in by_recipient {
+            mails.entry(positions).or_default().push(to);
+        }
+        mails
+    }
+}
+
+/// A recipient who did not get a mail.
+struct Refusal {
+    address: String,
+    status: String,
+    is_deferred: bool,
+}
+
+impl Transport for Email {
+    fn send(&self, batch: &[Message]) -> Result<(), Failure> {
+        let (mut causes, mut left, mut is_delivered) = (Vec::new(), Vec::new(), false);
+        for (positions, to) in self.mails(batch) {
+            let messages: Vec<_> =
+                positions.iter().filter_map(|at| batch.get(*at)).cloned().collect();
+            let refused = match self.send_to(&to, &messages) {
+                Ok(refused) => refused,
+                Err(failure) if !is_delivered => return Err(failure),
+                Err(Failure { cause, .. }) => {
+                    let deferred = |to: &Mailbox| Refusal {
+                        address: to.email.to_string(),
+                        status: cause.clone(),
+                        is_deferred: true,
+                    };
+                    to.iter().map(deferred).collect()
+                }
+            };
+            is_delivered |= refused.len() < to.len();
+            causes.extend(refused.iter().map(|one| format!("{} ({})", one.address, one.status)));
+            let deferred: Vec<_> =
+                refused.into_iter().filter(|one| one.is_deferred).map(|one| one.address).collect();
+            if !deferred.is_empty() {
+                left.extend(
+                    messages.into_iter().map(|message| Message { to: deferred.clone(), ..message }),
+                );
+            }
+        }
+        let cause = format!("the mail server refused {:.400}", causes.join(", "));
+        // The sink's own list is retried in order. One person's mailbox must not hold up the mail of others.
+        let is_outage = !is_delivered && batch.iter().any(|message| message.to.is_empty());
+        if causes.is_empty() {
+            Ok(())
+        } else if is_outage {
+            Err(cause.into())
+        } else if left.is_empty() {
+            Err(Failure::new(format!("{cause}; the other recipients got the mail"), Fault::Partial))
+        } else {
+            Err(Failure {
+                left,
+                ..Failure::new(format!("{cause}; deferred copies are sent again"), Fault::Deferred)
+            })
+        }
+    }
+}
+
+/// Whether mail can be sent to a bare address.
+#[doc(hidden)]
+pub fn is_address(text: &str) -> bool {
+    mailbox(text).is_ok_and(|parsed| parsed.email.to_string() == text)
 }
 
 const fn literal(ip: IpAddr) -> ClientId {

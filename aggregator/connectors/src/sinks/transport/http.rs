@@ -194,7 +194,7 @@ impl Transport for Http {
             response.status(),
             reason.unwrap_or_default()
         );
-        Err(Failure { cause, kind, retry_after: retry_after(response.headers()) })
+        Err(Failure { retry_after: retry_after(response.headers()), ..Failure::new(cause, kind) })
     }
 }
 

@@ -21,6 +21,9 @@ mod http;
 mod oauth;
 mod syslog;
 
+#[doc(hidden)]
+pub use email::is_address;
+
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 const DROPPED: &str = "the connection was dropped; check the scheme, the receiver's log and any intrusion prevention system";
@@ -32,6 +35,8 @@ pub struct Failure {
     pub(crate) kind: Fault,
     /// The pause that the receiver asked for.
     pub(crate) retry_after: Duration,
+    /// For [`Fault::Deferred`], the copies to send again.
+    pub(crate) left: Vec<Message>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +48,7 @@ pub(crate) enum Fault {
     Doubtful,
     /// Some recipients have it, and the others were refused for good.
     Partial,
-    /// Some recipients have it, and another was deferred for longer than they could wait.
+    /// Some recipients have it, and the copies of others must be sent again.
     Deferred,
     /// Another attempt within this time would do harm, as in locking an account, unless a secret changes.
     Held(Duration),
@@ -51,7 +56,7 @@ pub(crate) enum Fault {
 
 impl Failure {
     pub(crate) const fn new(cause: String, kind: Fault) -> Self {
-        Self { cause, kind, retry_after: Duration::ZERO }
+        Self { cause, kind, retry_after: Duration::ZERO, left: Vec::new() }
     }
 
     /// An intrusion prevention system resets the connection of a single message that quotes an attack.
