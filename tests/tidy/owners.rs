@@ -23,6 +23,9 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("regex_automata", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
     ("regex_syntax", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
     ("jsonwebtoken", &["aggregator/api/src/access"]),
+    ("argon2", &["aggregator/api/src/access"]),
+    ("totp_rs", &["aggregator/api/src/access"]),
+    ("age", &["cli/src/commands/snapshot"]),
     ("landlock", &["sensor/src/confine"]),
     ("seccompiler", &["sensor/src/confine"]),
 ];

@@ -67,6 +67,9 @@ struct Api {
     sign_in: Arc<SignInSettings>,
     known: Arc<http::auth::Known>,
     refusals: Arc<Refusals>,
+    guard: Arc<query::accounts::Guard>,
+    last_uses: Arc<http::idle::LastUses>,
+    exports: Arc<http::exports::Series>,
 }
 
 impl Api {
@@ -99,6 +102,9 @@ impl Api {
             hunts,
             known: Arc::default(),
             refusals,
+            guard: Arc::default(),
+            last_uses: Arc::default(),
+            exports: Arc::default(),
         }
     }
 }

@@ -3,6 +3,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod access;
+mod accounts;
+mod activity;
 mod advisories;
 mod classification;
 mod conditional;
@@ -15,6 +17,7 @@ mod docs;
 mod documents;
 mod drills;
 mod errors;
+mod exports;
 mod exposures;
 pub(crate) mod fake;
 mod feeds;
@@ -26,6 +29,7 @@ mod networks;
 mod oidc;
 mod openapi;
 mod paging;
+mod people;
 mod permits;
 mod read_path;
 mod reads;

@@ -139,7 +139,10 @@ impl Aggregator {
         };
         let (api_routes, probe_routes) = shared.routers();
         let upkeep = shared.clone();
+        let secrets =
+            crate::tasks::check_secrets::run(leader.node.clone(), leader.environment.clone());
         let mut tasks = vec![
+            tokio::spawn(until_stopped(stopping.clone(), secrets)),
             tokio::spawn(leader.run(stopping.clone())),
             tokio::spawn(until_stopped(
                 stopping.clone(),

@@ -77,6 +77,15 @@ pub fn check(file: &Path) -> io::Result<u64> {
     Ok(last_index(&meta))
 }
 
+/// Like [`check`], for a backup that is still arriving.
+///
+/// # Errors
+/// As for [`check`].
+#[doc(hidden)]
+pub fn check_stream(from: impl io::Read) -> io::Result<u64> {
+    SnapshotFile::check_stream(from).map(|meta| last_index(&meta))
+}
+
 /// Reads a backup as a node would that starts with it, in as much memory, and says what is in it. Blocking.
 ///
 /// # Errors
@@ -112,6 +121,15 @@ pub fn rollups_path(file: &Path) -> PathBuf {
 /// The disk's; `InvalidData` if it is damaged.
 pub fn check_rollups(file: &Path) -> io::Result<ClusterId> {
     Bundle::check(file)
+}
+
+/// Like [`check_rollups`], for rollups that are still arriving.
+///
+/// # Errors
+/// As for [`check_rollups`].
+#[doc(hidden)]
+pub fn check_rollups_stream(from: impl io::Read) -> io::Result<ClusterId> {
+    Bundle::check_stream(from)
 }
 
 /// Whether a backup has rollups beside it. Blocking.

@@ -125,6 +125,17 @@ impl SnapshotFile {
         Self::begun(path.to_owned(), None)
     }
 
+    /// Checks every byte of a snapshot that is in no file, and returns its meta. Blocking.
+    ///
+    /// # Errors
+    /// As for [`Self::open`].
+    #[doc(hidden)]
+    pub fn check_stream(from: impl Read) -> io::Result<SnapshotMeta> {
+        let (meta, mut state) = format::Reader::begin(BufReader::new(from))?;
+        io::copy(&mut state, &mut io::sink())?;
+        Ok(meta)
+    }
+
     fn begun(path: PathBuf, partial: Option<Arc<Partial>>) -> io::Result<Snapshot> {
         let file = File::open(&path).map_err(|error| name(&path, error))?;
         let length = file.metadata()?.len();

@@ -22,6 +22,7 @@ use super::Reread;
 #[allow(missing_docs)]
 mod code_flow;
 mod discovery;
+mod logout;
 #[cfg(test)]
 pub(crate) mod testing;
 #[cfg(test)]
@@ -29,10 +30,11 @@ mod tests;
 
 #[doc(hidden)]
 pub use code_flow::Client;
-pub(crate) use code_flow::Flow;
+pub(crate) use code_flow::{Flow, Profile, Redeemed};
 use discovery::Discovery;
 #[doc(hidden)]
 pub use discovery::endpoint;
+pub(crate) use logout::Logout;
 
 type Claims = Map<String, Value>;
 
@@ -109,6 +111,10 @@ pub struct OidcOptions {
     pub trust: Trust,
     /// Set for browser sign-in.
     pub client: Option<Client>,
+    /// The `acr` values that prove a second factor.
+    pub mfa_acr: Vec<String>,
+    /// The `amr` values that do; `None` for `mfa` (RFC 8176).
+    pub mfa_amr: Option<Vec<String>>,
 }
 
 /// An identity provider.
@@ -165,6 +171,10 @@ impl Oidc {
     /// The reason for rejecting the token, which the caller may be told.
     pub async fn check(&self, token: &[u8], now: Timestamp) -> Result<Bearer, String> {
         self.read(&self.verify(token, Token::Access(&self.config.audience)).await?, now)
+    }
+
+    pub(crate) fn issuer(&self) -> &str {
+        &self.config.issuer
     }
 
     /// Checks the signature, issuer and audience.

@@ -1,9 +1,13 @@
 //! The caller of a request: its tenant, roles and sites.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::Person;
+use wardmesh_domain::documents::PersonalCredential;
+use wardmesh_domain::state::credentials::Grant;
 use wardmesh_domain::state::credentials::{Credential, Role};
 use wardmesh_domain::state::segmentation::DeviceGroup;
 
@@ -24,13 +28,53 @@ pub(crate) struct Principal {
     pub(crate) until: Option<Timestamp>,
     /// Where it asks from.
     pub(crate) from: Option<IpAddr>,
+    /// The credential that it showed.
+    pub(crate) proof: Proof,
+}
+
+/// A caller's credential.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Proof {
+    /// The ID of a token or of a person's session, or a word such as `admin-token`. Empty for the cluster itself.
+    pub(crate) credential: String,
+    /// Whoever created the token or the account, or the identity provider.
+    pub(crate) issuer: String,
+    /// Set in a person's own console session, and for no token.
+    pub(crate) person: Option<PersonalCredential>,
+    /// The idle limit of a session.
+    pub(crate) idle_limit: Option<Duration>,
+}
+
+impl Proof {
+    pub(crate) const ADMIN_TOKEN: &str = "admin-token";
+
+    pub(crate) fn new(credential: &str, issuer: &str) -> Self {
+        Self { credential: credential.to_owned(), issuer: issuer.to_owned(), ..Self::default() }
+    }
+
+    pub(crate) fn has_second_factor(&self) -> bool {
+        self.person.as_ref().is_some_and(|sign_in| sign_in.has_second_factor)
+    }
+}
+
+/// The ID of an API token.
+pub(crate) fn token_id(grant: &Grant) -> String {
+    format!("crd_{:016x}", grant.id())
 }
 
 impl Principal {
     /// Who need not say who it is.
     pub(crate) fn anyone() -> Self {
         let (tenant, name) = (TenantId::default_tenant(), String::new());
-        Self { tenant, roles: Vec::new(), sites: None, name, until: None, from: None }
+        Self {
+            tenant,
+            roles: Vec::new(),
+            sites: None,
+            name,
+            until: None,
+            from: None,
+            proof: Proof::default(),
+        }
     }
 
     /// An administrator of the cluster.
@@ -45,7 +89,7 @@ impl Principal {
 
     /// Who has a token.
     pub(crate) fn of(credential: &Credential) -> Self {
-        let Credential { tenant, grant, .. } = credential;
+        let Credential { tenant, grant, by, .. } = credential;
         Self {
             tenant: tenant.clone(),
             roles: vec![grant.role],
@@ -53,7 +97,20 @@ impl Principal {
             name: grant.name.clone(),
             until: Some(grant.until),
             from: None,
+            proof: Proof::new(&token_id(grant), by),
         }
+    }
+
+    /// A person with a local account.
+    pub(crate) fn of_person(tenant: TenantId, id: &str, person: &Person, issuer: &str) -> Self {
+        let (roles, sites) = (person.roles.clone(), person.sites.clone());
+        Self { tenant, roles, sites, name: id.to_owned(), ..Self::anyone() }
+            .showing("password", issuer)
+    }
+
+    /// The same caller with a credential.
+    pub(crate) fn showing(self, credential: &str, issuer: &str) -> Self {
+        Self { proof: Proof::new(credential, issuer), ..self }
     }
 
     /// The holder of a device group's token. It has no role, so no other route admits it.
@@ -63,6 +120,7 @@ impl Principal {
             format!("group:{}", group.settings.name),
         );
         Self { tenant: group.tenant.clone(), sites, name, ..Self::anyone() }
+            .showing("group-token", "")
     }
 
     pub(crate) fn is_group(&self) -> bool {

@@ -1,7 +1,10 @@
 //! A node's settings for sign-in.
 
+use ipnet::IpNet;
 use std::time::Duration;
+use wardmesh_domain::state::sessions::Session;
 
+use super::AccountKey;
 use super::oidc::OidcOptions;
 
 /// The `http` keys about authentication that the released `HttpConfig` does not hold.
@@ -19,6 +22,18 @@ pub struct SignInSettings {
     pub is_https: bool,
     #[doc(hidden)]
     pub oidc: OidcOptions,
+    /// Set for local accounts.
+    #[doc(hidden)]
+    pub account_key: Option<AccountKey>,
+    /// Leaves the console and approvals to named people with a second factor.
+    #[doc(hidden)]
+    pub require_mfa: bool,
+    /// The idle limit of all sessions. Without it, only those of local accounts have one.
+    #[doc(hidden)]
+    pub idle_timeout: Option<Duration>,
+    /// The proxies whose `X-Forwarded-For` names the client.
+    #[doc(hidden)]
+    pub trusted_proxies: Vec<IpNet>,
 }
 
 impl Default for SignInSettings {
@@ -30,6 +45,10 @@ impl Default for SignInSettings {
             session_lifetime: Duration::from_hours(12),
             is_https: false,
             oidc: OidcOptions::default(),
+            account_key: None,
+            require_mfa: false,
+            idle_timeout: None,
+            trusted_proxies: Vec::new(),
         }
     }
 }
@@ -38,6 +57,13 @@ impl SignInSettings {
     /// Whether a direct request from loopback without credentials is an administrator's.
     #[doc(hidden)]
     pub fn trusts_loopback(&self, has_admin_token: bool) -> bool {
-        self.oidc.client.is_none() && self.trust_loopback.unwrap_or(!has_admin_token)
+        self.oidc.client.is_none()
+            && !self.require_mfa
+            && self.trust_loopback.unwrap_or(!has_admin_token)
+    }
+
+    /// The idle limit of a session. Fifteen minutes is within that of NIST SP 800-63B at every level.
+    pub(crate) fn idle_limit(&self, session: &Session) -> Option<Duration> {
+        self.idle_timeout.or((session.method() == "password").then_some(Duration::from_mins(15)))
     }
 }

@@ -7,22 +7,29 @@ use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
+use axum::extract::OriginalUri;
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
+use axum::http::Method;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::Holder;
+use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::credentials::{CREDENTIALS_MAX, Credential};
+use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
 
+use super::exports::Export;
 use super::permits::{self, Permit};
 use super::problem::{Problem, kinds};
 use super::session::CSRF_HEADER;
 use super::{basic, no_method};
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::access::principal::Proof;
 use crate::denials::Refused;
 
 /// How exactly it is remembered when a token was used last: each time would be a write for each read.
@@ -30,6 +37,9 @@ const USED_WITHIN: Duration = Duration::from_hours(1);
 
 /// When that is tried again where it was not agreed on.
 const NOTED_WITHIN: Duration = Duration::from_secs(60);
+
+/// Stands for the admin token among the IDs of API tokens.
+const ADMIN_TOKEN_ID: u64 = 0;
 
 /// The layer of the API.
 pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next: Next) -> Response {
@@ -40,19 +50,19 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
         return without_name(request, next).await;
     }
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|info| info.0.ip());
+    let from = api.client_address(request.headers(), request.extensions());
     let asked = format!("{} {}", request.method(), route.unwrap_or("unknown"));
     if basic::is_accepted(route) {
         basic::as_bearer(request.headers_mut());
     }
     if let Some(reader) = basic::group_reader(&api, route, &request).filter(|_| permit.is_some()) {
-        request.extensions_mut().insert(Principal { from: peer, ..reader });
-        return next.run(request).await;
+        return serve(&api, Principal { from, ..reader }, route, request, next).await;
     }
     let principal = match api.who(request.headers(), peer).await {
-        Ok(principal) => Principal { from: peer, ..principal },
+        Ok(principal) => Principal { from, ..principal },
         Err(problem) if problem.kind().status != 401 => return problem.into_response(),
         Err(problem) => {
-            let stranger = Principal { from: peer, ..Principal::anyone() };
+            let stranger = Principal { from, ..Principal::anyone() };
             api.refuse("unauthorized", &stranger, asked);
             let mut response = problem.into_response();
             if basic::is_accepted(route) {
@@ -61,6 +71,9 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
             return response;
         }
     };
+    if request.extensions().get::<Internal>().is_none() {
+        api.note_admin_token(&principal);
+    }
     let permitted = match (permit, route) {
         (Some(permit), _) => permit.check(&principal),
         // There is nothing to protect: the answer is that there is no such route.
@@ -96,9 +109,39 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
     if !request.method().is_safe() {
         api.backend.clock_settled().await;
     }
-    request.extensions_mut().insert(principal);
-    next.run(request).await
+    serve(&api, principal, route, request, next).await
 }
+
+/// Passes an admitted request to its route, and audits it if it is an export.
+async fn serve(
+    api: &Api,
+    caller: Principal,
+    route: Option<&str>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let extensions = request.extensions();
+    let uri = extensions.get::<OriginalUri>().map_or(request.uri(), |original| &original.0);
+    let export =
+        route.filter(|_| request.method() == Method::GET && extensions.get::<Internal>().is_none());
+    let export =
+        export.and_then(|route| Export::of(route, uri, extensions.get::<FromConsole>().is_some()));
+    let export = export.map(|export| (export, caller.clone()));
+    request.extensions_mut().insert(caller);
+    let response = next.run(request).await;
+    if let Some((export, caller)) = export.filter(|_| response.status().is_success()) {
+        api.audit_export(&caller, export).await;
+    }
+    response
+}
+
+/// Marks a request that the node's own process makes.
+#[derive(Clone, Copy)]
+pub(super) struct Internal;
+
+/// Marks a request that the console makes for a page.
+#[derive(Clone, Copy)]
+pub(super) struct FromConsole;
 
 /// The layer of probes and of their own port, where nobody says who it is.
 pub(crate) async fn without_name(mut request: Request, next: Next) -> Response {
@@ -108,7 +151,7 @@ pub(crate) async fn without_name(mut request: Request, next: Next) -> Response {
 
 impl Api {
     /// Remembers that somebody was turned away.
-    pub(super) fn refuse(&self, what: &'static str, principal: &Principal, about: String) {
+    pub(crate) fn refuse(&self, what: &'static str, principal: &Principal, about: String) {
         let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
         self.refusals.note(Refused { tenant, what, by, from: principal.address(), about });
     }
@@ -131,7 +174,7 @@ impl Api {
             return Err(invalid_token());
         }
         if self.trusts(peer) && is_direct(headers) {
-            return Ok(Principal::admin("host"));
+            return Ok(Principal::admin("host").showing("loopback", ""));
         }
         let detail = "A bearer token is required. Only direct requests from the node's own \
             host are exempt, and only if 'http.trust_loopback' is on.";
@@ -150,7 +193,7 @@ impl Api {
     }
 
     /// The cluster's time, by which credentials expire.
-    pub(super) fn now(&self) -> Timestamp {
+    pub(crate) fn now(&self) -> Timestamp {
         self.known.now(self.backend.state().at())
     }
 
@@ -158,9 +201,14 @@ impl Api {
     pub(super) async fn oidc_user(&self, token: &[u8]) -> Result<Principal, Problem> {
         let oidc =
             self.backend.oidc().filter(|_| token.contains(&b'.')).ok_or_else(invalid_token)?;
-        oidc.check(token, self.now()).await.map(Principal::known_elsewhere).map_err(|cause| {
+        let user = oidc.check(token, self.now()).await.map_err(|cause| {
             Problem::new(&kinds::UNAUTHORIZED, format!("OIDC authentication failed: {cause}."))
-        })
+        })?;
+        let user = Principal::known_elsewhere(user).showing("oidc-token", oidc.issuer());
+        match Holder::of(&self.backend.state(), &user.tenant, &user.name, "") {
+            Holder::Ended => Err(disabled()),
+            _ => Ok(user),
+        }
     }
 
     /// The holder of a valid admin or API token, by its hash.
@@ -170,12 +218,36 @@ impl Api {
         // whoever configures a node has all that is on it, and another one is given where that became known.
         let admin = self.backend.founder().or_else(|| state.admin_token());
         if admin.is_some_and(|known| same(hash, &known)) {
-            return Some(Principal::admin("admin"));
+            return Some(Principal::admin("admin").showing(Proof::ADMIN_TOKEN, ""));
         }
         let now = self.known.now(state.at());
         let credential = state.credential(hash).filter(|credential| credential.holds(now))?;
+        let holder = Principal::of(credential);
+        if Holder::of(&state, &holder.tenant, &holder.name, &holder.proof.credential)
+            == Holder::Ended
+        {
+            return None;
+        }
         self.note_use(credential, now);
-        Some(Principal::of(credential))
+        Some(holder)
+    }
+
+    /// Raises a finding, at most once a minute, if the admin token is used although named people are required.
+    pub(super) fn note_admin_token(&self, caller: &Principal) {
+        let is_reported = self.sign_in.require_mfa && caller.proof.credential == Proof::ADMIN_TOKEN;
+        if !is_reported || !self.has_people() || !self.known.is_due(ADMIN_TOKEN_ID) {
+            return;
+        }
+        let key = AlertKey::new("admin-token-used", None, "admin token");
+        let title = format!("The admin token was used from {}", caller.address());
+        let raise = vec![Alert::new(key, Severity::High, title, self.now())];
+        let (api, action) =
+            (self.clone(), Alerts { raise, clear: Vec::new() }.into_action(caller.tenant.clone()));
+        tokio::spawn(async move {
+            if api.record(action).await.is_err() {
+                tracing::warn!("the admin token was used, and no finding could be raised");
+            }
+        });
     }
 
     /// Has it remembered that a token is used, once in a while.
@@ -225,6 +297,10 @@ impl Known {
         }
         is_due
     }
+}
+
+pub(crate) fn disabled() -> Problem {
+    Problem::new(&kinds::UNAUTHORIZED, "An administrator has disabled this account in Wardmesh.")
 }
 
 fn invalid_token() -> Problem {

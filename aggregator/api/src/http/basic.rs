@@ -11,7 +11,7 @@ use super::auth::bearer;
 use crate::Api;
 use crate::access::principal::Principal;
 
-const FEED: &str = "/api/v1/groups/{name}/feed";
+pub(super) const FEED: &str = "/api/v1/groups/{name}/feed";
 
 /// Routes that only read, so that a browser's cached password can change nothing.
 pub(super) fn is_accepted(route: Option<&str>) -> bool {

@@ -5,6 +5,8 @@ use axum::extract::{FromRequest, Request};
 use axum::http::{Method, header};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
+use std::net::IpAddr;
+use std::time::Duration;
 use wardmesh_analysis::files::FILE_BYTES_MAX;
 use wardmesh_domain::state::packs::PACK_BYTES_MAX;
 
@@ -26,6 +28,26 @@ impl<T: DeserializeOwned> FromRequest<Api> for Body<T> {
         serde_json::from_slice(&bytes)
             .map(Self)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
+    }
+}
+
+/// The time in which a caller who is not known yet must send a body.
+pub(super) const ANONYMOUS_WITHIN: Duration = Duration::from_secs(5);
+
+/// The address and the body of a caller who is not known yet.
+pub(crate) struct AnonymousBody<T>(pub(crate) Option<IpAddr>, pub(crate) T);
+
+impl<T: DeserializeOwned> FromRequest<Api> for AnonymousBody<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        let from = api.client_address(request.headers(), request.extensions());
+        let _place = api.waiting_place(from)?;
+        let read = tokio::time::timeout(ANONYMOUS_WITHIN, Body::from_request(request, api)).await;
+        let Body(body) = read.map_err(|_| {
+            Problem::new(&kinds::INVALID_BODY, "The body did not arrive in time.")
+        })??;
+        Ok(Self(from, body))
     }
 }
 

@@ -19,6 +19,14 @@ impl Api {
     pub(super) fn browser<'a>(&'a self, headers: &'a HeaderMap) -> Browser<'a> {
         Browser::new(&self.sign_in, headers)
     }
+
+    /// The start of a link that the caller passes on. A request from the node's own process names no host.
+    pub(crate) fn console_origin(&self, headers: &HeaderMap) -> String {
+        match headers.contains_key(header::HOST) {
+            true => self.browser(headers).base_url(),
+            false => self.backend.delivery().link_url,
+        }
+    }
 }
 
 impl<'a> Browser<'a> {

@@ -104,7 +104,7 @@ impl Budget {
         }
     }
 
-    pub(super) async fn wait_for(self: &Arc<Self>, caller: &Principal, amount: u64) -> Claim {
+    pub(crate) async fn wait_for(self: &Arc<Self>, caller: &Principal, amount: u64) -> Claim {
         loop {
             match self.claim(caller, amount) {
                 Some(claim) => return claim,
@@ -115,7 +115,7 @@ impl Budget {
 }
 
 /// Refuses a request that has waited too long for a resource.
-pub(super) async fn within_wait<T>(
+pub(crate) async fn within_wait<T>(
     resource: impl Future<Output = T>,
     refusal: &'static str,
 ) -> Result<T, Problem> {

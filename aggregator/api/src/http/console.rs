@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
+use axum::http::HeaderName;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::middleware::{Next, from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -16,6 +17,8 @@ use tower::ServiceExt;
 use wardmesh_console::Visitor;
 
 use super::consistency::APPLIED_INDEX;
+use super::exports::Export;
+use super::idle::BACKGROUND_HEADER;
 use super::layers;
 use super::permits::permit;
 use super::problem::Problem;
@@ -25,6 +28,7 @@ use crate::access::principal::Principal;
 use crate::query::requester::Tolerance;
 
 pub(super) mod fuzzing;
+mod invitation;
 mod oidc;
 mod sign_in;
 
@@ -52,6 +56,10 @@ const UPLOADS: [(&str, &str, &str); 9] = [
     ("/console/segmentation/import", "PUT", "/api/v1/policies/{name}"),
 ];
 
+/// The headers from which the API learns the client's address and scheme.
+const FORWARDED: [HeaderName; 2] =
+    [HeaderName::from_static("x-forwarded-for"), HeaderName::from_static("x-forwarded-proto")];
+
 /// Stands in for the credential of a visitor who is trusted for being on loopback.
 static LOOPBACK_SECRET: LazyLock<Result<String, Problem>> = LazyLock::new(random_secret);
 
@@ -60,7 +68,12 @@ pub(super) fn router(api: Api, routes: Router) -> Router {
     wardmesh_console::pages()
         .route_layer(from_fn_with_state((api.clone(), routes), admit))
         .merge(wardmesh_console::assets())
-        .merge(sign_in::routes().merge(oidc::routes()).with_state(api.clone()))
+        .merge(
+            sign_in::routes()
+                .merge(oidc::routes())
+                .merge(invitation::routes())
+                .with_state(api.clone()),
+        )
         .route("/", get(async || Redirect::to(HOME)))
         .route_layer(map_response(finish))
         .route_layer(from_fn_with_state(api, layers::around))
@@ -78,12 +91,21 @@ async fn admit(
         api.browser(headers).check_origin()?;
     }
     let principal = match api.who(headers, peer.map(|peer| peer.ip())).await {
-        Ok(principal) => Principal { from: peer.map(|peer| peer.ip()), ..principal },
+        Ok(principal) => {
+            Principal { from: api.client_address(headers, request.extensions()), ..principal }
+        }
         Err(problem) if problem.kind().status == 401 => {
             return Ok(sign_in::redirect(&api, &request));
         }
         Err(problem) => return Err(problem),
     };
+    api.note_admin_token(&principal);
+    api.check_second_factor(&principal, "The console")?;
+    if let Some(cookie) =
+        api.session_cookie(headers).filter(|_| !headers.contains_key(BACKGROUND_HEADER))
+    {
+        api.renew(cookie);
+    }
     api.upkeep.note_use(&principal.tenant);
     let page = request
         .extensions()
@@ -101,7 +123,7 @@ async fn admit(
         None => LOOPBACK_SECRET.clone()?,
     };
     let mut credentials = HeaderMap::new();
-    for name in [header::AUTHORIZATION, header::COOKIE] {
+    for name in [header::AUTHORIZATION, header::COOKIE, header::HOST].into_iter().chain(FORWARDED) {
         for value in headers.get_all(&name) {
             credentials.append(&name, value.clone());
         }
@@ -118,7 +140,11 @@ async fn admit(
         Arc::new(Caller { routes, credentials, peer, tolerance, written: AtomicU64::default() });
     request.extensions_mut().insert(Visitor::new(Arc::clone(&caller) as _, csrf));
     let _memory = api.memory.admit(&principal, &request).await?;
+    let download = Export::download(request.uri());
     let mut response = next.run(request).await;
+    if response.headers().contains_key(header::CONTENT_DISPOSITION) {
+        api.audit_export(&principal, download).await;
+    }
     if let written @ 1.. = caller.written.load(Ordering::Relaxed) {
         api.browser(headers).set_cookie(
             &mut response,
@@ -176,6 +202,7 @@ struct Caller {
 impl wardmesh_console::Api for Caller {
     fn call(&self, mut request: Request) -> BoxFuture<'_, Response> {
         request.headers_mut().extend(self.credentials.clone());
+        request.extensions_mut().insert(super::auth::FromConsole);
         let is_write = !request.method().is_safe();
         if is_write {
             request.extensions_mut().insert(super::budget::Paid);

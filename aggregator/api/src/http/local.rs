@@ -1,13 +1,17 @@
 //! Calls the API in process, without a socket.
 
 use std::io;
+use std::io::Read;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use axum::Router;
-use axum::body::{Body, to_bytes};
+use axum::body::Body;
+use axum::body::{BodyDataStream, Bytes};
 use axum::extract::ConnectInfo;
 use axum::http::{Request, Response};
+use futures::StreamExt;
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tower::ServiceExt;
 
@@ -59,13 +63,44 @@ impl LocalApi {
     ///
     /// # Errors
     /// The response body cannot be read.
-    pub fn call(&self, mut request: Request<Vec<u8>>) -> io::Result<Response<Vec<u8>>> {
+    pub fn call(&self, request: Request<Vec<u8>>) -> io::Result<Response<Vec<u8>>> {
+        let (head, mut reader) = self.open(request).into_parts();
+        let mut body = Vec::new();
+        reader.read_to_end(&mut body)?;
+        Ok(Response::from_parts(head, body))
+    }
+
+    /// Like [`Self::call`], but the body is made as it is read.
+    #[doc(hidden)]
+    pub fn open(&self, mut request: Request<Vec<u8>>) -> Response<impl Read + Send + Sync + use<>> {
         request.extensions_mut().insert(ConnectInfo(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))));
-        self.runtime.block_on(async {
-            let Ok(response) = self.router.clone().oneshot(request.map(Body::from)).await;
-            let (head, body) = response.into_parts();
-            let body = to_bytes(body, usize::MAX).await.map_err(io::Error::other)?;
-            Ok(Response::from_parts(head, body.into()))
+        request.extensions_mut().insert(super::auth::Internal);
+        let Ok(response) =
+            self.runtime.block_on(self.router.clone().oneshot(request.map(Body::from)));
+        let runtime = self.runtime.clone();
+        response.map(|body| BodyReader {
+            parts: Mutex::new(body.into_data_stream()),
+            part: Bytes::new(),
+            runtime,
         })
+    }
+}
+
+struct BodyReader {
+    parts: Mutex<BodyDataStream>,
+    part: Bytes,
+    runtime: Handle,
+}
+
+impl Read for BodyReader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.part.is_empty() {
+            match self.runtime.block_on(self.parts.get_mut().next()) {
+                Some(part) => self.part = part.map_err(io::Error::other)?,
+                None => return Ok(0),
+            }
+        }
+        let taken = self.part.split_to(buffer.len().min(self.part.len()));
+        (&*taken).read(buffer)
     }
 }

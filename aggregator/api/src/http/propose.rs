@@ -6,6 +6,7 @@ use super::consistency::{WAIT_DEFAULT, applied_at};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::audit::with_credential;
 use wardmesh_domain::state::command::{Action, Signed};
 use wardmesh_domain::state::intents::{Decision, Intent, Note, REASON_LENGTH_MAX};
 use wardmesh_domain::state::receipt::Receipt;
@@ -37,7 +38,15 @@ impl Api {
             return Ok((receipt, 0));
         }
         let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
-        let signed = Signed { tenant, by, from: principal.address(), action };
+        let from = match self.has_people() {
+            true => with_credential(
+                &principal.address(),
+                &principal.proof.credential,
+                &principal.proof.issuer,
+            ),
+            false => principal.address(),
+        };
+        let signed = Signed { tenant, by, from, action };
         let agreed = self.backend.propose(Action::Signed(Box::new(signed))).await;
         agreed.map_err(|error| self.failed(&error))
     }

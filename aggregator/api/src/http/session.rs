@@ -2,6 +2,7 @@
 
 use axum::http::HeaderMap;
 use sha2::{Digest, Sha256};
+use wardmesh_domain::documents::Holder;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
@@ -13,6 +14,7 @@ use super::problem::{Problem, kinds};
 use super::propose::refused;
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::access::principal::Proof;
 use crate::access::{derive, draw};
 
 pub(super) const COOKIE: &str = "session";
@@ -23,7 +25,7 @@ pub(crate) fn csrf_token(credential: &str) -> String {
     derive("csrf", credential.as_bytes())
 }
 
-pub(super) fn random_secret() -> Result<String, Problem> {
+pub(crate) fn random_secret() -> Result<String, Problem> {
     draw("").map_err(|cause| Problem::new(&kinds::INTERNAL, cause))
 }
 
@@ -60,11 +62,34 @@ impl Api {
     }
 
     /// The user of a session that is still valid.
-    fn user_of(&self, Session { tenant, name, login, .. }: Session) -> Option<Principal> {
-        let Login { token, roles, sites, until, .. } = login;
-        let is_valid =
-            self.now() < until && token.is_none_or(|token| self.holder(&token).is_some());
-        is_valid.then_some(Principal { tenant, roles, sites, name, until: Some(until), from: None })
+    fn user_of(&self, session: Session) -> Option<Principal> {
+        let proof = match session.login.token {
+            Some(token) => self.holder(&token)?.proof,
+            None => Proof::new(&session.id(), ""),
+        };
+        let (now, system) = (self.now(), Principal::system(session.tenant.clone()));
+        let view = self.view_of(&system);
+        let person = match view.session_holder(&session) {
+            Holder::Person(sign_in) => Some(sign_in),
+            Holder::Other => None,
+            _ => return None,
+        };
+        let issuer = person.as_ref().map_or(proof.issuer, |sign_in| sign_in.issuer.clone());
+        let proof =
+            Proof { issuer, person, idle_limit: self.sign_in.idle_limit(&session), ..proof };
+        let is_valid = now < session.login.until
+            && !self.is_idle(&view, &session, now)
+            && (proof.has_second_factor() || !self.sign_in.require_mfa);
+        let Session { tenant, name, login: Login { roles, sites, until, .. }, .. } = session;
+        is_valid.then_some(Principal {
+            tenant,
+            roles,
+            sites,
+            name,
+            until: Some(until),
+            from: None,
+            proof,
+        })
     }
 
     async fn find_session(&self, cookie: &str) -> Result<Option<Session>, Problem> {
@@ -78,7 +103,7 @@ impl Api {
     }
 
     /// Catches up with the leader for a caller who is not known yet.
-    pub(super) async fn catch_up_anonymously(&self) -> Result<(), Problem> {
+    pub(crate) async fn catch_up_anonymously(&self) -> Result<(), Problem> {
         let _place = self.waiting_place(None)?;
         self.catch_up().await.map_err(|problem| {
             let is_lasting = problem.kind().code == kinds::NOT_INITIALISED.code;
@@ -87,7 +112,7 @@ impl Api {
     }
 
     /// Keeps anonymous requests that wait for another system from taking all of the node's capacity.
-    pub(super) fn waiting_place(
+    pub(crate) fn waiting_place(
         &self,
         from: Option<std::net::IpAddr>,
     ) -> Result<impl Send + use<'_>, Problem> {
@@ -124,7 +149,9 @@ impl Api {
             sites: user.sites.clone(),
             until: user.until.map_or(latest, |until| until.min(latest)),
         };
+        let (id, until) = (format!("ses_{:016x}", login.id()), login.until);
         self.commit_session(user, Intent::SignIn(login)).await?;
+        self.bind_to_person(user, &id, until).await?;
         Ok(cookie)
     }
 

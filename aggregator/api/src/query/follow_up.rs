@@ -34,8 +34,13 @@ pub(crate) async fn run(api: &Api) {
             item.closed_at.is_none_or(|at| state.at().since(at) < WATCHED_AFTER_CLOSING)
         });
         let views = SavedView::all(&state).filter(|view| view.settings.sink.is_some());
-        let sinks =
-            Sink::all(&state).filter(|sink| sink.settings.filter.topics.contains(&Topic::Work));
+        let sinks = Sink::all(&state).filter(|sink| {
+            sink.settings
+                .filter
+                .topics
+                .iter()
+                .any(|topic| matches!(topic, Topic::Work | Topic::Assignments))
+        });
         (
             items.map(|item| (item.tenant.clone(), item.number)).collect::<Vec<_>>(),
             views.map(|view| (view.tenant.clone(), view.settings.name.clone())).collect::<Vec<_>>(),

@@ -10,6 +10,9 @@
 
 use crate::http::problem::{Problem, kinds};
 
+pub(crate) mod accounts;
+pub(crate) mod activity;
+mod approvals;
 mod assessment;
 mod catalogue;
 pub(crate) mod connections;
@@ -24,8 +27,10 @@ pub(crate) mod history;
 pub(crate) mod hunts;
 pub(crate) mod impact;
 mod inventory;
+pub(crate) mod invitations;
 pub(crate) mod models;
 pub(crate) mod networks;
+pub(crate) mod people;
 pub(crate) mod requester;
 pub(crate) mod risk_trend;
 pub(crate) mod saved_views;

@@ -56,7 +56,7 @@ fn reader(api: &Api, saved: &SavedView) -> Result<Principal, Problem> {
     });
     let sink =
         sink.ok_or_else(|| refusal("Its sink is gone, or no longer has the topic views."))?;
-    // An owner who signs in through an identity provider has no token here.
+    // An owner with an identity provider's token is neither a person nor a token here.
     let tokens: Vec<_> = view
         .credentials()
         .filter(|one| one.tenant == saved.tenant && one.grant.name == saved.owner)
@@ -65,11 +65,14 @@ fn reader(api: &Api, saved: &SavedView) -> Result<Principal, Problem> {
         sites.is_empty()
             || !settings.sites.is_empty() && settings.sites.iter().all(|site| sites.contains(site))
     };
-    if !tokens.is_empty()
-        && !tokens.iter().any(|one| {
-            one.revoked_at.is_none() && one.grant.until > view.at() && covers(&one.grant.sites)
-        })
-    {
+    let has_access = match view.person(&saved.owner) {
+        Some(person) => !person.is_disabled && person.sees_all_of(&settings.sites),
+        None => {
+            tokens.is_empty()
+                || tokens.iter().any(|one| one.holds(view.at()) && covers(&one.grant.sites))
+        }
+    };
+    if !has_access {
         return Err(refusal("Its owner no longer has access to its sites."));
     }
     let sites = match (Some(&settings.sites).filter(|sites| !sites.is_empty()), &sink.filter.sites)

@@ -38,6 +38,7 @@ mod findings;
 mod hunts;
 mod lists;
 mod networks;
+mod people;
 mod pinned;
 mod policies;
 mod risk;

@@ -38,10 +38,17 @@ struct DeedView {
     hash: String,
     /// Hash of the previous entry; zeros for the first.
     previous: String,
+    /// The actor's own name, if the actor is a person. This and the next two members are outside the hash.
+    person: Option<String>,
+    /// The ID of the token or session, or a word such as `admin-token`; null if unknown.
+    credential: Option<String>,
+    /// Whoever created that token or the person's account, or the identity provider.
+    issuer: Option<String>,
 }
 
 impl DeedView {
-    fn of(deed: &Deed) -> Self {
+    fn of(view: &View<'_>, deed: &Deed) -> Self {
+        let provenance = view.provenance(deed);
         Self {
             tenant: deed.tenant.to_string(),
             number: deed.place,
@@ -54,6 +61,9 @@ impl DeedView {
             reason: given(&deed.reason),
             hash: digits(&deed.hash()),
             previous: digits(&deed.previous),
+            person: view.person(&deed.by).map(|person| person.name),
+            credential: provenance.and_then(|one| given(&one.credential)),
+            issuer: provenance.and_then(|one| given(&one.issuer)),
         }
     }
 }
@@ -86,7 +96,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             (paging.limit, usize::MAX),
             |deed| deed.place.to_be_bytes().to_vec(),
             |deed| any(&about, &deed.about) && any(&by, &deed.by) && any(&what, &deed.what),
-            |deed| DeedView::of(deed),
+            |deed| DeedView::of(state, deed),
         );
         let page = paging.page(taken.last, None, None);
         Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))

@@ -9,15 +9,14 @@ use axum::body::Body;
 use axum::http::{HeaderValue, header};
 use futures::stream;
 use tokio::sync::OwnedSemaphorePermit;
+use wardmesh_domain::documents::BackupSchedule;
 use wardmesh_domain::documents::LatestBackup;
-use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::intents::{Decision, Note};
 use wardmesh_store::rollups::Bundle;
 
 use super::members::built;
-use crate::access::principal::Principal;
 use crate::backend::Backup;
+use crate::http::body;
 use crate::http::consistency::RETRY;
 use crate::query::traffic::rebuilding;
 use crate::routes::prelude::*;
@@ -27,6 +26,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(save))
         .routes(routes!(save_rollups))
         .routes(routes!(save_archive))
+        .routes(routes!(report))
 }
 
 /// Download a snapshot for backup
@@ -44,7 +44,7 @@ async fn save(api: Api, asked: Asked) -> Reply {
     let index = parameters.read("min_index")?.unwrap_or(0);
     let permit = api.scanner()?;
     let backup = built(&api, api.backend.backup(index)).await?;
-    tell(api.clone(), asked.principal.clone(), "the agreed state");
+    api.record_export(&asked.principal, "the agreed state".to_owned(), String::new());
     let (index, bytes) = (backup.index, backup.length);
     Ok(download(backup, permit, move || record_backup(api, asked, index, bytes)))
 }
@@ -67,7 +67,7 @@ async fn save_rollups(api: Api, asked: Asked) -> Reply {
         Problem::new(&kinds::UNAVAILABLE, format!("The rollups cannot be written: {cause}."))
     };
     let bundle = aside(move || Bundle::of(node.rollups()?, cluster).map_err(failed)).await??;
-    tell(api, asked.principal.clone(), "the traffic rollups");
+    api.record_export(&asked.principal, "the traffic rollups".to_owned(), String::new());
     let length = bundle.length();
     let file = Arc::new(move |buffer: &mut [u8], offset| bundle.read_at(buffer, offset));
     Ok(download(Backup { index, length, file }, permit, || ()))
@@ -109,13 +109,44 @@ async fn save_archive(api: Api, asked: Asked) -> Reply {
     let permit = api.scanner()?;
     let file = aside(move || File::open(found.path)).await?;
     let file = file.map_err(|cause| later(format!("The archive file cannot be read: {cause}.")))?;
-    tell(
-        api,
-        asked.principal.clone(),
-        &format!("the archived entries {} to {}", found.first, found.through),
-    );
+    let about = format!("the archived entries {} to {}", found.first, found.through);
+    api.record_export(&asked.principal, about, String::new());
     let file = Arc::new(move |buffer: &mut [u8], offset| file.read_at(buffer, offset));
     Ok(download(Backup { index, length: found.bytes, file }, permit, || ()))
+}
+
+/// The outcome of a scheduled backup.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BackupReport {
+    /// The time within which the next backup must be reported.
+    #[schema(example = "26h")]
+    max_age: String,
+    /// Whether the files are encrypted.
+    encrypted: bool,
+    /// The cause, if the backup failed. At most 1,000 bytes.
+    error: Option<String>,
+}
+
+/// Report the outcome of a scheduled backup
+///
+/// A failure, or no further report within `max_age`, raises the finding `backup-failing`.
+#[utoipa::path(post, path = "/cluster/backups", tag = "cluster", operation_id = "report_backup",
+    request_body = BackupReport, responses((status = 204, description = "The outcome is recorded.")))]
+async fn report(api: Api, asked: Asked, body::Body(body): body::Body<BackupReport>) -> Reply {
+    let age = wardmesh_common::time::span(&body.max_age).filter(|age| !age.is_zero());
+    let age =
+        age.ok_or_else(|| Problem::field("/max_age", "'max_age' must be a duration such as 26h"))?;
+    let mut schedule = BackupSchedule::default();
+    schedule.at = api.view(&asked).at();
+    (schedule.due, schedule.is_encrypted) = (schedule.at.plus(age), body.encrypted);
+    schedule.error = body.error.map(|cause| reason(&cause, true)).transpose()?;
+    let intent = asked.principal.write_documents(vec![Change::put(
+        LatestBackup::KEY,
+        Vec::new(),
+        &schedule,
+    )]);
+    commit(&api, &asked, "", intent, ("backup", String::new())).await
 }
 
 /// Calls `at_end` when the last byte has been read for the client.
@@ -130,20 +161,6 @@ fn download(
     response.headers_mut().insert(header::CONTENT_TYPE, kind);
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(length));
     applied_at(index, response)
-}
-
-/// Has it remembered who takes all that the cluster knows, and waits for nobody: where a majority is lost, that is what has to be
-/// saved.
-fn tell(api: Api, principal: Principal, about: &str) {
-    let (what, about) = ("export".to_owned(), about.to_owned());
-    let intent = Intent::Note(Note { what, about, detail: String::new() });
-    let (tenant, by, reason) = (principal.tenant.clone(), principal.name.clone(), String::new());
-    let decision = Action::Decide(Decision { tenant, by, reason, intent });
-    tokio::spawn(async move {
-        if api.agree(&principal, decision).await.is_err() {
-            tracing::warn!(by = principal.name, "that the state was taken is not in the audit");
-        }
-    });
 }
 
 /// Stores the time and size of a backup. The download does not wait for this, because it must work without a quorum.

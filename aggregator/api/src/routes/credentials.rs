@@ -3,11 +3,14 @@
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::span;
+use wardmesh_domain::documents::Holder;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::credentials::{Credential, Grant, Role};
 use wardmesh_domain::state::intents::Decision;
 
 use crate::access::draw;
+use crate::access::principal::Principal;
+use crate::access::principal::token_id;
 use crate::http::choices::{Roles, not_among};
 use crate::http::page::take;
 use crate::http::permits::operations;
@@ -41,6 +44,14 @@ struct WhoAmI {
     until: Option<String>,
     /// The operations that the roles and scope allow, such as `GET /api/v1/sites`.
     operations: Vec<String>,
+    /// The person's own name; null for a caller who is no person.
+    person: Option<String>,
+    /// The person's teams.
+    teams: Vec<String>,
+    /// The ID of the token or session, or a word such as `admin-token`.
+    credential: String,
+    /// Seconds without use after which the console session ends; null if there is no limit.
+    idle_timeout: Option<u64>,
 }
 
 /// Get the caller's identity, roles and scope
@@ -51,7 +62,12 @@ struct WhoAmI {
 async fn whoami(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let who = &asked.principal;
+    let person = api.view(&asked).person(&who.name);
     let body = WhoAmI {
+        teams: person.iter().flat_map(|person| person.teams.clone()).collect(),
+        person: person.map(|person| person.name),
+        credential: who.proof.credential.clone(),
+        idle_timeout: who.proof.idle_limit.map(|limit| limit.as_secs()),
         name: who.name.clone(),
         roles: who.roles.iter().map(|role| role.as_str()).collect(),
         tenant: who.tenant.to_string(),
@@ -65,7 +81,7 @@ async fn whoami(api: Api, asked: Asked) -> Reply {
 /// Metadata of an API token, without the secret.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Credential)]
-struct CredentialView {
+pub(super) struct CredentialView {
     /// Credential ID.
     #[schema(example = "crd_5feceb66ffc86f38")]
     id: String,
@@ -90,12 +106,13 @@ struct CredentialView {
 }
 
 impl CredentialView {
-    fn of(one: &Credential, now: Timestamp) -> Self {
+    pub(super) fn of(view: &View<'_>, one: &Credential) -> Self {
         let Credential { tenant, grant, by, at, revoked_at, used_at } = one;
         Self {
-            id: format!("crd_{:016x}", grant.id()),
-            state: match (revoked_at, one.holds(now)) {
+            id: token_id(grant),
+            state: match (revoked_at, one.holds(view.at())) {
                 (Some(_), _) => "revoked",
+                (None, true) if view.token_holder(one) == Holder::Ended => "revoked",
                 (None, true) => "active",
                 (None, false) => "expired",
             },
@@ -127,7 +144,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         (paging.limit, usize::MAX),
         |one| one.grant.id().to_be_bytes().to_vec(),
         |_| true,
-        |one| CredentialView::of(one, state.at()),
+        |one| CredentialView::of(&state, one),
     );
     let page = paging.page(taken.last, None, None);
     Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
@@ -157,7 +174,7 @@ struct NewCredential {
 
 /// A new API token with its secret.
 #[derive(Serialize, ToSchema)]
-struct CredentialCreated {
+pub(super) struct CredentialCreated {
     /// Secret token, shown once and not stored.
     token: String,
     #[serde(flatten)]
@@ -173,10 +190,32 @@ struct CredentialCreated {
     responses((status = 201, body = CredentialCreated)))]
 async fn create(api: Api, asked: Asked, Body(new): Body<NewCredential>) -> Reply {
     let at = api.view(&asked).at();
-    let (tenant, mut grant) = read(&asked, new, at)?;
+    let (tenant, grant) = read(&asked, new, at)?;
+    if api.view_of(&Principal::system(tenant.clone())).person(&grant.name.to_lowercase()).is_some()
+    {
+        let cause = format!(
+            "'{}' is a person, who creates personal tokens with 'wardmesh login'",
+            grant.name
+        );
+        return Err(Problem::field("/name", cause));
+    }
+    // A service's token does not end with the session of whoever created it.
+    let mut issuer = asked.principal.clone();
+    issuer.proof.person = None;
+    issue(&api, &issuer, tenant, grant).await
+}
+
+/// Draws and stores a token. It is personal if `issuer` has a person's sign-in.
+pub(super) async fn issue(
+    api: &Api,
+    issuer: &Principal,
+    tenant: TenantId,
+    mut grant: Grant,
+) -> Reply {
+    let at = api.view_of(issuer).at();
     let token = draw("wmc_").map_err(|cause| Problem::new(&kinds::INTERNAL, cause))?;
     grant.hash = Sha256::digest(&token).into();
-    let by = asked.principal.name.clone();
+    let by = issuer.name.clone();
     let credential = Credential {
         tenant: tenant.clone(),
         grant: grant.clone(),
@@ -186,9 +225,13 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewCredential>) -> Reply
         used_at: None,
     };
     let decision = Decision { tenant, by, reason: String::new(), intent: Intent::Grant(grant) };
-    let (receipt, index) = api.agree(&asked.principal, Action::Decide(decision)).await?;
+    let (receipt, index) = api.agree(issuer, Action::Decide(decision)).await?;
     decided(receipt, "site or tenant of credential", &credential.grant.name)?;
-    let body = CredentialCreated { token, credential: CredentialView::of(&credential, at) };
+    api.bind_to_person(issuer, &token_id(&credential.grant), credential.grant.until).await?;
+    let body = CredentialCreated {
+        token,
+        credential: CredentialView::of(&api.view_of(issuer), &credential),
+    };
     Ok(applied_at(index, (StatusCode::CREATED, Json(body)).into_response()))
 }
 
@@ -203,9 +246,7 @@ fn read(asked: &Asked, new: NewCredential, now: Timestamp) -> Result<(TenantId, 
     if !(1..=128).contains(&name.len()) {
         return Err(Problem::field("/name", "'name' must be 1 to 128 bytes long"));
     }
-    let role = Role::ALL.iter().find(|role| role.as_str() == new.role).copied();
-    let role =
-        role.ok_or_else(|| Problem::field("/role", not_among(&new.role, &Roles::words())))?;
+    let role = read_role(&new.role)?;
     let sites = new.sites.iter().map(|site| site.parse::<SiteId>()).collect::<Result<Vec<_>, _>>();
     let mut sites = sites.map_err(|cause| Problem::field("/sites", cause))?;
     if sites.is_empty() {
@@ -218,6 +259,11 @@ fn read(asked: &Asked, new: NewCredential, now: Timestamp) -> Result<(TenantId, 
     let until = expiry(new.ttl.as_deref().unwrap_or(TTL_DEFAULT), now)?;
     let tenant = tenant.unwrap_or_else(|| asked.principal.tenant.clone());
     Ok((tenant, Grant { hash: [0; 32], role, sites, name, until }))
+}
+
+pub(super) fn read_role(word: &str) -> Result<Role, Problem> {
+    let role = Role::ALL.iter().find(|role| role.as_str() == word).copied();
+    role.ok_or_else(|| Problem::field("/role", not_among(word, &Roles::words())))
 }
 
 /// The end of a token with a lifetime such as `30d`.

@@ -8,6 +8,9 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::Api;
 
+mod access;
+mod account;
+mod activity;
 mod advisories;
 mod audit;
 mod backup;
@@ -34,6 +37,7 @@ mod members;
 mod models;
 mod networks;
 mod packs;
+mod people;
 mod policies;
 mod prelude;
 pub(crate) mod probes;
@@ -90,6 +94,7 @@ pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
     work::routes,
     views::routes,
     changes::routes,
+    activity::routes,
     captures::routes,
     models::routes,
     advisories::routes,
@@ -103,4 +108,7 @@ pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
     audit::routes,
     credentials::routes,
     sessions::routes,
+    people::routes,
+    account::routes,
+    access::routes,
 ];

@@ -17,7 +17,7 @@ struct ConsoleSession {
     id: String,
     /// Name of the user.
     name: String,
-    /// Sign-in method: `token` or `oidc`.
+    /// Sign-in method: `password`, `oidc` or `token`.
     method: &'static str,
     /// RBAC roles.
     roles: Vec<&'static str>,
@@ -30,11 +30,12 @@ struct ConsoleSession {
 }
 
 impl ConsoleSession {
-    fn of(Session { name, at, login, .. }: &Session) -> Self {
+    fn of(session: &Session) -> Self {
+        let Session { name, at, login, .. } = session;
         Self {
-            id: format!("ses_{:016x}", login.id()),
+            id: session.id(),
             name: name.clone(),
-            method: login.method(),
+            method: session.method(),
             roles: login.roles.iter().map(|role| role.as_str()).collect(),
             sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
             at: time(*at),
@@ -56,7 +57,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         view.sessions().filter(|session| Some(session.login.id()) > after),
         (paging.limit, usize::MAX),
         |session| session.login.id().to_be_bytes().to_vec(),
-        |session| view.is_open(session),
+        |session| view.is_open(session) && !api.is_idle(&view, session, view.at()),
         |session| ConsoleSession::of(session),
     );
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))

@@ -253,6 +253,9 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewSink>) -> Reply {
         // Nodes before apply version 3 could not read the topic.
         api.check_version(&asked, Intent::RemoveConnector(String::new()))?;
     }
+    if add.settings.filter.topics.contains(&Topic::Assignments) {
+        api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
+    }
     let name = add.settings.name.clone();
     let mut sender =
         Sender::new(api.backend.delivery(), asked.principal.tenant.clone(), add.settings.clone());

@@ -44,6 +44,8 @@ struct WorkView {
     status: &'static str,
     /// Responsible person or team.
     owner: Option<String>,
+    /// The name of that person or team; null if the owner is unknown or disabled.
+    owner_name: Option<String>,
     /// Due time.
     due: String,
     /// Number of a ticket in another system.
@@ -94,7 +96,8 @@ fn status(item: &WorkItem, now: Timestamp) -> &'static str {
 }
 
 impl WorkView {
-    fn of(item: Cow<'_, WorkItem>, now: Timestamp) -> Self {
+    fn of(view: &View<'_>, item: Cow<'_, WorkItem>) -> Self {
+        let now = view.at();
         let ((done, total), task) = (item.tally(), &item.task);
         Self {
             id: item.number,
@@ -116,6 +119,7 @@ impl WorkView {
             severity: task.severity.as_str(),
             status: status(&item, now),
             owner: given(&item.owner),
+            owner_name: view.owner_name(&item.owner),
             due: time(item.due),
             ticket: given(&item.ticket),
             ticket_url: given(&item.ticket_url),
@@ -151,7 +155,7 @@ fn number(id: &str) -> Result<u64, Problem> {
 fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem> {
     let view = api.view(asked);
     view.work_item(number)
-        .map(|item| WorkView::of(item, view.at()))
+        .map(|item| WorkView::of(&view, item))
         .ok_or_else(|| Problem::no_such("work item", number))
 }
 
@@ -227,7 +231,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             });
             WorkView {
                 read_only: matches!(item, Cow::Owned(_)),
-                ..WorkView::of(Cow::Borrowed(&here), view.at())
+                ..WorkView::of(&view, Cow::Borrowed(&here))
             }
         },
     )

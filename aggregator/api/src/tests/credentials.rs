@@ -10,7 +10,7 @@ use wardmesh_domain::state::command::{Action, Command};
 use super::fake::{Client, TOKEN, fake};
 
 /// What the audit says of a kind of deed, once there is any.
-async fn audited(client: &Client, what: &str) -> Value {
+pub(super) async fn audited(client: &Client, what: &str) -> Value {
     for _ in 0..500 {
         let body = client.fetch(&format!("/api/v1/audit?what={what}")).await.json();
         if let Some(first) = body["data"].as_array().and_then(|all| all.first()) {

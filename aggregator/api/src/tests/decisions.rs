@@ -8,13 +8,13 @@ use super::fake::{Answer, Client, client, fake};
 
 const LATER: &str = "2099-01-01T00:00:00Z";
 
-async fn send(client: &Client, method: &str, path: &str, body: &Value) -> Answer {
+pub(super) async fn send(client: &Client, method: &str, path: &str, body: &Value) -> Answer {
     let request = Request::builder().method(method).uri(path).header("if-match", "*");
     let request = request.header("content-type", "application/json");
     client.send(request.body(Body::from(body.to_string())).unwrap()).await
 }
 
-async fn devices(client: &Client) -> Vec<String> {
+pub(super) async fn devices(client: &Client) -> Vec<String> {
     let body = client.fetch("/api/v1/devices").await.json();
     let all = body["data"].as_array().unwrap().iter();
     all.map(|device| device["id"].as_str().unwrap().to_owned()).collect()

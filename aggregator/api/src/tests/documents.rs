@@ -36,7 +36,7 @@ async fn a_caller_reads_and_changes_only_documents_within_its_sites() {
     assert!(api.view_of(&north).document::<LatestBackup>("both").unwrap().is_none());
 
     let taken = vec![put("both", &["north"])];
-    let unscoped = Intent::WriteDocuments(Batch { scope: None, changes: taken.clone() });
+    let unscoped = Intent::WriteDocuments(Batch::new(None, taken.clone()));
     for intent in [north.write_documents(taken), unscoped] {
         assert_eq!(write(&north, intent).await, Receipt::NotFound);
     }

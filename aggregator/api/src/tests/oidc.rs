@@ -13,7 +13,10 @@ use serde_json::{Value, json};
 use wardmesh_domain::state::credentials::Role;
 use wardmesh_domain::state::testkit::at;
 
+use super::decisions::send;
+use super::fake::TOKEN;
 use super::fake::{Answer, Client, Fake, fake};
+use super::sessions::status;
 use super::sessions::{advance, cookie_of, csrf, get, post};
 use crate::access::SignInSettings;
 use crate::access::oidc::testing::Issuer;
@@ -89,15 +92,20 @@ fn config(issuer: &str) -> OidcConfig {
 }
 
 fn node(provider: &Shared) -> (Client, Arc<Fake>) {
+    node_with(provider, false)
+}
+
+fn node_with(provider: &Shared, require_mfa: bool) -> (Client, Arc<Fake>) {
     let options = OidcOptions {
         roles: Some(vec![(Role::Analyst, vec!["soc".to_owned()])]),
         client: Some(oidc::Client { id: "console".to_owned(), secret_file: None, scopes: None }),
+        mfa_acr: vec!["gold".to_owned()],
         ..OidcOptions::default()
     };
     let oidc = Some(Oidc::load_with(&config(&provider.lock().url), options.clone()).unwrap());
     Client::of(Fake {
         oidc,
-        sign_in: SignInSettings { oidc: options, ..SignInSettings::default() },
+        sign_in: SignInSettings { oidc: options, require_mfa, ..SignInSettings::default() },
         ..fake()
     })
 }
@@ -275,5 +283,91 @@ async fn after_a_sign_out_the_provider_must_ask_for_credentials() {
     for (cookie, asks) in [("", false), (kept, true)] {
         let start = get(&client, "/console/sign-in/oidc", cookie).await;
         assert_eq!(start.header("location").contains("prompt=login"), asks, "{cookie}");
+    }
+}
+
+async fn sign_in(client: &Client, provider: &Shared, claims: Value) -> Answer {
+    let (callback, cookie) = authorise(client, provider, claims).await;
+    get(client, &callback, &cookie).await
+}
+
+#[tokio::test]
+async fn a_person_appears_at_the_first_sign_in_and_can_be_disabled() {
+    let provider = provider().await;
+    let (client, _) = node(&provider);
+    let (admin, path) = (client.away(TOKEN), "/api/v1/people/oidc:jo@example.org");
+    let session = cookie_of(&sign_in(&client, &provider, json!({"name": "Night analyst"})).await);
+    let person = admin.fetch("/api/v1/people").await.json()["data"][0].clone();
+    assert_eq!(
+        json!([person["name"], person["address"], person["roles"]]),
+        json!(["Night analyst", "jo@example.org", ["analyst"]])
+    );
+    send(&admin, "PATCH", path, &json!({"role": "admin"})).await.is_problem(400, "invalid-body");
+
+    assert_eq!(send(&admin, "PATCH", path, &json!({"disabled": true})).await.status, 200);
+    assert_eq!(status(&client, &session).await, 401);
+    assert!(
+        sign_in(&client, &provider, json!({})).await.text.contains("has disabled this account")
+    );
+    assert_eq!(
+        whoami(&client, &token(&provider, &[json!({"email": "jo@example.org"})])).await.status,
+        401
+    );
+}
+
+#[tokio::test]
+async fn with_require_mfa_the_provider_must_state_a_second_factor() {
+    let provider = provider().await;
+    let (client, _) = node_with(&provider, true);
+    for (claims, expected) in [
+        (json!({}), 403),
+        (json!({"amr": ["pwd"], "acr": "1"}), 403),
+        (json!({"amr": ["pwd", "mfa"]}), 303),
+        (json!({"acr": "gold"}), 303),
+    ] {
+        assert_eq!(sign_in(&client, &provider, claims.clone()).await.status, expected, "{claims}");
+    }
+    let pasted = format!("token={}", token(&provider, &[json!({"amr": ["mfa"]})]));
+    assert_eq!(post(&client, "/console/sign-in", &[], &pasted).await.status, 403);
+}
+
+#[tokio::test]
+async fn a_logout_token_ends_one_session_of_the_provider_or_all_of_a_user() {
+    let provider = provider().await;
+    let (client, _) = node(&provider);
+    let mut sessions = Vec::new();
+    for claims in [
+        json!({"sid": "a"}),
+        json!({"sid": "b"}),
+        json!({"sid": "c", "sub": "u2", "email": "other@example.org"}),
+    ] {
+        sessions.push(cookie_of(&sign_in(&client, &provider, claims).await));
+    }
+    let headers = [("cookie", sessions[1].as_str()), ("x-csrf-token", &csrf(&sessions[1]))];
+    post(&client, "/api/v1/account/tokens", &headers, r#"{"ttl":"2d"}"#)
+        .await
+        .is_problem(400, "invalid-body");
+    let personal = post(&client, "/api/v1/account/tokens", &headers, "{}").await.json();
+
+    let event = json!({"aud": "console", "events": {"http://schemas.openid.net/event/backchannel-logout": {}}});
+    for (change, answer, expected) in [
+        (json!({"events": null}), 400, [200, 200, 200, 200]),
+        (json!({"nonce": "n"}), 400, [200, 200, 200, 200]),
+        (json!({"aud": "other"}), 400, [200, 200, 200, 200]),
+        (json!({"exp": 1}), 400, [200, 200, 200, 200]),
+        (json!({"sid": "a"}), 200, [401, 200, 200, 200]),
+        (json!({}), 200, [401, 401, 200, 401]),
+    ] {
+        let form = format!("logout_token={}", token(&provider, &[event.clone(), change.clone()]));
+        assert_eq!(
+            post(&client, "/console/sign-out/oidc", &[], &form).await.status,
+            answer,
+            "{change}"
+        );
+        let mut statuses =
+            futures::future::join_all(sessions.iter().map(|session| status(&client, session)))
+                .await;
+        statuses.push(whoami(&client, personal["token"].as_str().unwrap()).await.status);
+        assert_eq!(statuses, expected, "{change}");
     }
 }

@@ -100,8 +100,12 @@ async fn a_parameter_has_an_enum_exactly_when_the_parser_has_one() {
                 .split_once("xpected one of ")
                 .map(|(_, rest)| rest.split_once(".\"").unwrap().0.split(", ").collect::<Vec<_>>());
             assert_eq!(enum_of(&parameter["schema"]), parsed, "{url}");
-            // The fake has no archive files.
-            let status = if path.ends_with("/cluster/archive") { 204 } else { 200 };
+            // The fake has no archive files, and its caller is no person.
+            let status = match path {
+                "/api/v1/cluster/archive" => 204,
+                "/api/v1/account" => 404,
+                _ => 200,
+            };
             for word in parsed.into_iter().flatten() {
                 assert_eq!(
                     client.fetch(&format!("{url}{word}")).await.status,

@@ -43,6 +43,9 @@ pub(super) const LISTS: &[&str] = &[
     "enrolment-tokens",
     "credentials",
     "sessions",
+    "people",
+    "owners",
+    "activity",
 ];
 
 async fn ids(client: &Client, list: &str) -> Vec<String> {

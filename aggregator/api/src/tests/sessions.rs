@@ -50,7 +50,7 @@ async fn sign_in(client: &Client, token: &str) -> String {
     cookie_of(&post(client, SIGN_IN, &[], &format!("token={token}")).await)
 }
 
-async fn status(client: &Client, cookie: &str) -> u16 {
+pub(super) async fn status(client: &Client, cookie: &str) -> u16 {
     get(client, "/api/v1/whoami", cookie).await.status
 }
 
@@ -79,7 +79,7 @@ pub(super) fn advance(fake: &Fake, span: Duration) {
 }
 
 /// A node that starts from another one's snapshot.
-fn replica(of: &Fake) -> Fake {
+pub(super) fn replica(of: &Fake) -> Fake {
     let mut fleet = Fleet::at(&[]);
     std::mem::swap(&mut fleet.state, &mut of.state.lock());
     fleet.restart();

@@ -5,8 +5,10 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use ipnet::IpNet;
 use serde::Deserialize;
 use url::Url;
+use wardmesh_api::access::AccountKey;
 use wardmesh_api::access::SignInSettings;
 use wardmesh_api::access::oidc::{self, Client, OidcConfig, OidcOptions};
 use wardmesh_api::access::tls::TlsFiles;
@@ -30,6 +32,11 @@ pub(super) struct HttpSection {
     trust_loopback: Option<bool>,
     public_url: Option<String>,
     session_lifetime: Option<String>,
+    idle_timeout: Option<String>,
+    account_key: Option<PathBuf>,
+    require_mfa: bool,
+    #[serde(deserialize_with = "super::delivery::networks")]
+    trusted_proxies: Vec<IpNet>,
 }
 
 #[derive(Deserialize)]
@@ -49,6 +56,8 @@ struct OidcSection {
     client_id: Option<String>,
     client_secret_file: Option<PathBuf>,
     scopes: Option<List>,
+    mfa_acr: Option<List>,
+    mfa_amr: Option<List>,
 }
 
 #[derive(Deserialize)]
@@ -76,14 +85,18 @@ impl HttpSection {
         if self.trust_loopback == Some(true) && oidc.client.is_some() {
             return Err(fault("trust_loopback", "must be false if http.oidc.client_id is set"));
         }
-        let session_lifetime = match self.session_lifetime {
-            None => SignInSettings::default().session_lifetime,
-            Some(text) => span(&text)
-                .filter(|span| (Duration::from_secs(1)..=SESSION_LIFETIME_MAX).contains(span))
-                .ok_or_else(|| {
-                    fault("session_lifetime", format!("'{text}' is not a duration from 1s to 30d"))
-                })?,
-        };
+        let account_key = self.account_key.as_deref().map(AccountKey::load).transpose();
+        let account_key = account_key.map_err(|cause| fault("account_key", cause))?;
+        if self.require_mfa && self.trust_loopback == Some(true) {
+            return Err(fault("trust_loopback", "must be false if http.require_mfa is set"));
+        } else if self.require_mfa && account_key.is_none() && oidc.client.is_none() {
+            return Err(fault(
+                "require_mfa",
+                "needs http.account_key or http.oidc.client_id, or nobody could sign in",
+            ));
+        }
+        let session_lifetime = session_span("session_lifetime", self.session_lifetime)?
+            .unwrap_or(SignInSettings::default().session_lifetime);
         let public_url = self.public_url.as_deref().map(origin).transpose()?;
         let is_https =
             public_url.as_ref().map_or(self.tls.is_some(), |url| url.starts_with("https:"));
@@ -93,8 +106,21 @@ impl HttpSection {
             session_lifetime,
             is_https,
             oidc,
+            account_key,
+            require_mfa: self.require_mfa,
+            idle_timeout: session_span("idle_timeout", self.idle_timeout)?,
+            trusted_proxies: self.trusted_proxies,
         })
     }
+}
+
+fn session_span(key: &str, text: Option<String>) -> Result<Option<Duration>, Fault> {
+    let read = |text: String| {
+        let read = span(&text)
+            .filter(|span| (Duration::from_secs(1)..=SESSION_LIFETIME_MAX).contains(span));
+        read.ok_or_else(|| fault(key, format!("'{text}' is not a duration from 1s to 30d")))
+    };
+    text.map(read).transpose()
 }
 
 fn origin(text: &str) -> Result<String, Fault> {
@@ -129,6 +155,8 @@ impl OidcSection {
             trust: Trust::load(self.ca_file.as_deref())
                 .map_err(|cause| fault("oidc.ca_file", cause))?,
             client,
+            mfa_acr: self.mfa_acr.map(|list| list.0).unwrap_or_default(),
+            mfa_amr: self.mfa_amr.map(|list| list.0),
         })
     }
 }

@@ -3,7 +3,7 @@
 //! ```text
 //! leader:      state, archive, rollups ─► step ─► commands ─► consensus
 //!                                           └───► sinks, ClickHouse
-//! every node:  archive, backfill, compare_digests, renew_certificates
+//! every node:  archive, backfill, check_secrets, compare_digests, renew_certificates
 //! ```
 //!
 //! A leader task implements [`LeaderTask`] and is listed in `Leader::start`.
@@ -12,6 +12,7 @@ pub mod archive;
 pub mod backfill;
 mod check_behaviours;
 pub(crate) mod check_policies;
+pub(crate) mod check_secrets;
 mod classify;
 pub(crate) mod compare_digests;
 mod follow_up;

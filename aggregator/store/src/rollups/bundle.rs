@@ -57,6 +57,12 @@ impl Bundle {
         Ok(read(file, None)?.0)
     }
 
+    /// Like [`Self::check`], for a bundle that is in no file.
+    #[doc(hidden)]
+    pub fn check_stream(from: impl io::Read) -> io::Result<ClusterId> {
+        Ok(read_from(BufReader::new(from), Path::new("the download"), None)?.0)
+    }
+
     /// Unpacks a bundle as the rollups of a log that continues after `index`.
     pub fn unpack(file: &Path, folder: &Path, index: u64) -> io::Result<()> {
         fs::create_dir_all(folder)?;

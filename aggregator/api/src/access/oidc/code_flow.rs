@@ -46,6 +46,23 @@ impl Flow {
     }
 }
 
+/// A completed sign-in at the provider.
+pub(crate) struct Redeemed {
+    pub(crate) user: Bearer,
+    pub(crate) profile: Profile,
+    /// The reason why the user has no role.
+    pub(crate) gap: Option<String>,
+}
+
+/// The claims about a person and a sign-in. An absent one is empty.
+pub(crate) struct Profile {
+    pub(crate) name: String,
+    pub(crate) address: String,
+    pub(crate) subject: String,
+    pub(crate) session: String,
+    pub(crate) has_second_factor: bool,
+}
+
 #[derive(Deserialize)]
 struct Tokens {
     id_token: String,
@@ -122,7 +139,7 @@ fn supports(listed: Option<&[String]>, wanted: &str) -> bool {
 }
 
 impl Oidc {
-    fn client(&self) -> Result<&Client, &'static str> {
+    pub(super) fn client(&self) -> Result<&Client, &'static str> {
         self.options.client.as_ref().ok_or("http.oidc.client_id is not set")
     }
 
@@ -143,16 +160,19 @@ impl Oidc {
                 &BASE64URL_NOPAD.encode(&Sha256::digest(flow.verifier())),
             )
             .append_pair("code_challenge_method", "S256");
+        if !self.options.mfa_acr.is_empty() {
+            url.query_pairs_mut().append_pair("acr_values", &self.options.mfa_acr.join(" "));
+        }
         Ok(url)
     }
 
-    /// Exchanges an authorisation code for the user's identity, and says why if that has no role.
+    /// Exchanges an authorisation code for the user's identity.
     pub(crate) async fn redeem(
         &self,
         flow: Flow,
         code: String,
         now: Timestamp,
-    ) -> Result<(Bearer, Option<String>), String> {
+    ) -> Result<Redeemed, String> {
         let (client, published) = (self.client()?.clone(), self.discovery.get(None).await?);
         let (id, nonce, trust) = (client.id.clone(), flow.nonce(), self.options.trust.clone());
         let userinfo = published.metadata.userinfo_endpoint.clone();
@@ -180,7 +200,23 @@ impl Oidc {
         }
         let user = self.read(&claims, now)?;
         let gap = user.roles.is_empty().then(|| self.missing_role(&claims));
-        Ok((user, gap))
+        Ok(Redeemed { user, profile: self.profile(&claims), gap })
+    }
+
+    fn profile(&self, claims: &Claims) -> Profile {
+        let text = |name| words(claims, name).first().copied().unwrap_or_default().to_owned();
+        let is_method = |used: &&str| match &self.options.mfa_amr {
+            Some(accepted) => accepted.iter().any(|one| one == used),
+            None => *used == "mfa",
+        };
+        Profile {
+            name: text("name"),
+            address: text("email"),
+            subject: text("sub"),
+            session: text("sid"),
+            has_second_factor: self.options.mfa_acr.contains(&text("acr"))
+                || words(claims, "amr").iter().any(is_method),
+        }
     }
 
     fn missing_role(&self, claims: &Claims) -> String {
@@ -205,7 +241,7 @@ impl Oidc {
         let config = &self.config;
         let mut needed =
             [&config.role_claim, &config.name_claim].into_iter().chain(&config.site_claim);
-        if needed.all(|name| !words(claims, name).is_empty()) {
+        if claims.contains_key("email") && needed.all(|name| !words(claims, name).is_empty()) {
             return Ok(());
         }
         let (url, trust) = (endpoint(url)?, self.options.trust.clone());

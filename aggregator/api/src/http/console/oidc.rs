@@ -2,15 +2,20 @@
 
 use std::time::Duration;
 
+use axum::Json;
 use axum::Router;
 use axum::extract::State;
+use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
+use axum::routing::post;
 use data_encoding::BASE64URL_NOPAD;
+use serde_json::json;
 
 use super::HOME;
 use super::sign_in::{SIGNED_OUT, Visit, complete, failed, return_path};
 use crate::Api;
+use crate::access::oidc::Redeemed;
 use crate::access::oidc::{Flow, Oidc};
 use crate::access::principal::Principal;
 use crate::http::problem::{Problem, kinds};
@@ -23,7 +28,10 @@ const CALLBACK: &str = "/console/sign-in/callback";
 const FLOW_LIFETIME: Duration = Duration::from_secs(600);
 
 pub(super) fn routes() -> Router<Api> {
-    Router::new().route(START, get(start)).route(CALLBACK, get(callback))
+    Router::new()
+        .route(START, get(start))
+        .route(CALLBACK, get(callback))
+        .route("/console/sign-out/oidc", post(back_channel_logout))
 }
 
 /// Each attempt has its own cookie, so that several tabs can sign in at once.
@@ -52,7 +60,7 @@ fn rejected(cause: impl std::fmt::Display) -> Problem {
 
 async fn start(State(api): State<Api>, visit: Visit) -> Response {
     let attempt = async {
-        let _place = api.waiting_place(visit.peer)?;
+        let _place = api.waiting_place(visit.from)?;
         let browser = api.browser(&visit.headers);
         let flow = Flow { secret: random_secret()?, redirect_uri: browser.base_url() + CALLBACK };
         let mut url = provider(&api)?.authorisation_url(&flow).await.map_err(rejected)?;
@@ -85,11 +93,17 @@ async fn callback(State(api): State<Api>, visit: Visit) -> Response {
                 visit.field("error_description").or(visit.field("error")).unwrap_or_default();
             return Err(rejected(format!("the provider answered '{cause:.300}'")));
         };
-        let _place = api.waiting_place(visit.peer)?;
-        let (bearer, gap) =
-            provider(&api)?.redeem(flow, code.to_owned(), api.now()).await.map_err(rejected)?;
+        let _place = api.waiting_place(visit.from)?;
+        let provider = provider(&api)?;
+        let Redeemed { user, profile, gap } =
+            provider.redeem(flow, code.to_owned(), api.now()).await.map_err(rejected)?;
         // An ID token's expiry limits its use for signing in, not the session.
-        let user = Principal { until: None, ..Principal::known_elsewhere(bearer) };
+        let mut user =
+            Principal { until: None, from: visit.from, ..Principal::known_elsewhere(user) }
+                .showing("single-sign-on", provider.issuer());
+        if gap.is_none() && api.has_people() {
+            user = api.admit_from_provider(user, profile).await?;
+        }
         if let Some(gap) = &gap {
             tracing::warn!(user = user.name, gap, "a user without a role tried to sign in");
         }
@@ -104,4 +118,22 @@ async fn callback(State(api): State<Api>, visit: Visit) -> Response {
     let mut response = attempt.await.unwrap_or_else(|problem| failed(&api, &visit, next, &problem));
     browser.clear_cookie(&mut response, &cookie_name(state));
     response
+}
+
+/// Ends the sessions that the provider names, as it does when a user signs out or is disabled there.
+async fn back_channel_logout(State(api): State<Api>, visit: Visit) -> Response {
+    let attempt = async {
+        let (_place, provider) = (api.waiting_place(visit.from)?, provider(&api)?);
+        let token = visit.field("logout_token").unwrap_or_default();
+        let logout = provider.read_logout(token, api.now()).await.map_err(rejected)?;
+        let caller = Principal { from: visit.from, ..Principal::admin("identity provider") };
+        api.end_from_provider(caller.showing("logout-token", provider.issuer()), &logout).await
+    };
+    match attempt.await {
+        Ok(()) => StatusCode::OK.into_response(),
+        Err(problem) => {
+            let error = json!({"error": "invalid_request", "error_description": problem.message()});
+            (StatusCode::BAD_REQUEST, Json(error)).into_response()
+        }
+    }
 }

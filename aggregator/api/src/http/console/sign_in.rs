@@ -1,4 +1,4 @@
-//! The sign-in page, sign-in by token, and sign-out.
+//! The sign-in page, sign-in by password or token, and sign-out.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
@@ -11,35 +11,44 @@ use axum::http::{HeaderMap, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use url::form_urlencoded;
+use wardmesh_common::id::TenantId;
 use wardmesh_console::sign_in::SignIn;
 
 use super::{HOME, oidc};
 use crate::Api;
+use crate::access::derive;
 use crate::access::principal::Principal;
 use crate::http::auth::bearer;
+use crate::http::body::ANONYMOUS_WITHIN;
 use crate::http::body::BODY_LENGTH_MAX;
 use crate::http::problem::{Problem, kinds};
 use crate::http::session::{COOKIE, hash};
+use crate::query::accounts::Claimed;
 
 const PAGE: &str = "/console/sign-in";
-
-const FORM_WITHIN: Duration = Duration::from_secs(5);
 
 /// The cookie that makes the provider ask for credentials again, and its lifetime. Ward workstations are shared.
 pub(super) const SIGNED_OUT: &str = "signed_out";
 const SIGNED_OUT_FOR: Duration = Duration::from_hours(90 * 24);
 
+const KNOWN_FOR: Duration = Duration::from_hours(90 * 24);
+
 /// Bytes of a return path, which must fit in a cookie.
 const RETURN_PATH_LENGTH_MAX: usize = 2_048;
 
 pub(super) fn routes() -> Router<Api> {
-    Router::new().route(PAGE, get(show).post(by_token)).route("/console/sign-out", post(sign_out))
+    Router::new()
+        .route(PAGE, get(show).post(by_token))
+        .route("/console/sign-in/password", post(by_password))
+        .route("/console/sign-out", post(sign_out))
 }
 
 /// A request that needs no credentials, with its query or, if it is a POST from the console, its form.
 pub(super) struct Visit {
     pub(super) headers: HeaderMap,
-    pub(super) peer: Option<IpAddr>,
+    peer: Option<IpAddr>,
+    /// The client, which differs from the peer behind a trusted proxy.
+    pub(super) from: Option<IpAddr>,
     fields: HashMap<String, String>,
 }
 
@@ -49,12 +58,14 @@ impl FromRequest<Api> for Visit {
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
         let peer = head.extensions.get::<ConnectInfo<SocketAddr>>().map(|peer| peer.ip());
+        let from = api.client_address(&head.headers, &head.extensions);
         let encoded = if head.method.is_safe() {
             head.uri.query().unwrap_or_default().to_owned().into()
         } else {
             api.browser(&head.headers).check_origin()?;
-            let _place = api.waiting_place(peer)?;
-            let read = tokio::time::timeout(FORM_WITHIN, to_bytes(body, BODY_LENGTH_MAX)).await;
+            let _place = api.waiting_place(from)?;
+            let read =
+                tokio::time::timeout(ANONYMOUS_WITHIN, to_bytes(body, BODY_LENGTH_MAX)).await;
             read.map_err(|_| {
                 Problem::new(&kinds::INVALID_BODY, "The form did not arrive in time.")
             })?
@@ -67,6 +78,7 @@ impl FromRequest<Api> for Visit {
         };
         Ok(Self {
             peer,
+            from,
             headers: head.headers,
             fields: form_urlencoded::parse(&encoded).into_owned().collect(),
         })
@@ -106,7 +118,7 @@ fn with_next(path: &str, next: &str) -> String {
 pub(super) fn redirect(api: &Api, request: &Request) -> Response {
     let browser = api.browser(request.headers());
     if bearer(request.headers()).is_some() {
-        let from = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|peer| peer.ip());
+        let from = api.client_address(request.headers(), request.extensions());
         api.refuse(
             "unauthorized",
             &Principal { from, ..Principal::anyone() },
@@ -133,6 +145,7 @@ fn page(api: &Api, visit: &Visit, next: &str, problem: Option<&Problem>) -> Html
     page.error = problem.map(Problem::message);
     page.notice = match visit.field("reason") {
         Some("ended") => Some("Your session has ended. Sign in again to continue."),
+        Some("password") => Some("Your password is changed. Sign in with the new one."),
         Some("signed-out") => Some("You have signed out."),
         _ => None,
     };
@@ -145,13 +158,20 @@ fn page(api: &Api, visit: &Visit, next: &str, problem: Option<&Problem>) -> Html
         .as_ref()
         .map(|_| with_next(&format!("{base}{}", oidc::START), next));
     page.is_optional = api.trusts(visit.peer);
+    page.takes_tokens = !api.sign_in.require_mfa;
+    let tenants = api.tenants_with_accounts();
+    page.address = visit.field("address").unwrap_or_default();
+    page.takes_passwords =
+        !tenants.is_empty() || api.sign_in.require_mfa && page.provider_url.is_none();
+    let has_others = tenants.iter().any(|tenant| *tenant != TenantId::default_tenant());
+    page.tenant = has_others.then(|| visit.field("tenant").unwrap_or_default());
     page.render()
 }
 
 /// The sign-in page with the reason for a failure. Rejected credentials are audited.
 pub(super) fn failed(api: &Api, visit: &Visit, next: &str, problem: &Problem) -> Response {
     if problem.kind().status == 401 {
-        let stranger = Principal { from: visit.peer, ..Principal::anyone() };
+        let stranger = Principal { from: visit.from, ..Principal::anyone() };
         api.refuse("unauthorized", &stranger, "sign-in".to_owned());
     }
     (problem.status(), page(api, visit, next, Some(problem))).into_response()
@@ -165,7 +185,7 @@ pub(super) async fn complete(
     user: Principal,
     token: Option<[u8; 32]>,
 ) -> Result<Response, Problem> {
-    let user = Principal { from: visit.peer, ..user };
+    let user = Principal { from: visit.from, ..user };
     if user.roles.is_empty() {
         api.refuse("denied", &user, "sign-in".to_owned());
         return Err(Problem::new(
@@ -174,14 +194,51 @@ pub(super) async fn complete(
         )
         .hint("Ask an administrator to check your groups and 'http.oidc.roles'."));
     }
+    api.note_admin_token(&user);
+    api.check_second_factor(&user, "The console")?;
     let browser = api.browser(&visit.headers);
     let cookie = api.start_session(&user, token).await?;
     if let Some(previous) = browser.cookie(COOKIE) {
-        api.end_session(previous, visit.peer).await?;
+        api.end_session(previous, visit.from).await?;
     }
     let mut response = Redirect::to(next).into_response();
     browser.set_cookie(&mut response, COOKIE, &cookie, None);
+    if let Some(mark) =
+        api.browser_mark(&user.tenant, &user.name).filter(|_| user.proof.credential == "password")
+    {
+        browser.set_cookie(&mut response, &known_cookie(&user.name), &mark, Some(KNOWN_FOR));
+    }
     Ok(response)
+}
+
+/// The cookie that marks a browser in which a person has signed in. Ward workstations have one for each person.
+fn known_cookie(id: &str) -> String {
+    format!("known_{:.8}", derive("browser", id.as_bytes()))
+}
+
+async fn by_password(State(api): State<Api>, visit: Visit) -> Response {
+    let attempt = async {
+        let text = |name| visit.field(name).unwrap_or_default().to_owned();
+        let tenant = match text("tenant").trim() {
+            "" => TenantId::default_tenant(),
+            name => {
+                name.to_lowercase().parse().map_err(|cause| Problem::field("/tenant", cause))?
+            }
+        };
+        let (address, password, code) = (text("address"), text("password"), text("code"));
+        let mut claimed =
+            Claimed { tenant, address, password, code, from: visit.from, is_known_browser: false };
+        let mark = api.browser(&visit.headers).cookie(&known_cookie(&claimed.id()));
+        claimed.is_known_browser = mark
+            .zip(api.browser_mark(&claimed.tenant, &claimed.id()))
+            .is_some_and(|(shown, own)| hash(shown) == hash(&own));
+        complete(&api, &visit, visit.next(), api.authenticate(claimed).await?, None).await
+    };
+    // `authenticate` has audited a failure.
+    let again = |problem: Problem| {
+        (problem.status(), page(&api, &visit, visit.next(), Some(&problem))).into_response()
+    };
+    attempt.await.unwrap_or_else(again)
 }
 
 async fn show(State(api): State<Api>, visit: Visit) -> Html<String> {
@@ -207,7 +264,7 @@ async fn sign_out(State(api): State<Api>, visit: Visit) -> Result<Response, Prob
     let mut response = Redirect::to(&format!("{PAGE}?reason=signed-out")).into_response();
     if let Some(cookie) = api.session_cookie(&visit.headers) {
         // A shared workstation must be signed out even while the cluster is down.
-        if let Err(problem) = api.end_session(cookie, visit.peer).await {
+        if let Err(problem) = api.end_session(cookie, visit.from).await {
             let problem = problem
                 .hint("This browser is signed out, but the session stays valid until it expires.");
             response = failed(&api, &visit, HOME, &problem);

@@ -86,6 +86,10 @@ kinds! {
     PRECONDITION_REQUIRED = 428 "precondition-required", "Precondition required",
         "Updates require an If-Match header to prevent lost updates. Send the resource's ETag, \
          or * to update any revision (RFC 9110 section 13.1.1).";
+    THROTTLED = 429 "throttled", "Too many failed sign-ins",
+        "Sign-ins with this address, or from this client, have failed too often. The account is not \
+         locked. Retry after the delay in the Retry-After header, or in a browser in which you have \
+         signed in before.";
     BODY_TOO_LARGE = 413 "body-too-large", "Request body too large",
         "The request exceeds a size limit. The 'detail' field gives the limit.";
     UNSUPPORTED_MEDIA_TYPE = 415 "unsupported-media-type", "Unsupported media type",

@@ -33,6 +33,6 @@ impl View<'_> {
 impl Principal {
     /// The intent that changes documents within this caller's sites. `apply` refuses it for any other document.
     pub(crate) fn write_documents(&self, changes: Vec<Change>) -> Intent {
-        Intent::WriteDocuments(Batch { scope: self.sites.clone(), changes })
+        Intent::WriteDocuments(Batch::new(self.sites.clone(), changes))
     }
 }

@@ -1,5 +1,6 @@
 //! Browser sessions within the caller's scope.
 
+use wardmesh_domain::documents::Holder;
 use wardmesh_domain::state::sessions::Session;
 
 use super::View;
@@ -15,9 +16,13 @@ impl View<'_> {
         })
     }
 
-    /// Whether a session has not expired or been signed out, and its API token, if any, is valid.
-    pub(crate) fn is_open(&self, Session { login, .. }: &Session) -> bool {
+    /// Whether a session has not expired or been signed out, and its person or API token is still valid.
+    pub(crate) fn is_open(&self, session: &Session) -> bool {
+        let login = &session.login;
         let credential = login.token.and_then(|token| self.state.credential(&token));
-        self.at() < login.until && credential.is_none_or(|credential| credential.holds(self.at()))
+        self.at() < login.until
+            && self.session_holder(session) != Holder::Ended
+            && credential
+                .is_none_or(|one| one.holds(self.at()) && self.token_holder(one) != Holder::Ended)
     }
 }

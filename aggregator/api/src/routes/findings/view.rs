@@ -107,6 +107,8 @@ pub(super) struct FindingView {
     revision: u64,
     /// Assigned person or team.
     assignee: Option<String>,
+    /// The name of that person or team; null if the assignee is unknown or disabled.
+    assignee_name: Option<String>,
     /// Latest triage note.
     note: Option<String>,
     /// The latest 256 triage notes, oldest first.
@@ -225,6 +227,7 @@ impl FindingView {
             detail: finding.detail.clone(),
             revision: finding.revision,
             assignee: given(&finding.assignee),
+            assignee_name: state.owner_name(&finding.assignee),
             note: given(&finding.note),
             notes: state.notes_of(finding).iter().map(FindingNote::of).collect(),
             read_only: !state.owns_finding(finding.id),

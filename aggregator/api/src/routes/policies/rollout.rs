@@ -93,6 +93,7 @@ struct ApprovePolicy {
 /// Approve a simulated revision for enforcement
 ///
 /// Life-support devices need two approvers, one of them a clinical engineer or an administrator.
+/// With `http.require_mfa`, only a console session of a person with a second factor can approve.
 #[utoipa::path(post, path = "/policies/{name}/approve", tag = "policies",
     operation_id = "approve_policy",
     request_body = ApprovePolicy,
@@ -104,6 +105,7 @@ async fn approve(
     asked: Asked,
     Body(wanted): Body<ApprovePolicy>,
 ) -> Reply {
+    api.check_second_factor(&asked.principal, "An approval")?;
     api.prepare_policies(&asked).await?;
     check_answers(&api, &asked, &wanted.answers)?;
     let policy = api.policy(&asked, &name, wanted.revision)?;
@@ -137,6 +139,7 @@ async fn approve(
         .any(|role| matches!(role, Role::ClinicalEngineer | Role::Admin));
     let mut index = 0;
     for site in sites {
+        api.record_approver(&asked.principal, &name, &site).await?;
         index = api
             .change_policy(
                 &asked,

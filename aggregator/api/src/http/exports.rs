@@ -1,0 +1,181 @@
+//! Audits exports and downloads.
+//!
+//! Fetches of one resource with one credential from one address form a series, until a pause ends it. A series gets an
+//! entry when it begins, and then one for each period with a count, so that polling cannot crowd out other entries.
+
+use super::page::LIMIT_DEFAULT;
+use super::session::hash;
+use crate::Api;
+use crate::access::principal::Principal;
+use crate::query::requester::Requester;
+use axum::http::Uri;
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::time::Duration;
+use tokio::task::JoinHandle;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::intents::Note;
+
+/// Lists that count as exported when a client reads more than their default page.
+const LISTS: [&str; 9] = [
+    "/api/v1/audit",
+    "/api/v1/devices",
+    "/api/v1/devices/reconciliation",
+    "/api/v1/events",
+    "/api/v1/exposures",
+    "/api/v1/findings",
+    "/api/v1/flows",
+    "/api/v1/flows/pairs",
+    "/api/v1/risks",
+];
+
+/// Routes whose answer is a file.
+const FILES: [&str; 3] =
+    ["/api/v1/findings/{id}/stix", "/api/v1/policies/{name}/export", "/api/v1/sites/{id}/rules"];
+
+/// Parameters that do not change what is exported.
+const PAGING: [&str; 7] =
+    ["limit", "cursor", "consistency", "min_index", "max_age", "max_staleness", "wait"];
+
+const SERIES_MAX: usize = 4_096;
+
+/// How long a download waits for its entry. It must work without a quorum too.
+const ENTRY_WITHIN: Duration = Duration::from_millis(500);
+
+/// An entry that could not be committed is tried again for an hour.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+const ATTEMPTS: u32 = 360;
+
+/// The pause that ends a series, and the period of its further entries.
+#[derive(Clone, Copy)]
+struct Rhythm {
+    pause: Duration,
+    period: Duration,
+}
+
+const BY_HAND: Rhythm = Rhythm { pause: Duration::from_secs(5), period: Duration::from_mins(1) };
+const BY_PROGRAM: Rhythm =
+    Rhythm { pause: Duration::from_hours(2), period: Duration::from_hours(24) };
+const BY_FIREWALL: Rhythm =
+    Rhythm { pause: Duration::from_hours(8 * 24), period: Duration::from_hours(7 * 24) };
+
+/// A request that exports data if it succeeds.
+pub(super) struct Export {
+    path: String,
+    filter: String,
+    /// What tells it from other exports of its path.
+    variant: String,
+    rhythm: Rhythm,
+}
+
+impl Export {
+    /// A file that the console sends.
+    pub(super) fn download(uri: &Uri) -> Self {
+        let filter = uri.query().unwrap_or_default().to_owned();
+        Self { path: uri.path().to_owned(), variant: filter.clone(), filter, rhythm: BY_HAND }
+    }
+
+    /// `None` for a request that is no export. The lists that the console reads for a page are none.
+    pub(super) fn of(route: &str, uri: &Uri, is_console: bool) -> Option<Self> {
+        let (mut is_bulk, mut filter) = (false, Vec::new());
+        for (name, value) in url::form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
+        {
+            is_bulk |= name == "cursor"
+                || name == "limit" && value.parse().is_ok_and(|limit: usize| limit > LIMIT_DEFAULT);
+            filter.extend((!PAGING.contains(&&*name)).then(|| format!("{name}={value}")));
+        }
+        let filter = filter.join(", ");
+        let (variant, rhythm) = match route {
+            super::basic::FEED => (String::new(), BY_FIREWALL),
+            _ if FILES.contains(&route) => (filter.clone(), BY_PROGRAM),
+            // A script that looks up a thousand addresses makes one series.
+            _ if LISTS.contains(&route) && is_bulk && !is_console => {
+                (filter.is_empty().to_string(), BY_PROGRAM)
+            }
+            _ => return None,
+        };
+        Some(Self { path: uri.path().to_owned(), filter, variant, rhythm })
+    }
+}
+
+#[derive(Debug)]
+struct Fetches {
+    latest: Timestamp,
+    audited: Timestamp,
+    /// Those since the entry.
+    count: u64,
+}
+
+/// The series that this node has served.
+#[derive(Debug, Default)]
+pub(crate) struct Series(Mutex<HashMap<[u8; 32], Fetches>>);
+
+impl Series {
+    /// Counts a fetch. If it needs an entry, returns the number of earlier ones that had none.
+    fn count(&self, key: [u8; 32], rhythm: Rhythm, now: Timestamp) -> Option<u64> {
+        let mut all = self.0.lock();
+        if let Some(known) = all.get_mut(&key)
+            && now.since(known.latest) < rhythm.pause
+            && now.since(known.audited) < rhythm.period
+        {
+            (known.latest, known.count) = (now, known.count + 1);
+            return None;
+        }
+        if all.len() >= SERIES_MAX
+            && let Some(oldest) = all.iter().min_by_key(|(_, one)| one.latest).map(|(key, _)| *key)
+        {
+            all.remove(&oldest);
+        }
+        Some(
+            all.insert(key, Fetches { latest: now, audited: now, count: 0 })
+                .map_or(0, |one| one.count),
+        )
+    }
+}
+
+impl Api {
+    pub(super) async fn audit_export(&self, caller: &Principal, export: Export) {
+        // Until its upgrade, a cluster writes the entries of its release.
+        if !self.has_people() {
+            return;
+        }
+        let Export { path, filter, variant, rhythm } = export;
+        let key =
+            (&caller.tenant, &caller.name, &caller.proof.credential, caller.from, &path, variant);
+        let detail = match self.exports.count(hash(&format!("{key:?}")), rhythm, self.now()) {
+            None => return,
+            Some(0) => filter,
+            Some(count) if filter.is_empty() => {
+                format!("after {count} more since the previous entry")
+            }
+            Some(count) => format!("{filter}; after {count} more since the previous entry"),
+        };
+        _ = tokio::time::timeout(ENTRY_WITHIN, self.record_export(caller, path, detail)).await;
+    }
+
+    /// Writes an entry in the background.
+    pub(crate) fn record_export(
+        &self,
+        caller: &Principal,
+        about: String,
+        detail: String,
+    ) -> JoinHandle<()> {
+        let (api, caller) = (self.clone(), Requester::new(caller.clone()));
+        let note = Note { what: "export".to_owned(), about, detail };
+        tokio::spawn(async move {
+            for attempt in 0..ATTEMPTS {
+                if api.decide(&caller, String::new(), Intent::Note(note.clone())).await.is_ok() {
+                    return;
+                } else if attempt == 0 {
+                    tracing::warn!(
+                        by = caller.principal.name,
+                        about = note.about,
+                        "an export is not in the audit log yet"
+                    );
+                }
+                tokio::time::sleep(RETRY_AFTER).await;
+            }
+        })
+    }
+}

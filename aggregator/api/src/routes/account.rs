@@ -1,0 +1,242 @@
+//! `/account`: a person's own password, second factor and personal tokens.
+
+use super::credentials::{CredentialCreated, CredentialView, expiry, issue};
+use super::people::{InvitationView, PersonView, issue_link};
+use super::prelude::*;
+use crate::access::principal::Principal;
+use crate::access::principal::token_id;
+use crate::http::body::AnonymousBody;
+use crate::query::accounts::Claimed;
+use crate::query::people::entry;
+use axum::http::HeaderMap;
+use std::time::Duration;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::documents::Holder;
+use wardmesh_domain::documents::PROVIDER_PREFIX;
+use wardmesh_domain::documents::Person;
+use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::credentials::{Credential, Grant};
+
+/// The default and the longest lifetime of a personal token. The identity provider is not asked again while one lasts.
+const LOCAL_TTL: (&str, &str) = ("30d", "90d");
+const PROVIDER_TTL: (&str, &str) = ("24h", "24h");
+
+/// The time to scan a new seed.
+const RENEWAL_LIFETIME: Duration = Duration::from_mins(15);
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(show))
+        .routes(routes!(change_password))
+        .routes(routes!(renew))
+        .routes(routes!(sign_in))
+        .routes(routes!(create_token))
+        .routes(routes!(revoke_token))
+}
+
+/// The caller as a person.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Account)]
+struct AccountView {
+    #[serde(flatten)]
+    person: PersonView,
+    /// The valid personal tokens.
+    tokens: Vec<CredentialView>,
+}
+
+fn personal_tokens<'a>(view: &'a View<'_>, id: &'a str) -> impl Iterator<Item = &'a Credential> {
+    let own = view.credentials().filter(move |one| one.grant.name == id && one.holds(view.at()));
+    own.filter(|one| matches!(view.token_holder(one), Holder::Person(_)))
+}
+
+/// The person whose own console session the caller has.
+fn session_person(api: &Api, asked: &Asked) -> Result<Person, Problem> {
+    let person = api
+        .view(asked)
+        .person(&asked.principal.name)
+        .filter(|_| asked.principal.proof.person.is_some());
+    person.ok_or_else(|| {
+        Problem::new(&kinds::REFUSED, "This needs a person's own console session, and no token.")
+    })
+}
+
+/// Asks a signed-in person for both factors again.
+async fn confirm(
+    api: &Api,
+    asked: &Asked,
+    password: String,
+    code: String,
+) -> Result<Principal, Problem> {
+    let Principal { tenant, name: address, from, .. } = asked.principal.clone();
+    let claimed = Claimed { tenant, address, password, code, from, is_known_browser: true };
+    api.authenticate(claimed).await.map_err(|problem| match problem.kind().status {
+        401 => Problem::new(&kinds::INVALID_BODY, "The current password or the code is wrong.")
+            .hint("A code works once: wait for the next one."),
+        _ => problem,
+    })
+}
+
+/// Get the caller's own account and personal tokens
+#[utoipa::path(get, path = "/account", tag = "access", operation_id = "get_account",
+    params(ReadParameters), responses((status = 200, body = AccountView)))]
+async fn show(api: Api, asked: Asked) -> Reply {
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
+    let (view, id) = (api.view(&asked), &asked.principal.name);
+    let person = view.person(id).ok_or_else(|| Problem::no_such("person", id))?;
+    let tokens = personal_tokens(&view, id).map(|one| CredentialView::of(&view, one)).collect();
+    Ok(fresh.one(
+        view.applied(),
+        AccountView { person: PersonView::of(&api, &view, id, person), tokens },
+    ))
+}
+
+/// A new password, with both current factors.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct PasswordChange {
+    /// The current password.
+    password: String,
+    /// A code from the authenticator app, or a recovery code.
+    code: String,
+    /// 12 to 256 characters that are hard to guess.
+    new_password: String,
+}
+
+/// Change the caller's password
+///
+/// Ends all of the caller's sessions and personal tokens.
+#[utoipa::path(post, path = "/account/password", tag = "access", operation_id = "change_password",
+    request_body = PasswordChange, responses((status = 204, description = "The password is changed.")))]
+async fn change_password(api: Api, asked: Asked, Body(change): Body<PasswordChange>) -> Reply {
+    // A refused password must not cost a code.
+    let hash = api
+        .hash_password("/new_password", change.new_password, &session_person(&api, &asked)?)
+        .await?;
+    let user = confirm(&api, &asked, change.password, change.code).await?;
+    Ok(applied_at(api.change_password(&user, hash).await?, StatusCode::NO_CONTENT.into_response()))
+}
+
+/// Both current factors.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Factors {
+    /// The password.
+    password: String,
+    /// A code from the authenticator app, or a recovery code.
+    code: String,
+}
+
+/// Get a link that replaces the caller's second factor
+///
+/// The current password, authenticator and recovery codes work until the link is used.
+#[utoipa::path(post, path = "/account/renewal", tag = "access", operation_id = "renew_account",
+    request_body = Factors, responses((status = 201, body = InvitationView)))]
+async fn renew(api: Api, asked: Asked, headers: HeaderMap, Body(factors): Body<Factors>) -> Reply {
+    session_person(&api, &asked)?;
+    let user = confirm(&api, &asked, factors.password, factors.code).await?;
+    let link = api.new_link(&user.name, &user.name, RENEWAL_LIFETIME)?;
+    issue_link(
+        &api,
+        (&user, &headers),
+        link,
+        Vec::new(),
+        entry(&user.name, "began to replace the second factor"),
+    )
+    .await
+}
+
+/// Issues a token with the user's sites, and the last of their roles, which is `admin` if they have it.
+async fn issue_personal(api: &Api, user: &Principal, until: Timestamp) -> Reply {
+    let role = user.roles.iter().max().copied().unwrap_or(Role::Viewer);
+    let grant = Grant {
+        hash: [0; 32],
+        role,
+        sites: user.sites.clone().unwrap_or_default(),
+        name: user.name.clone(),
+        until,
+    };
+    issue(api, user, user.tenant.clone(), grant).await
+}
+
+fn token_expiry(api: &Api, id: &str, ttl: Option<&str>) -> Result<Timestamp, Problem> {
+    let (now, (default, longest)) =
+        (api.now(), if id.starts_with(PROVIDER_PREFIX) { PROVIDER_TTL } else { LOCAL_TTL });
+    let until = expiry(ttl.unwrap_or(default), now)?;
+    if until > expiry(longest, now)? {
+        return Err(Problem::field(
+            "/ttl",
+            format!("your personal token can last {longest} at most"),
+        ));
+    }
+    Ok(until)
+}
+
+/// The credentials of a local account.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SignIn {
+    /// E-mail address.
+    address: String,
+    /// Password.
+    password: String,
+    /// A code from the authenticator app, or a recovery code.
+    code: String,
+    /// Tenant; by default `default`.
+    tenant: Option<String>,
+    /// Token lifetime: 30 days by default, and 90 at most.
+    ttl: Option<String>,
+}
+
+/// Sign in with a local account, and get a personal token
+#[utoipa::path(post, path = "/account/sign-in", tag = "access", operation_id = "sign_in",
+    request_body = SignIn, responses((status = 201, body = CredentialCreated)))]
+async fn sign_in(api: Api, _: Asked, AnonymousBody(from, body): AnonymousBody<SignIn>) -> Reply {
+    let SignIn { address, password, code, tenant, ttl } = body;
+    let tenant = tenant.map_or(Ok(TenantId::default_tenant()), |name| name.parse());
+    let (tenant, until) = (
+        tenant.map_err(|cause| Problem::field("/tenant", cause))?,
+        token_expiry(&api, "", ttl.as_deref())?,
+    );
+    let user = api
+        .authenticate(Claimed { tenant, address, password, code, from, is_known_browser: false })
+        .await?;
+    issue_personal(&api, &user, until).await
+}
+
+/// Settings of a personal token.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+struct NewPersonalToken {
+    /// Lifetime: 30 days by default and 90 at most; after single sign-on, 24 hours.
+    ttl: Option<String>,
+    /// One of the caller's roles, for a caller who has several.
+    role: Option<String>,
+}
+
+/// Create a personal token
+///
+/// It acts as the caller, and ends with the caller's access. The secret appears only in this response.
+#[utoipa::path(post, path = "/account/tokens", tag = "access", operation_id = "create_personal_token",
+    request_body = NewPersonalToken, responses((status = 201, body = CredentialCreated)))]
+async fn create_token(api: Api, asked: Asked, Body(new): Body<NewPersonalToken>) -> Reply {
+    session_person(&api, &asked)?;
+    let mut user = asked.principal.clone();
+    user.roles.retain(|role| new.role.as_ref().is_none_or(|wanted| role.as_str() == wanted));
+    if user.roles.is_empty() {
+        return Err(Problem::field("/role", "'role' must be one of your own roles"));
+    }
+    issue_personal(&api, &user, token_expiry(&api, &user.name, new.ttl.as_deref())?).await
+}
+
+/// Revoke one of the caller's personal tokens
+#[utoipa::path(delete, path = "/account/tokens/{id}", tag = "access", operation_id = "revoke_personal_token",
+    params(("id" = String, Path, description = "Credential ID.")),
+    responses((status = 204, description = "The token is revoked.")))]
+async fn revoke_token(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+    api.freshen(&asked, Consistency::Leader).await?;
+    let number = personal_tokens(&api.view(&asked), &asked.principal.name)
+        .find(|one| token_id(&one.grant) == id)
+        .map(|one| one.grant.id());
+    let number = number.ok_or_else(|| Problem::no_such("personal token", format!("{id:.40}")))?;
+    commit(&api, &asked, "", Intent::Rescind(number), ("personal token", id)).await
+}

@@ -1,0 +1,106 @@
+//! `/activity`: who changed what, for every role.
+
+use super::prelude::*;
+use crate::http::format::given;
+use crate::http::page::take;
+use crate::query::activity::{self, Activity};
+use std::collections::BTreeSet;
+
+/// Audit entries that one page looks at.
+const LOOKS_MAX: usize = 10_000;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list))
+}
+
+/// One change.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Activity)]
+struct ActivityView {
+    /// Time.
+    at: String,
+    /// The author's name in the audit log.
+    by: String,
+    /// The author's own name, if the author is a person.
+    person: Option<String>,
+    /// What was done, such as `Resolved`.
+    action: String,
+    /// The title or name of what was changed.
+    title: String,
+    /// `finding`, `device` or `work`; null for anything else.
+    kind: Option<&'static str>,
+    /// The ID of that finding, device or work item.
+    subject: Option<String>,
+    /// Further values of the change.
+    detail: Option<String>,
+    /// The author's note or reason.
+    note: Option<String>,
+    /// The sites of the subject; empty for all.
+    sites: Vec<String>,
+    /// The ID for `/changes`, while the change can be undone.
+    change: Option<u64>,
+}
+
+/// List changes to findings, devices, work and policies
+///
+/// Newest first, within the caller's sites, as far back as the audit log reaches.
+#[utoipa::path(get, path = "/activity", tag = "work", operation_id = "list_activity",
+    params(("since" = Option<String>, Query, description = "Start of the period: a date, a time, or a span such as `-12h`."),
+        ("until" = Option<String>, Query, description = "End of the period (exclusive)."),
+        ("by" = Option<Vec<String>>, Query, description = "Filter by author."),
+        ("site" = Option<Vec<String>>, Query, description = "Only changes that concern this site."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<ActivityView>)))]
+async fn list(api: Api, request: ListRequest) -> Reply {
+    let ListRequest { asked, paging, fresh } = request;
+    api.read_pinned(asked, move |view, asked| {
+        let parameters = asked.parameters();
+        let (since, until) = match &paging.cursor {
+            Some(cursor) => (cursor.since, cursor.until),
+            None => (parameters.time("since", view.at())?, parameters.time("until", view.at())?),
+        };
+        let (authors, sites) =
+            (Vec::from_iter(parameters.all("by")), parameters.all_read::<SiteId>("site")?);
+        let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
+        let entries = view.deeds(before).take_while(|entry| Some(entry.at) >= since);
+        let entries = entries.filter(|entry| until.is_none_or(|until| entry.at < until));
+        let entries =
+            entries.filter(|entry| authors.is_empty() || authors.contains(&entry.by.as_str()));
+        let is_here = |one: &Activity| {
+            sites.is_empty()
+                || one.sites.is_empty()
+                || one.sites.iter().any(|site| sites.contains(site))
+        };
+        let undoable: BTreeSet<_> =
+            view.undoables().filter(|one| one.kept.is_none()).map(|one| one.number).collect();
+        let taken = take(
+            entries
+                .map(|entry| (entry, activity::of(view, &asked.principal, entry).filter(is_here))),
+            (paging.limit, LOOKS_MAX),
+            |(entry, _)| entry.place.to_be_bytes().to_vec(),
+            |(_, activity)| activity.is_some(),
+            |(entry, activity)| {
+                let Activity { action, subject, title, detail, note, sites } = activity.as_ref()?;
+                Some(ActivityView {
+                    at: time(entry.at),
+                    by: entry.by.clone(),
+                    person: view.person(&entry.by).map(|person| person.name),
+                    action: action.clone(),
+                    title: title.clone(),
+                    kind: subject.as_ref().map(|(kind, _)| *kind),
+                    subject: subject.as_ref().map(|(_, id)| id.clone()),
+                    detail: given(detail),
+                    note: given(note),
+                    sites: sites.iter().map(ToString::to_string).collect(),
+                    change: view
+                        .provenance(entry)
+                        .map(|one| one.change)
+                        .filter(|number| undoable.contains(number)),
+                })
+            },
+        );
+        let items = taken.items.into_iter().flatten().collect();
+        Ok(fresh.list(asked, items, paging.page(taken.last, since, until), fresh.meta(view)))
+    })
+    .await
+}
