@@ -8,7 +8,7 @@
   /** This page as the server renders it now, or null if that fails. */
   const fetchPage = async () => {
     try {
-      const response = await fetch(location.href, { redirect: "error" });
+      const response = await fetch(location.href, { redirect: "error", headers: { "x-wardmesh-background": "1" } });
       return response.ok ? new DOMParser().parseFromString(await response.text(), "text/html") : null;
     } catch {
       return null;

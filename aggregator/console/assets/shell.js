@@ -29,7 +29,19 @@
       if (!Number.isNaN(date)) time.textContent = localTime.format(date);
     }
   };
+  const IDLE_CHECK_MS = 20000;
+
+  // Another tab may have renewed the session, so only the node knows when it has ended.
+  const leaveIfSignedOut = async () => {
+    const response = await fetch(location.href, { method: "HEAD", headers: { "x-wardmesh-background": "1" } }).catch(() => null);
+    if (response?.url.includes("/console/sign-in")) location.assign(response.url);
+    else setTimeout(leaveIfSignedOut, IDLE_CHECK_MS);
+  };
+
   document.addEventListener("DOMContentLoaded", () => {
+    const idleSeconds = document.querySelector("[data-idle-timeout]")?.getAttribute("data-idle-timeout");
+    // A longer delay would overflow, and fire at once.
+    if (idleSeconds) setTimeout(leaveIfSignedOut, Math.min((Number(idleSeconds) + 1) * 1000, 2 ** 31 - 1));
     localiseTimes();
     new MutationObserver(localiseTimes).observe(root, { childList: true, subtree: true });
   });

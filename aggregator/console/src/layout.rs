@@ -103,7 +103,7 @@ pub fn bare(title: &str, body: &Markup) -> Markup {
 pub(crate) fn frame(page: &Page, heading: &Heading, body: &Markup) -> Markup {
     let content = html! {
         a.skip href="#content" { "Skip to content" }
-        div.app {
+        div.app data-idle-timeout=[page.user["idle_timeout"].as_u64()] {
             (rail(page, heading))
             header.top { (top_bar(page, heading)) (freshness(page)) }
             main.stack #content tabindex="-1" {
@@ -185,7 +185,11 @@ fn top_bar(page: &Page, heading: &Heading) -> Markup {
                 (icon("M10 4a8 8 0 1 0 10 10 7.5 7.5 0 0 1-10-10"))
             }
             span.user {
-                strong { @if page.user["name"] == "host" { "Local access" } @else { (page.user["name"].text()) } }
+                strong {
+                    @if let Some(name) = page.user["person"].as_str() { a href="/console/account" { (name) } }
+                    @else if page.user["name"] == "host" { "Local access" }
+                    @else { (page.user["name"].text()) }
+                }
                 small { (roles.join(", ")) }
             }
             // A trusted caller on the node's own host has no session.

@@ -20,6 +20,8 @@
 mod api;
 mod assets;
 mod digest;
+#[doc(hidden)]
+pub mod enrolment;
 mod export;
 mod failure;
 mod form;

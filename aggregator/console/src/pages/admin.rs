@@ -8,6 +8,7 @@ mod contacts;
 mod enrolment;
 mod feeds;
 mod networks;
+mod people;
 mod sensors;
 mod sinks;
 mod sites;
@@ -17,12 +18,13 @@ use super::parts;
 use crate::prelude::*;
 
 /// Label, console path and the API route that the view reads.
-const VIEWS: [(&str, &str, &str); 8] = [
+const VIEWS: [(&str, &str, &str); 9] = [
     ("Sites", "/admin", "/sites"),
     ("Sensors", "/admin/sensors", "/sensors"),
     ("Notifications", "/admin/sinks", "/sinks"),
     ("Connectors", "/admin/connectors", "/connectors"),
     ("Feeds", "/admin/feeds", "/feeds"),
+    ("People", "/admin/people", "/people"),
     ("Tokens", "/admin/tokens", "/credentials"),
     ("Cluster", "/admin/cluster", "/cluster"),
     ("Audit log", "/admin/audit", "/audit"),
@@ -56,6 +58,9 @@ pub(super) fn routes() -> Router {
         .route("/console/admin/feeds/recalls", post(feeds::import_recalls))
         .route("/console/admin/feeds/sboms", post(feeds::import_sbom))
         .route("/console/admin/feeds/scans", post(feeds::import_scan))
+        .route("/console/admin/people", get(people::list).post(people::invite))
+        .route("/console/admin/people/{id}", get(people::show).post(people::update))
+        .route("/console/admin/people/{id}/reset", post(people::reset))
         .route("/console/admin/tokens", get(tokens::list).post(tokens::create))
         .route("/console/admin/tokens/{id}/revoke", post(tokens::revoke))
         .route("/console/admin/sessions/{id}/end", post(tokens::end_session))

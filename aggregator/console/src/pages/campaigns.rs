@@ -41,7 +41,7 @@ async fn list(page: Page) -> Reply {
             html! {
                 td { (ui::status(campaign["severity"].text())) }
                 td { a href=(page.link("/campaigns").join(campaign["id"].text())) { (title(campaign)) } small { (route.join(" → ")) } }
-                td { (findings::status(campaign)) small { (campaign["assignee"].text()) } }
+                td { (findings::status(campaign)) small { (super::owners::shown(campaign, "assignee")) } }
                 td { (ui::time(&campaign["first_seen"])) }
                 td { (ui::ago(&page, &campaign["last_seen"])) }
                 td.num { (ui::number(campaign["medical_reached_count"].number())) }

@@ -9,6 +9,7 @@ mod suppressions;
 
 use std::collections::BTreeSet;
 
+use super::owners::{self, Owners};
 use super::parts;
 use crate::prelude::*;
 
@@ -80,7 +81,7 @@ pub(super) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> M
                 @if let reached @ 1.. = finding["medical_reached_count"].number() { " · reached " (ui::plural(reached, "medical device")) }
             }
         }
-        td { (status(finding)) small { (finding["assignee"].text()) } }
+        td { (status(finding)) small { (owners::shown(finding, "assignee")) } }
         td { (ui::ago(page, &finding["last_seen"])) }
     })
 }
@@ -119,8 +120,11 @@ async fn queue(page: Page) -> Reply {
         .forward(Link::api("/stream"), &["site"])
         .with("topics", "findings")
         .with("since", findings["meta"]["as_of"].text());
-    let shortcuts = [("Mine", page.user["name"].text()), ("Unassigned", "none")]
-        .map(|(label, name)| (label, page.link("/findings").with("assignee", name)));
+    let shortcuts = [
+        ("Mine", owners::own(&page, page.link("/findings"), "assignee")),
+        ("Unassigned", page.link("/findings").with("assignee", "none")),
+    ];
+    let choices = Owners::read(&page).await?;
     let views = super::views::menu(&page, "findings", &shortcuts).await?;
     let heading = Heading::new("Findings")
         .lead("Attacks, insecure traffic and changes that need a decision.")
@@ -138,7 +142,7 @@ async fn queue(page: Page) -> Reply {
                 (page.form(Link::console("/findings"), html! {
                     (counts)
                     (table)
-                    @if may_triage && !findings.items().is_empty() { (bulk_actions()) }
+                    @if may_triage && !findings.items().is_empty() { (bulk_actions(&choices)) }
                 }))
             }
         },
@@ -307,18 +311,18 @@ fn row(page: &Page, finding: &Value, may_triage: bool) -> Markup {
                 count => (ui::plural(count as u64, "site")),
             }
         }
-        td { (status(finding)) small { (finding["assignee"].text()) } small { (ui::label(finding["verdict"].text())) } }
+        td { (status(finding)) small { (owners::shown(finding, "assignee")) } small { (ui::label(finding["verdict"].text())) } }
         td { (ui::ago(page, &finding["last_seen"])) }
         td.num { (ui::number(finding["count"].number())) }
     }
 }
 
-fn bulk_actions() -> Markup {
+fn bulk_actions(choices: &Owners) -> Markup {
     html! {
         div.bulk {
             small.whole { strong { "Patient safety: " } (SAFETY) }
             strong { span data-selected-count {} " selected" }
-            (Field::new("assignee", "Assign to").text())
+            (choices.field(Field::new("assignee", "Assign to").placeholder("No change"), ""))
             (Field::new("note", "Note").placeholder("No patient names").text())
             (verdict_field())
             button { "Save" }

@@ -1,5 +1,7 @@
 //! The screens, one module each.
 
+mod account;
+mod activity;
 mod admin;
 mod campaigns;
 mod drills;
@@ -7,6 +9,7 @@ mod findings;
 mod guides;
 mod hunts;
 mod models;
+mod owners;
 mod parts;
 mod report;
 mod search;
@@ -53,6 +56,7 @@ pub fn pages() -> Router {
         .merge(guides::routes())
         .merge(drills::routes())
         .route("/console/export", get(export::download))
+        .merge(account::routes())
         .merge(admin::routes())
         .merge(campaigns::routes())
         .merge(findings::routes())

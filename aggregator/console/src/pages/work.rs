@@ -1,5 +1,6 @@
-//! Work items, a person's own work, accepted risks and recent changes.
+//! Work items, a person's own work, accepted risks and the way to the activity list.
 
+use super::owners::{self, Owners};
 use super::parts;
 use crate::prelude::*;
 
@@ -12,7 +13,7 @@ const VIEWS: [(&str, &str); 5] = [
     ("All work", "/work-items/all"),
     ("Accepted risks", "/work-items/acceptances"),
     ("Saved views", "/work-items/views"),
-    ("Recent changes", "/work-items/changes"),
+    ("Activity", "/work-items/changes"),
 ];
 
 pub(super) fn routes() -> Router {
@@ -21,8 +22,8 @@ pub(super) fn routes() -> Router {
         .route("/console/work-items/all", get(all))
         .route("/console/work-items/new", get(item::choose))
         .route("/console/work-items/acceptances", get(acceptances))
-        .route("/console/work-items/changes", get(changes))
-        .route("/console/work-items/changes/{id}/undo", post(undo))
+        .route("/console/work-items/changes", get(super::activity::list))
+        .route("/console/work-items/changes/{id}/undo", post(super::activity::undo))
         .route("/console/work-items/{id}", get(item::show).post(item::update))
 }
 
@@ -46,7 +47,7 @@ pub(super) fn table(page: &Page, table: Table, items: &Value) -> Markup {
     table.columns(&["Work", "Severity", "Owner", "Due", "Progress"]).rows(items.items(), |item| html! {
         td.wide { (link(page, item)) small { "Work " (item["id"].number()) " · " (parts::scope(page, &item["sites"])) @if let Some(ticket) = item["ticket"].as_str() { " · " (ticket) } } }
         td { (ui::status(item["severity"].text())) }
-        td { (item["owner"].or("Unassigned")) }
+        td { @if item["owner"].is_string() { (owners::shown(item, "owner")) } @else { "Unassigned" } }
         td.nowrap { (format!("{:.10}", item["due"].text())) @if item["status"] != "open" { small { (ui::status(item["status"].text())) } } }
         td.gauge { (progress(item)) }
     })
@@ -60,25 +61,29 @@ fn advice(page: &Page) -> Markup {
 }
 
 async fn mine(page: Page) -> Reply {
-    let owner = Some(page.query("owner"))
-        .filter(|name| !name.is_empty())
-        .unwrap_or(page.user["name"].text());
+    let owned = |link: Link, parameter| match page.query("owner") {
+        "" => owners::own(&page, link, parameter),
+        owner => link.with(parameter, owner),
+    };
     let open = Link::api("/work-items").with("site", page.site()).with("status", "open");
     let (items, unowned) = (
-        page.all(open.clone().with("owner", owner)).await?,
+        page.all(owned(open.clone(), "owner")).await?,
         page.all(open.with("owner", "none")).await?,
     );
-    let queue = page.link("/findings").with("assignee", owner);
-    let findings = super::findings::pending(
-        Link::api("/findings").with("site", page.site()).with("assignee", owner),
-    );
+    let queue = owned(page.link("/findings"), "assignee");
+    let findings = super::findings::pending(owned(
+        Link::api("/findings").with("site", page.site()),
+        "assignee",
+    ));
     let findings = page.take(findings.with("sort", "severity"), 20).await?;
-    let none = html! { "Work that is assigned to a team is under " a href=(page.link("/work-items/all")) { "All work" } ". " (advice(&page)) };
+    let none = html! { "The work of others is under " a href=(page.link("/work-items/all")) { "All work" } ". " (advice(&page)) };
+    let choice = Field::new("owner", "Person or team").placeholder("Me and my teams");
+    let choice = Owners::read(&page).await?.field(choice, page.query("owner"));
     render(
         &page,
         "My work",
         html! {
-            (page.filters(&["owner"], Field::new("owner", "Person or team").value(owner).text()))
+            (page.filters(&["owner"], choice))
             (ui::card("Work items", table(&page, Table::new("Work items").empty("No open work under this name", none), &items)))
             (ui::card_with("Findings", html! { a href=(queue) { "Open in the queue" } }, super::findings::brief(&page, "Assigned findings", "No pending finding is assigned to this name", &findings)))
             @if !unowned.items().is_empty() { (ui::card("Work without an owner", table(&page, Table::new("Work without an owner"), &unowned))) }
@@ -96,11 +101,12 @@ async fn all(page: Page) -> Reply {
         page.forward(Link::api("/work-items"), &["site", "owner", "q"]).with("status", status);
     let (items, sinks) =
         (page.list(source.clone()).await?, page.optional(Link::api("/views/sinks")).await?);
-    let is_announced =
-        sinks.items().iter().any(|sink| sink["topics"].items().iter().any(|topic| topic == "work"));
+    let mut topics = sinks.items().iter().flat_map(|sink| sink["topics"].items());
+    let (is_announced, choices) =
+        (topics.any(|topic| topic == "work" || topic == "assignments"), Owners::read(&page).await?);
     let filters = page.filters(&["status", "owner", "q"], html! {
         (Field::new("status", "Status").value(page.query("status")).placeholder("Open").keywords(&["overdue", "closed", "any"]))
-        (Field::new("owner", "Owner").value(page.query("owner")).text())
+        (choices.field(Field::new("owner", "Owner").placeholder("Anyone"), page.query("owner")))
         (Field::new("q", "Title or ticket").value(page.query("q")).input("search"))
     });
     let list = Table::new("Work items")
@@ -112,7 +118,7 @@ async fn all(page: Page) -> Reply {
         "All work",
         html! {
             (filters) (table(&page, list, &items))
-            @if !is_announced { small { "Nobody is notified of overdue work or expiring acceptances: no notification has the topic Work." } }
+            @if !is_announced { small { "Nobody is told of new or overdue work: no notification has the topic Assignments or Work." } }
         },
     )
 }
@@ -142,33 +148,4 @@ async fn acceptances(page: Page) -> Reply {
             .select(spans),
     );
     render(&page, "Accepted risks", html! { (filters) (table) })
-}
-
-async fn changes(page: Page) -> Reply {
-    let (changes, may_undo) =
-        (page.list(Link::api("/changes")).await?, page.may("POST", "/changes/{id}/undo"));
-    let table = Table::new("Recent changes")
-        .columns(&["Change", "User", "Time", "Undo"])
-        .empty("No recent changes", "Changes of labels and findings appear here.")
-        .paged(&page, &changes)
-        .rows(changes.items(), |change| html! {
-            td.anywhere { (change["summary"].text()) }
-            td { (change["by"].text()) }
-            td { (ui::ago(&page, &change["at"])) }
-            td {
-                @if change["undone"].flag() { "Undone" }
-                @else if may_undo { (parts::action(&page, Link::console("/work-items/changes").join(change["id"].number()).join("undo"), "Undo", "")) }
-            }
-        });
-    render(&page, "Recent changes", table)
-}
-
-async fn undo(page: Page, Path(id): Path<String>, _: Form) -> Reply {
-    let change =
-        page.send("POST", Link::api("/changes").join(id).join("undo"), &Value::Null).await?;
-    let kept = match change["kept"].number() {
-        0 => String::new(),
-        count => format!(" Kept {} that had been changed again.", ui::plural(count, "value")),
-    };
-    page.done(page.back(), &format!("Undone: {}.{kept}", change["summary"].text()))
 }

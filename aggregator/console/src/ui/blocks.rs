@@ -32,7 +32,8 @@ impl Tone {
                 Self::Medium
             }
             "current" | "deployed" | "vendor_fix" | "done" | "allowed" => Self::Good,
-            "simulated" | "watching" => Self::Info,
+            "needs-enrolment" => Self::Medium,
+            "simulated" | "watching" | "invited" => Self::Info,
             _ => Self::Neutral,
         }
     }

@@ -12,6 +12,7 @@ pub(crate) struct Field<'a> {
     value: &'a str,
     hint: Option<&'a str>,
     placeholder: Option<&'a str>,
+    autocomplete: Option<&'a str>,
     required: bool,
 }
 
@@ -32,6 +33,11 @@ impl<'a> Field<'a> {
         Self { placeholder: Some(placeholder), ..self }
     }
 
+    /// Tells password managers what the field holds.
+    pub(crate) fn autocomplete(self, purpose: &'a str) -> Self {
+        Self { autocomplete: Some(purpose), ..self }
+    }
+
     pub(crate) fn required(self) -> Self {
         Self { required: true, ..self }
     }
@@ -44,7 +50,7 @@ impl<'a> Field<'a> {
     pub(crate) fn input(self, kind: &str) -> Markup {
         let value = Some(self.value).filter(|value| !value.is_empty());
         self.around(html! {
-            input type=(kind) name=(self.name) value=[value] placeholder=[self.placeholder] required[self.required];
+            input type=(kind) name=(self.name) value=[value] placeholder=[self.placeholder] autocomplete=[self.autocomplete] required[self.required];
         })
     }
 
@@ -87,6 +93,21 @@ impl<'a> Field<'a> {
 
     fn around(self, control: Markup) -> Markup {
         html! { label.field { span { (self.label) } (control) @if let Some(hint) = self.hint { small { (hint) } } } }
+    }
+}
+
+/// The field for a second factor.
+pub(crate) fn one_time_code(name: &str) -> Markup {
+    let field = Field::new(name, "Code").hint("From your authenticator app, or a recovery code.");
+    field.autocomplete("one-time-code").required().text()
+}
+
+/// The field in which a person chooses a password, and the one that repeats it.
+pub(crate) fn new_password(name: &str) -> Markup {
+    let field = |name, label| Field::new(name, label).autocomplete("new-password").required();
+    html! {
+        (field(name, "New password").hint("At least 12 characters. A few unrelated words work well.").input("password"))
+        (field("password_again", "Repeat the password").input("password"))
     }
 }
 

@@ -17,7 +17,11 @@ pub(super) async fn list(page: Page) -> Reply {
             let only = |name: &str| html! { @if !entry[name].text().is_empty() { a href=(page.here().with(name, entry[name].text())) { (entry[name].text()) } } };
             html! {
                 td { (ui::time(&entry["at"])) small { "Entry " (entry["number"].number()) } }
-                td { (only("by")) small { (entry["from"].text()) } }
+                td.anywhere {
+                    (only("by"))
+                    small { (entry["person"].text()) " " (entry["from"].text()) }
+                    small { (entry["credential"].text()) @if let Some(issuer) = entry["issuer"].as_str() { ", issued by " (issuer) } }
+                }
                 td.nowrap { (only("what")) }
                 td.name { (only("about")) }
                 td.anywhere { (entry["detail"].text()) @if let Some(reason) = entry["reason"].as_str() { small { "Reason: " (reason) } } }
@@ -26,11 +30,11 @@ pub(super) async fn list(page: Page) -> Reply {
     super::render(
         &page,
         "Audit log",
-        "Changes and denied requests at all sites, newest first. The export includes the hash chain.",
+        "Changes, exports and denied requests at all sites, newest first. The export includes the hash chain.",
         html! {
             (page.filters(&names, html! { @for (name, label) in FILTERS { (Field::new(name, label).value(page.query(name)).text()) } }))
             (table)
-            p { a href=(page.link("/work-items/changes")) { "Undo a recent change of labels or findings" } }
+            p { a href=(page.link("/work-items/changes")) { "See changes by title, or undo one" } }
         },
     )
 }

@@ -73,7 +73,7 @@ fn fields(page: &Page, kind: &Kind) -> Markup {
                 (Field::new("url_file", "Or a file with the URL").hint("For Slack, Teams and other URLs that hold a secret.").text())
             } @else { (url.required().text()) }
             @if kind.name == "email" {
-                (Field::new("to", "Recipients").hint("Separate them with commas.").required().text())
+                (Field::new("to", "Recipients").hint("Separate them with commas. Assignments go to their owners instead.").text())
                 (Field::new("from", "Sender (optional)").text())
                 (Field::new("username", "SMTP user (optional)").text())
             }
@@ -83,7 +83,11 @@ fn fields(page: &Page, kind: &Kind) -> Markup {
         }
         fieldset.choices {
             legend { "Topics" }
-            @for topic in ["findings", "exposures", "audit"] { (Field::new("topics", &ui::label(topic)).value(topic).checkbox(topic != "audit")) }
+            @for topic in ["findings", "exposures", "audit"] { (Field::new("topics", &ui::label(topic)).value(topic).checkbox(topic != "audit"))
+            }
+            @if kind.name == "email" {
+                (Field::new("topics", "Assignments").value("assignments").hint("Tells each owner of new and overdue work.").checkbox(true))
+            }
         }
         (parts::some_sites(page))
         details {

@@ -3,7 +3,7 @@
 use crate::pages::parts;
 use crate::prelude::*;
 
-const ROLES: [(&str, &str); 7] = [
+pub(super) const ROLES: [(&str, &str); 7] = [
     ("viewer", "Viewer: reads devices and findings"),
     ("analyst", "Analyst: triages, hunts and labels"),
     ("clinical-engineer", "Clinical engineer: labels, approves policies"),
@@ -18,7 +18,7 @@ pub(super) async fn list(page: Page) -> Reply {
     let tokens = page.list(Link::api("/credentials")).await?;
     let table = Table::new("Tokens")
         .columns(&["Holder", "Role", "Sites", "Last used", "Expires", "Status"])
-        .empty("No tokens yet", "Give each person and service a token of their own, so that the audit log names them.")
+        .empty("No tokens yet", "Give each service a token of its own, so that the audit log names it. Invite people under People.")
         .paged(&page, &tokens)
         .rows(tokens.items(), |token| html! {
             td {

@@ -4,6 +4,7 @@ use axum::body::Bytes;
 
 use super::{evidence, response};
 use crate::export;
+use crate::pages::owners::{self, Owners};
 use crate::pages::{campaigns, parts};
 use crate::prelude::*;
 
@@ -26,6 +27,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
     };
     let contacts = response::contacts(&page, &finding).await?;
     let work = crate::pages::work::offer(&page, "finding", &id).await?;
+    let choices = Owners::read(&page).await?;
     let stix = Link::console("/findings").join(&id).join("stix");
     let heading = heading.actions(work).lead(html! {
         (ui::status(finding["severity"].text())) " " (super::status(&finding)) " " span { (guide["what"].text()) }
@@ -43,7 +45,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         (spread)
         div.split {
             div.stack { (ui::card("Facts", facts(&page, &finding))) (response::guide(&finding, &guide)) (devices) (connections(&finding)) }
-            div.stack { (response::actions(&page, &finding)) (contacts) div.no-print { (ui::card("Share", share)) } }
+            div.stack { (response::actions(&page, &finding, &choices)) (contacts) div.no-print { (ui::card("Share", share)) } }
         }
     })
 }
@@ -72,7 +74,7 @@ fn facts(page: &Page, finding: &Value) -> Markup {
         dl.facts {
             (ui::fact("Rule", html! { a href=(page.link("/findings").with("rule", rule)) { (ui::label(rule)) } }))
             (ui::fact("Sites", page.site_titles(&finding["sites"])))
-            (ui::fact("Assigned to", finding["assignee"].text()))
+            (ui::fact("Assigned to", owners::shown(finding, "assignee")))
             (ui::fact("Source", host(&finding["source"])))
             (ui::fact("Peer", host(&finding["peer"])))
             (ui::fact("Service", service.trim()))

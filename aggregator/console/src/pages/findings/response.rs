@@ -1,6 +1,7 @@
 //! The response to one finding: guide, triage, notes and blocking.
 
 use super::{TRANSITIONS, suppressions};
+use crate::pages::owners::Owners;
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -40,7 +41,7 @@ pub(super) async fn contacts(page: &Page, finding: &Value) -> Result<Markup, Fai
     )
 }
 
-pub(super) fn actions(page: &Page, finding: &Value) -> Markup {
+pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup {
     let here = Link::console("/findings").join(finding["id"].text());
     let has_peer = finding["source"].is_object()
         || finding["peer"].is_object()
@@ -58,7 +59,7 @@ pub(super) fn actions(page: &Page, finding: &Value) -> Markup {
             @if finding["read_only"].flag() {
                 p.muted { "You see your part of this finding. Triage needs access to all of its sites." }
             } @else if page.may("PATCH", "/findings/{id}") {
-                (page.form(here.clone(), triage_fields(finding)))
+                (page.form(here.clone(), triage_fields(finding, choices)))
             } @else {
                 p { "Your role can read findings but not triage them." }
             }
@@ -108,13 +109,14 @@ pub(super) fn actions(page: &Page, finding: &Value) -> Markup {
     }
 }
 
-fn triage_fields(finding: &Value) -> Markup {
+fn triage_fields(finding: &Value, choices: &Owners) -> Markup {
+    let assignee = finding["assignee_name"].as_str().or(finding["assignee"].as_str());
     let offered = TRANSITIONS.iter().filter(|(status, _)| finding["status"] != *status);
     html! {
         (ui::hidden("revision", finding["revision"].number()))
         // Left empty, so that sending the form again after a conflict keeps a newer assignment.
-        (Field::new("assignee", "Assignee").placeholder(finding["assignee"].or("Person or team")).text())
-        @if let Some(name) = finding["assignee"].as_str() { (Field::new("unassign", &format!("Unassign {name}")).checkbox(false)) }
+        (choices.field(Field::new("assignee", "Assignee").placeholder(assignee.unwrap_or("Person or team")), ""))
+        @if let Some(name) = assignee { (Field::new("unassign", &format!("Unassign {name}")).checkbox(false)) }
         (Field::new("note", "Note").placeholder("No patient names").textarea(3))
         (super::verdict_field())
         // Enter presses the first button, which must not change the status.

@@ -4,7 +4,7 @@ use crate::pages::parts;
 use crate::prelude::*;
 
 /// Each step's title, purpose and page.
-const STEPS: [(&str, &str, &str); 5] = [
+const STEPS: [(&str, &str, &str); 7] = [
     ("Add a site", "A site is one hospital, clinic or campus.", "/admin"),
     (
         "Enrol a sensor",
@@ -22,6 +22,16 @@ const STEPS: [(&str, &str, &str); 5] = [
         "/admin/feeds",
     ),
     ("Set up notifications", "Send findings to your SIEM, chat or e-mail.", "/admin/sinks"),
+    (
+        "Invite your colleagues",
+        "Each person signs in with two factors, and is told of their work.",
+        "/admin/people",
+    ),
+    (
+        "Tighten access",
+        "Require a second factor, end idle sessions and limit where data is sent.",
+        "/admin/people",
+    ),
 ];
 
 /// Whether each step is done; `None` if the visitor may not know.
@@ -33,12 +43,18 @@ impl Checklist {
             true => Some(!page.take(Link::api("/sinks"), 1).await?.items().is_empty()),
             false => None,
         };
+        let access = match page.may("GET", "/access") {
+            true => Some(page.get(Link::api("/access")).await?),
+            false => None,
+        };
         Ok(Self([
             Some(!page.sites.items().is_empty()),
             Some(!sensors.items().is_empty()),
             Some(page.sites.items().iter().any(|site| site["devices"].number() > 0)),
             Some(parts::has_advisories(feeds)),
             has_sinks,
+            access.as_ref().map(|access| access["people"].number() > 1),
+            access.as_ref().map(|access| access["recommendations"].items().is_empty()),
         ]))
     }
 

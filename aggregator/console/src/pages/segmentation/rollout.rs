@@ -21,7 +21,8 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
                 (warnings(&site["simulated_warnings"]))
             }
             td { (ui::or_dash(html! { @if let Some(revision) = site["approved_revision"].as_u64() {
-                "Revision " (revision) " by " (site["approvers"].plain())
+                "Revision " (revision) " by " (site["approvals"].items().iter().map(approver_name).collect::<Vec<_>>().join(", "))
+                @for approval in site["approvals"].items() { (credential(site, approval)) }
                 small { (ui::plural(site["approved_blocked"].number(), "flow")) " blocked in its simulation" }
                 (warnings(&site["approved_warnings"]))
             } })) }
@@ -31,6 +32,24 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
                 (parts::warnings("Not mitigated", &site["not_mitigated"]))
             } })) }
         })
+}
+
+fn approver_name(approval: &Value) -> &str {
+    approval["person"].or(approval["by"].text())
+}
+
+/// An approver's credential. One that another approver issued may be in that approver's hands.
+fn credential(site: &Value, approval: &Value) -> Markup {
+    let other =
+        site["approvals"].items().iter().find(|one| one["by"] == approval["issued_by_approver"]);
+    html! {
+        @if let Some(issuer) = approval["issuer"].as_str() {
+            small title=(approval["credential"].text()) {
+                "The credential of " (approver_name(approval)) " was issued by "
+                @if let Some(other) = other { (approver_name(other)) " " (ui::badge(Tone::Medium, "Also an approver")) } @else { (issuer) }
+            }
+        }
+    }
 }
 
 fn warnings(texts: &Value) -> Markup {

@@ -1,6 +1,7 @@
 //! One work item, and the form that creates it.
 
 use super::progress;
+use crate::pages::owners::{self, Owners};
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -23,16 +24,17 @@ pub(in crate::pages) async fn offer(
     })
 }
 
-fn fields(item: &Value) -> Markup {
+fn fields(item: &Value, choices: &Owners) -> Markup {
     let due = format!("{:.10}", item["due"].text());
     let fields = [
-        ("owner", "Owner", item["owner"].text(), "text"),
-        ("due", "Due", &due, "date"),
+        ("due", "Due", due.as_str(), "date"),
         ("ticket", "Ticket", item["ticket"].text(), "text"),
         ("ticket_url", "Ticket link", item["ticket_url"].text(), "url"),
     ];
     html! {
         div.fields {
+            (choices.field(Field::new("owner", "Owner").placeholder("Nobody"), item["owner"].text()))
+            (ui::hidden("was_owner", item["owner"].text()))
             @for (name, label, value, kind) in fields {
                 @let hint = if name == "due" && item.is_null() { "By default it follows from the severity." } else { "" };
                 (Field::new(name, label).value(value).hint(hint).input(kind))
@@ -48,10 +50,11 @@ pub(super) async fn choose(page: Page) -> Reply {
     let kind = kind.ok_or_else(|| {
         Failure::invalid("Create work from the page of an advisory, recall, remedy or finding.")
     })?;
+    let choices = Owners::read(&page).await?;
     let form = page.form(Link::console("/work-items"), html! {
         (ui::hidden(kind, page.query(kind)))
         (Field::new("title", "Title").hint("By default that of the subject.").text())
-        (fields(&Value::Null))
+        (fields(&Value::Null, &choices))
         @if kind == "recall" { (Field::new("fixed_version", "Fixed firmware").hint("If an update ends the recall, units that report it close themselves.").text()) }
         @if kind != "finding" { (parts::some_sites(&page)) }
         button.primary { "Create work" }
@@ -171,7 +174,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             @if item["untracked"].number() > 0 { (ui::fact("Not listed", format!("{} beyond the limit of one item", ui::plural(item["untracked"].number(), "unit")))) }
             (ui::fact("Fixed firmware", item["fixed_version"].text()))
             (ui::fact("Sites", parts::scope(&page, &item["sites"])))
-            (ui::fact("Owner", item["owner"].or("Unassigned")))
+            (ui::fact("Owner", html! { @if item["owner"].is_string() { (owners::shown(&item, "owner")) } @else { "Unassigned" } }))
             (ui::fact("Due", ui::time(&item["due"])))
             (ui::fact("Ticket", html! {
                 @if let Some(url) = item["ticket_url"].as_str().filter(|url| url.starts_with("http")) { a.anywhere href=(url) rel="noreferrer" { (item["ticket"].or(url)) } }
@@ -183,8 +186,9 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             ol.timeline { @for note in item["notes"].items().iter().rev() { li { p.lines { (note["text"].text()) } small { (note["by"].text()) " · " (ui::ago(&page, &note["at"])) } } } }
         }
     };
+    let choices = Owners::read(&page).await?;
     let editor = page.form(here.clone(), html! {
-        (fields(&item))
+        (fields(&item, &choices))
         div.row { button.primary { "Save" } button name="status" value=(if is_closed { "open" } else { "closed" }) { @if is_closed { "Reopen" } @else { "Close work" } } }
     });
     let lead = html! { "Work " (item["id"].number()) " " (ui::status(item["severity"].text())) " " (ui::status(item["status"].text())) };
