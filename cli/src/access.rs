@@ -13,6 +13,7 @@ use crate::failure::Failure;
 use crate::output::Format;
 
 mod files;
+pub(crate) mod stored;
 
 pub use files::{Authorities, TokenFile};
 
@@ -44,7 +45,7 @@ pub struct Access {
     pub ca: Option<Authorities>,
     /// Authenticate with this API token
     ///
-    /// Use a token from `credentials create`, `cluster init` or your OIDC provider. Requests
+    /// Not needed after `login`. Use one from `credentials create`, `cluster init` or your OIDC provider. Requests
     /// from the node's own host need no token unless `http.admin_token` is set.
     #[arg(
         long,

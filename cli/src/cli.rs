@@ -87,6 +87,15 @@ enum Top {
     Connectors(crate::commands::connectors::Args),
     /// Assign updates, recalls and responses, and follow them unit by unit
     Work(crate::commands::work::Args),
+    /// List who changed which finding, device, work item or policy
+    Activity(crate::commands::activity::Args),
+    /// Invite people, set their roles and teams, and disable them
+    People(crate::commands::people::Args),
+    /// Sign in, so that later commands need no --server or --token
+    Login(crate::commands::login::Args),
+    /// Revoke and forget the token that login stored
+    #[command(after_help = "Example:\n  wardmesh logout")]
+    Logout,
     /// Save, share and schedule views of devices and the report
     Views(crate::commands::views::Args),
     /// Review a model: units, advisories, recalls and what newer firmware adds
@@ -259,7 +268,10 @@ pub fn run() -> ExitCode {
         Some("wardmesh-sensor") => return wardmesh_sensor::cli::start(),
         _ => {}
     }
-    let matches = program().get_matches();
+    let matches = match crate::access::stored::parse(program) {
+        Ok(matches) => matches,
+        Err(cause) => return exit(Err(cause.into())).into(),
+    };
     let program = Program::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let command = match program.command {
         #[cfg(feature = "sensor")]
@@ -308,6 +320,16 @@ pub fn run() -> ExitCode {
         Top::Work(args) => {
             return exit(printed(|out| crate::commands::work::run(&args, out))).into();
         }
+        Top::Activity(args) => {
+            return exit(printed(|out| crate::commands::activity::run(&args, out))).into();
+        }
+        Top::People(args) => {
+            return exit(printed(|out| crate::commands::people::run(&args, out))).into();
+        }
+        Top::Login(args) => {
+            return exit(printed(|out| crate::commands::login::run(&args, out))).into();
+        }
+        Top::Logout => return exit(printed(crate::commands::login::logout)).into(),
         Top::Views(args) => {
             return exit(printed(|out| crate::commands::views::run(&args, out))).into();
         }

@@ -7,12 +7,12 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 7] = [
     ("Get started", &["demo", "analyze", "serve", "simulate"]),
     ("Inventory", &["status", "devices", "model", "fields", "risks", "utilisation", "impact", "flows", "events", "pack"]),
-    ("Work", &["work", "views", "undo"]),
+    ("Work", &["work", "activity", "views", "undo"]),
     ("Detect", &["findings", "hunts", "exceptions", "suppressions", "detection"]),
     ("Protect", &["exposures", "advisories", "sboms", "scans", "recalls", "patches", "policies", "groups", "remote-access"]),
     ("Prepare", &["report", "guides", "drills", "contacts"]),
     ("System", &[
-        "sites", "networks", "sensors", "token", "sinks", "connectors", "credentials", "whoami", "audit", "cluster", "snapshot",
+        "sites", "networks", "sensors", "token", "sinks", "connectors", "people", "login", "logout", "credentials", "whoami", "audit", "cluster", "snapshot",
         "certs", "config", "top", "doctor", "debug", "completions", "man",
     ]),
 ];

@@ -13,6 +13,7 @@ use crate::harness::volume::on_a_network;
 use crate::harness::{PATIENCE, PROGRAM, scenario, wait_until};
 use crate::live_capture::{PLAYER, TAP, WIRE, lay_wire};
 
+mod access;
 mod first_steps;
 mod sinks;
 
@@ -45,6 +46,7 @@ impl Machine {
     fn command(&self, line: &str) -> Command {
         let mut command = Command::new(PROGRAM);
         command.args(line.split_whitespace()).current_dir(self.0.path());
+        command.env("XDG_CONFIG_HOME", self.path("config"));
         command.env(UNTIL_STDIN_CLOSES, "1").stdin(Stdio::piped());
         command
     }
@@ -64,6 +66,7 @@ impl Machine {
         // One override each for the node and the sensor. The small spool keeps a replay in progress.
         command.env("WARDMESH__DISK__LOW_BYTES", "134217728");
         command.env("WARDMESH__SPOOL__BUDGET_BYTES", "2097152");
+        command.env("WARDMESH__HTTP__TRUSTED_PROXIES", "127.0.0.1");
         command.stdout(File::create(self.path("stdout")).unwrap());
         command.stderr(File::create(self.path("stderr")).unwrap());
         Server { machine: self, process: command.spawn().unwrap() }

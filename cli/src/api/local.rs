@@ -23,8 +23,8 @@ impl Middleware for InProcess {
         let (head, body) = request.into_parts();
         let mut bytes = Vec::new();
         body.into_reader().read_to_end(&mut bytes)?;
-        let response = self.0.call(Request::from_parts(head, bytes))?;
-        Ok(response.map(|body| Body::builder().data(body)))
+        let response = self.0.open(Request::from_parts(head, bytes));
+        Ok(response.map(|body| Body::builder().reader(body)))
     }
 }
 

@@ -9,6 +9,7 @@ use crate::commands::networks;
 use crate::commands::prelude::*;
 use crate::failure::Exit;
 
+mod access;
 mod capacity;
 mod cluster;
 mod integrations;
@@ -95,6 +96,7 @@ fn check_tenant(client: &Client, say: Say<'_>) {
         capacity::judge(&capacity, say);
     }
     integrations::check(client, say);
+    access::recommend(client, say);
 }
 
 /// The answer to a check's request. A failure is reported, so that silence means that the check passed.
@@ -156,6 +158,7 @@ fn check_node(access: &Access, member: &Value, say: Say<'_>) {
     if let Some(text) = checked("node", metrics(&client), &mut |finding| say(finding.of(&of))) {
         node::judge(&name, &text, say);
     }
+    access::check_key(&name, &client, say);
 }
 
 /// A client of one member, where its API can be reached from here: an address such as 127.0.0.1 leads to

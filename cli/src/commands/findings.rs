@@ -352,7 +352,10 @@ mod tests {
     #[test]
     fn sets_what_is_given_on_the_revision_that_it_read() {
         let server = Fake::serve(|line, _| {
-            assert!(line.ends_with(ID) || line.contains("consistency"), "{line}");
+            assert!(
+                line.ends_with(ID) || line.contains("consistency") || line.ends_with("/owners"),
+                "{line}"
+            );
             (200, json!({"id": ID, "revision": 4}).to_string())
         });
         let words = ["--status", "resolved", "--note", ""];
@@ -365,8 +368,10 @@ mod tests {
         assert!(patch.ends_with("{\"status\":\"resolved\",\"note\":null}"), "{patch}");
         run(&line(&server.url, &["--assignee", "x", "--revision", "3"]).args, &mut Vec::new())
             .unwrap();
-        assert!(server.requests().last().unwrap().contains("\"3\""), "without reading it");
-        assert_eq!(server.requests().len(), 3);
+        let mut requests = server.requests();
+        requests.retain(|request| request.contains(ID));
+        assert!(requests.last().unwrap().contains("\"3\""), "without reading it");
+        assert_eq!(requests.len(), 3);
     }
 
     #[test]

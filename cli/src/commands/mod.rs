@@ -2,6 +2,7 @@
 //!
 //! A command parses its `Args`, calls the cluster through `crate::api`, and prints through `crate::output`.
 
+pub(crate) mod activity;
 pub mod advisories;
 #[cfg(feature = "sensor")]
 pub(crate) mod analyze;
@@ -26,11 +27,13 @@ pub mod flows;
 pub(crate) mod groups;
 pub(crate) mod guides;
 pub mod hunts;
+pub(crate) mod login;
 pub mod manual;
 pub(crate) mod models;
 pub(crate) mod networks;
 pub mod packs;
 pub(crate) mod patches;
+pub(crate) mod people;
 pub mod policies;
 mod prelude;
 pub(crate) mod recalls;

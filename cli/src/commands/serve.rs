@@ -17,6 +17,7 @@ use crate::commands::advisories::Update;
 use crate::commands::prelude::*;
 
 mod addresses;
+mod backups;
 mod banner;
 mod bootstrap;
 mod configs;
@@ -84,6 +85,8 @@ pub(crate) struct Args {
     /// For example: --update-advisories='--only csaf,kev,nvd'. This contacts the publishers.
     #[arg(long, value_name = "OPTIONS", num_args = 0..=1, require_equals = true, default_missing_value = "")]
     update_advisories: Option<String>,
+    #[command(flatten)]
+    backups: backups::Schedule,
 }
 
 /// The resolved inputs of one start.
@@ -116,6 +119,9 @@ pub(crate) fn run(args: Args) -> Result<(), Failure> {
     let settings = Settings::resolve(&args, &directory)?;
     let addresses = Addresses::new(listen, args.advertise.clone(), &settings);
     let token = directory.prepare_credentials(&addresses.certificate_names())?;
+    if !settings.join {
+        directory.prepare_account_key()?;
+    }
     let (config, mut extras) = configs::node(&directory, &addresses)?;
     // Reading an upload would interrupt a live capture.
     if args.interface.is_empty() && !settings.join {
@@ -147,26 +153,38 @@ async fn supervise(
     };
     let mut sensor = None;
     let work = async {
-        let announce = |is_member| {
-            banner::print(instance, is_member);
+        let announce = |is_member, invitation: Option<String>| {
+            banner::print(instance, is_member, invitation.as_deref());
             tokio::spawn(supervisor::reassure());
         };
         // Joining waits for an operator, longer than a service manager waits for readiness.
         let must_join = instance.settings.join && !node.is_admitted();
         if must_join {
-            announce(false);
+            announce(false, None);
         }
+        let is_new = !instance.settings.join && !instance.directory.is_enrolled();
         step(bootstrap::cluster).await??;
         if instance.has_sensor() {
             step(bootstrap::enrol).await??;
             sensor = Some(Sensor::start(instance, None).await?);
         }
         if !must_join {
-            announce(true);
+            let inviter = Arc::clone(&client);
+            announce(
+                true,
+                spawn_blocking(move || is_new.then(|| bootstrap::first_administrator(&inviter))?)
+                    .await?,
+            );
         }
         if let Some(update) = update {
             updates::start(update, Arc::clone(&client)).context("cannot start the daily update")?;
         }
+        instance
+            .args
+            .backups
+            .clone()
+            .start(Arc::clone(&client))
+            .context("cannot start the backups")?;
         loop {
             let Some(running) = &mut sensor else { return std::future::pending().await };
             let upload = tokio::select! {

@@ -1,19 +1,22 @@
 //! `wardmesh snapshot`: backs up the replicated state, and restores a cluster from it.
 
-use std::fs::File;
-use std::io::Seek;
+use std::env::temp_dir;
 use std::path::{Path, PathBuf};
 
-use tempfile::NamedTempFile;
+use self::encryption::{Opened, Recipient};
+use self::save::Destination;
 use wardmesh_aggregator::backup;
 use wardmesh_common::id::ClusterId;
 use wardmesh_common::wording;
 
 use crate::access::Consistency;
+use crate::api::Client;
 use crate::commands::prelude::*;
 use crate::retry::Patience;
 
 mod archive;
+pub(crate) mod encryption;
+pub(crate) mod save;
 
 /// Seconds that a backup may take on its way: some gigabytes over a slow line.
 const DOWNLOAD_MAX: u64 = 6 * 3_600;
@@ -27,6 +30,9 @@ const DOWNLOAD_MAX: u64 = 6 * 3_600;
 pub struct Args {
     #[command(subcommand)]
     verb: Verb,
+    /// Decrypt an encrypted snapshot with the age private key in this file
+    #[arg(long, value_name = "FILE", global = true)]
+    identity: Option<PathBuf>,
     #[command(flatten)]
     access: Access,
 }
@@ -40,6 +46,7 @@ enum Verb {
     /// and the evidence of findings rely on, and --rollups for traffic history.
     #[command(after_help = "Examples:\n  wardmesh snapshot save /backup/wardmesh.snapshot\n  \
         wardmesh snapshot save /backup/wardmesh.snapshot --rollups --archive /backup/events\n  \
+        wardmesh snapshot save /backup/wardmesh.snapshot.age --recipient $(age-keygen -y key.txt)\n  \
         wardmesh snapshot save wardmesh.snapshot --newest --consistency local")]
     Save {
         /// Write the snapshot to this file, replacing it atomically
@@ -52,6 +59,12 @@ enum Verb {
         rollups: bool,
         #[command(flatten)]
         events: archive::Target,
+        /// Encrypt the files to this age public key (repeatable); not with --archive
+        #[arg(long, value_name = "KEY", conflicts_with = "archive")]
+        recipient: Vec<Recipient>,
+        /// Raise a finding if this backup fails, or none follows within this duration
+        #[arg(long, value_name = "SPAN", value_parser = save::parse_span, env = "WARDMESH_BACKUP_MAX_AGE")]
+        max_age: Option<String>,
     },
     /// Show a snapshot's cluster, creation time and contents
     #[command(after_help = "Examples:\n  wardmesh snapshot inspect wardmesh.snapshot\n  \
@@ -96,21 +109,34 @@ enum Verb {
 /// [`Failure`]: of the cluster, of the way to it, of the file, or of the output.
 pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let access = &args.access;
+    let open = |file: &Path, scratch: &Path| Opened::new(file, args.identity.as_deref(), scratch);
     let told = match &args.verb {
-        Verb::Save { file, newest, rollups, events } => {
-            save(access, file, *newest, *rollups, events)?
+        Verb::Save { file, newest, rollups, events, recipient, max_age } => {
+            let destination = Destination { file, recipients: recipient };
+            let saved = save(access, &destination, *newest, *rollups, events);
+            if let Some(max_age) = max_age {
+                destination.report(&access.client(), max_age, saved.as_ref().err());
+            }
+            saved?
         }
         Verb::Inspect { file } => {
-            json!(backup::examine(file).with_context(|| file.display().to_string())?)
+            json!(
+                backup::examine(&open(file, &temp_dir())?.path)
+                    .with_context(|| file.display().to_string())?
+            )
         }
         Verb::Verify { file, archive } => {
-            let contents = backup::examine(file).with_context(|| file.display().to_string())?;
-            let rollups = backup::has_rollups(file, &contents).context("the traffic rollups")?;
+            let opened = open(file, &temp_dir())?;
+            let contents =
+                backup::examine(&opened.path).with_context(|| file.display().to_string())?;
+            let rollups =
+                backup::has_rollups(&opened.path, &contents).context("the traffic rollups")?;
             json!({"index": contents.index, "digest": contents.digest, "whole": true, "rollups": rollups,
                 "archive": archive::describe(archive.as_deref(), &contents, true)?})
         }
         Verb::Restore { file, data, archive } => {
-            let restored = backup::restore_with_archive(file, data, archive.as_deref());
+            let restored =
+                backup::restore_with_archive(&open(file, data)?.path, data, archive.as_deref());
             let (contents, cluster) = restored.with_context(|| file.display().to_string())?;
             note(
                 "start the node on this volume; then 'wardmesh cluster add' takes in others, empty",
@@ -126,15 +152,12 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
 
 fn save(
     access: &Access,
-    file: &Path,
+    destination: &Destination<'_>,
     newest: bool,
     with_rollups: bool,
     events: &archive::Target,
 ) -> Result<serde_json::Value, Failure> {
-    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
-    let folder = folder.unwrap_or(Path::new("."));
-    let draft = NamedTempFile::new_in(folder)
-        .with_context(|| format!("{}: nothing can be written there", folder.display()))?;
+    let (file, client) = (destination.file, downloader(access));
     let consistency = Some(access.consistency.unwrap_or(Consistency::Leader));
     let patience = Patience::of(&Access { consistency, ..access.clone() });
     let wanted = match newest {
@@ -144,14 +167,8 @@ fn save(
             vec![("min_index", cluster["applied"].to_string())]
         }
     };
-    let keep = |draft: NamedTempFile, file: &Path| {
-        let kept = draft.persist(file).map_err(|cause| cause.error);
-        kept.and_then(|_| File::open(folder)?.sync_all())
-            .with_context(|| file.display().to_string())
-    };
-    let bytes = download(access, ("/api/v1/cluster/snapshot", &wanted), draft.as_file())?;
-    let index = backup::check(draft.path()).context("what arrived is not whole")?;
-    keep(draft, file)?;
+    // What is built when the time is over is there at the next try.
+    let (index, bytes) = Patience::of(access).until(|_| destination.snapshot(&client, &wanted))?;
     let mut saved = json!({"file": file.display().to_string(), "index": index, "bytes": bytes});
     if let Some(root) = &events.archive {
         let local = Access { consistency: Some(Consistency::Local), ..access.clone() };
@@ -167,32 +184,17 @@ fn save(
             })?;
     }
     if with_rollups {
-        let (draft, file) = (NamedTempFile::new_in(folder)?, backup::rollups_path(file));
-        let bytes = download(access, ("/api/v1/cluster/rollups", &wanted), draft.as_file());
+        let bytes = Patience::of(access).until(|_| destination.rollups(&client, &wanted));
         saved["rollups_bytes"] =
             bytes.inspect_err(|_| note("the snapshot was saved without rollups"))?.into();
-        backup::check_rollups(draft.path()).context("the rollups did not arrive whole")?;
-        keep(draft, &file)?;
-        saved["rollups_file"] = file.display().to_string().into();
+        saved["rollups_file"] = backup::rollups_path(file).display().to_string().into();
     }
     Ok(saved)
 }
 
-/// Downloads into a file and syncs it. Returns its length.
-fn download(
-    access: &Access,
-    (path, query): (&str, &[(&'static str, String)]),
-    mut file: &File,
-) -> Result<u64, Failure> {
-    // What is built when the time is over is there at the next try.
-    let client = Access { timeout: DOWNLOAD_MAX, consistency: None, ..access.clone() }.client();
-    Patience::of(access).until(|_| {
-        file.set_len(0)?;
-        file.rewind()?;
-        client.download(path, query, &mut file)
-    })?;
-    file.sync_all()?;
-    Ok(file.metadata()?.len())
+/// A client that waits as long as a download may take.
+fn downloader(access: &Access) -> Client {
+    Access { timeout: DOWNLOAD_MAX, consistency: None, ..access.clone() }.client()
 }
 
 /// The time and size of the `latest_backup` in a cluster's status.

@@ -90,7 +90,7 @@ enum Verb {
         /// Filter by owner, or none (repeatable)
         #[arg(long)]
         owner: Vec<String>,
-        /// List only your own work
+        /// List only your own work and that of your teams
         #[arg(long)]
         mine: bool,
         /// Filter by site (repeatable)
@@ -295,10 +295,11 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
     let change = |id: &u64, body: &Value| client.patch(&format!("{PATH}/{id}"), "*", body);
     let (done, item) = match verb {
         Verb::List { status, owner, mine, site, limit } => {
-            let me = mine
-                .then(|| client.get("/api/v1/whoami", &[]))
-                .transpose()?
-                .map(|user| ("owner", at(&user, "/name")));
+            let user =
+                mine.then(|| client.get("/api/v1/whoami", &[])).transpose()?.unwrap_or_default();
+            let names =
+                [&user["name"]].into_iter().chain(user["teams"].as_array().into_iter().flatten());
+            let me = names.filter_map(Value::as_str).map(|name| ("owner", name.to_owned()));
             let query = [
                 repeated("status", status),
                 repeated("owner", owner),
@@ -350,6 +351,10 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
             ("Closed", change(id, &json!({"status": "closed", "note": note}))?)
         }
     };
+    if matches!(verb, Verb::Create(_) | Verb::Update { fields: Fields { owner: Some(_), .. }, .. })
+    {
+        super::people::check_owner(&client, item["owner"].as_str());
+    }
     match access.output {
         Format::Table => Ok(writeln!(
             out,

@@ -1,12 +1,17 @@
-//! Checks of the systems that a cluster works with: sinks, connectors and ClickHouse.
+//! Checks of the systems that a cluster works with: sinks, connectors, backups and ClickHouse.
 
 use wardmesh_sensor::doctor::{Finding, Say};
 
 use super::{checked, list};
 use crate::commands::prelude::*;
 
-/// The rules by which the leader reports problems with ClickHouse.
-const HISTORY_RULES: [&str; 2] = ["history-lagging", "history-incomplete"];
+/// The checks that read findings, each with its rule.
+const RULES: [(&str, &str); 4] = [
+    ("history", "history-lagging"),
+    ("history", "history-incomplete"),
+    ("backup", "backup-failing"),
+    ("secrets", "sink-failing"),
+];
 
 pub(super) fn check(client: &Client, say: Say<'_>) {
     for (check, path) in [("sinks", "/api/v1/sinks"), ("connectors", "/api/v1/connectors")] {
@@ -14,7 +19,7 @@ pub(super) fn check(client: &Client, say: Say<'_>) {
             say(judge(check, &one).of(at(&one, "/name")));
         }
     }
-    history(client, say);
+    findings(client, say);
 }
 
 /// Judges a sink or a connector by its own status, which does not change when its finding is closed or suppressed.
@@ -33,21 +38,23 @@ fn judge(check: &'static str, one: &Value) -> Finding {
     }
 }
 
-fn history(client: &Client, say: Say<'_>) {
+fn findings(client: &Client, say: Say<'_>) {
     let Some(caller) = checked("history", client.get("/api/v1/whoami", &[]), say) else { return };
     if caller["sites"].is_array() {
         let says = "not checked: its findings belong to no site";
         return say(Finding::doubtful("history", says, "use a token for all sites"));
     }
-    for rule in HISTORY_RULES {
+    for (check, rule) in RULES {
         let mut findings =
             client.pages("/api/v1/findings", vec![("rule", rule.to_owned())], usize::MAX);
-        let Some(findings) = checked("history", findings.collect_items(), say) else { return };
+        let Some(findings) = checked(check, findings.collect_items(), say) else { return };
         let is_pending = |one: &&Value| one["status"] == "open" || one["status"] == "ack";
-        for finding in findings.items.iter().filter(is_pending) {
+        // A sink's own finding repeats its status, but that of a follower's files has no other source.
+        let is_new = |one: &&Value| check != "secrets" || one["detail"]["node"].is_string();
+        for finding in findings.items.iter().filter(is_pending).filter(is_new) {
             let error = finding["detail"]["error"].as_str().map(|error| format!(" ({error})"));
             let fix = format!("see 'wardmesh findings explain {}'", at(finding, "/id"));
-            say(Finding::bad("history", at(finding, "/title") + &error.unwrap_or_default(), fix));
+            say(Finding::bad(check, at(finding, "/title") + &error.unwrap_or_default(), fix));
         }
     }
 }

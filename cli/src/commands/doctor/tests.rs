@@ -30,8 +30,16 @@ fn list(items: &Value) -> Answer {
 fn every_check_that_cannot_run_is_named() {
     for status in [403, 500] {
         let lines = report(move |_| (status, json!({"title": "Refused"}).to_string()));
-        let checks =
-            ["sensors", "networks", "switches", "capacity", "sinks", "connectors", "history"];
+        let checks = [
+            "sensors",
+            "networks",
+            "switches",
+            "capacity",
+            "sinks",
+            "connectors",
+            "history",
+            "access",
+        ];
         assert_eq!(lines.len(), checks.len(), "{lines:?}");
         for (line, check) in lines.iter().zip(checks) {
             assert!(line.starts_with(&format!("! {check}: not checked: Refused")), "{line}");

@@ -170,6 +170,15 @@ pub(super) fn status(policy: &Value, format: Format, out: &mut dyn Write) -> Res
                 open.join(", ")
             ));
         }
+        for approval in
+            items(&site["approvals"]).iter().filter(|one| one["issued_by_approver"].is_string())
+        {
+            let [by, issuer] = ["/by", "/issued_by_approver"].map(|member| at(approval, member));
+            note(&format!(
+                "warning: at {}, the approver {issuer} issued the credential of the approver {by}",
+                at(site, "/site")
+            ));
+        }
         if site["status"] == "needs-second-approval" {
             note(&format!(
                 "next: life-support devices at {} need two approvers, one of them a clinical engineer",

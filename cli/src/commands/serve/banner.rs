@@ -6,12 +6,17 @@ use super::Instance;
 use super::directory::{AUTHORITY, TOKEN};
 use crate::access::quoted;
 
-pub(super) fn print(instance: &Instance, is_member: bool) {
+pub(super) fn print(instance: &Instance, is_member: bool, invitation: Option<&str>) {
     // A closed standard output must not stop the server.
-    let _ = write(instance, is_member, &mut io::stdout().lock());
+    let _ = write(instance, is_member, invitation, &mut io::stdout().lock());
 }
 
-fn write(instance: &Instance, is_member: bool, out: &mut dyn Write) -> io::Result<()> {
+fn write(
+    instance: &Instance,
+    is_member: bool,
+    invitation: Option<&str>,
+    out: &mut dyn Write,
+) -> io::Result<()> {
     let Instance { args, directory, settings, config, .. } = instance;
     let scheme = if config.http.tls.is_some() { "https" } else { "http" };
     let url = format!("{scheme}://{}", config.http.advertise);
@@ -26,6 +31,13 @@ fn write(instance: &Instance, is_member: bool, out: &mut dyn Write) -> io::Resul
         writeln!(out, "  Sensor: site {}, reading {}", settings.site, sources.join(", "))?;
     } else {
         writeln!(out, "  Sensor: not capturing; restart with --interface IF or --replay FILE")?;
+    }
+    if let Some(path) = invitation {
+        writeln!(
+            out,
+            "Create the first administrator with this link, which works once within 72 hours:"
+        )?;
+        writeln!(out, "  {url}{path}")?;
     }
     let mut access = format!("--token-file {}", path(TOKEN));
     if let Some(tls) = &config.http.tls {

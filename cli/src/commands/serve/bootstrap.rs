@@ -73,7 +73,11 @@ fn update_addresses(config: &Config, member: &Value, client: &Client) -> Result<
         && member["http_address"] == config.http.advertise;
     if !is_current {
         let body = json!({"address": config.raft.advertise, "voter": member["voter"]});
-        retry(|| client.post("/api/v1/cluster/members", &body))?;
+        match retry(|| client.post("/api/v1/cluster/members", &body)) {
+            // The node has reported them itself in the meantime.
+            Err(Failure::Problem(problem)) if problem.code == "already-member" => {}
+            result => drop(result?),
+        }
     }
     Ok(())
 }
@@ -114,4 +118,10 @@ fn define_site(site: &str, client: &Client) -> Result<(), Failure> {
         retry(|| client.post("/api/v1/sites", &json!({"site": site, "title": site})))?;
     }
     Ok(())
+}
+
+/// The path of a link that creates the first administrator; `None` if there are people already, as after a restore.
+pub(super) fn first_administrator(client: &Client) -> Option<String> {
+    let invitation = retry(|| client.post("/api/v1/people/first-administrator", &json!({})));
+    invitation.ok().map(|invitation| at(&invitation, "/path"))
 }

@@ -12,6 +12,7 @@ use wardmesh_sensor::uplink::UplinkConfig;
 
 use super::Instance;
 use super::addresses::{API_PORT, Addresses, host_name, local};
+use super::directory::ACCOUNT_KEY;
 use super::directory::{
     AUTHORITY, Directory, NODE_CONFIG, NODE_DATA, SENSOR, SENSOR_CA, SENSOR_CONFIG,
     SENSOR_IDENTITY, SENSOR_SPOOL, TOKEN,
@@ -85,7 +86,14 @@ pub(super) fn node(
         disk: node::DiskConfig::default(),
         log: log(),
     };
-    directory.write_toml(NODE_CONFIG, COMMENT, &config)?;
+    let mut written = toml::Table::try_from(&config)?;
+    let key = directory.path(ACCOUNT_KEY);
+    if let Some(http) =
+        written.get_mut("http").and_then(toml::Value::as_table_mut).filter(|_| key.exists())
+    {
+        http.insert("account_key".to_owned(), key.to_string_lossy().as_ref().into());
+    }
+    directory.write_toml(NODE_CONFIG, COMMENT, &written)?;
     let mut layers = Layers::of_process(Some(&directory.path(NODE_CONFIG)), Vec::new());
     layers.environment.retain(|variable, _| !is_sensor_override(variable));
     let loaded = node::Config::load(&layers)?;

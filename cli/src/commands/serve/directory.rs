@@ -15,6 +15,8 @@ use crate::commands::prelude::*;
 pub(super) const SETTINGS: &str = "serve.toml";
 pub(super) const TOKEN: &str = "admin-token";
 pub(super) const AUTHORITY: &str = "authority";
+/// Beside the CAs, so that a node that joins gets it with them.
+pub(super) const ACCOUNT_KEY: &str = "authority/account.key";
 pub(super) const NODE_CONFIG: &str = "node/aggregator.toml";
 pub(super) const NODE_DATA: &str = "node/data";
 pub(super) const SENSOR: &str = "sensor";
@@ -129,6 +131,17 @@ impl Directory {
         let token = certs::admin_token()?;
         self.write(TOKEN, &token)?;
         Ok(token)
+    }
+
+    /// Creates the key of local accounts if it is missing. Only a cluster's first node may.
+    pub(super) fn prepare_account_key(&self) -> anyhow::Result<()> {
+        match self.read(ACCOUNT_KEY)? {
+            Some(_) => Ok(()),
+            None => self.write(
+                ACCOUNT_KEY,
+                &wardmesh_aggregator::access::draw("wmk_").map_err(anyhow::Error::msg)?,
+            ),
+        }
     }
 
     fn create_authorities(&self, authority: &Path) -> anyhow::Result<()> {

@@ -1,6 +1,7 @@
 //! Incremental backup of the event archive. Files are requested by log index, so each request may reach another node.
 
 use std::fs::{self, DirBuilder, File};
+use std::io::Seek;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
@@ -8,8 +9,9 @@ use wardmesh_aggregator::backup::{self, Contents, archive_error};
 use wardmesh_aggregator::store::archive::ArchiveBackup;
 use wardmesh_common::id::ClusterId;
 
-use super::download;
+use super::downloader;
 use crate::commands::prelude::*;
+use crate::retry::Patience;
 
 #[derive(clap::Args, Debug)]
 pub(super) struct Target {
@@ -83,4 +85,20 @@ fn summary(backup: &ArchiveBackup, index: u64) -> Value {
     }
     let bytes: u64 = files.iter().map(|file| file.bytes).sum();
     json!({"files": files.len(), "bytes": bytes, "from_index": first, "gaps": gaps.len()})
+}
+
+/// Downloads into a file and syncs it. Returns its length.
+fn download(
+    access: &Access,
+    (path, query): (&str, &[(&'static str, String)]),
+    mut file: &File,
+) -> Result<u64, Failure> {
+    let client = downloader(access);
+    Patience::of(access).until(|_| {
+        file.set_len(0)?;
+        file.rewind()?;
+        client.download(path, query, &mut file)
+    })?;
+    file.sync_all()?;
+    Ok(file.metadata()?.len())
 }

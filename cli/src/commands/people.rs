@@ -1,0 +1,162 @@
+//! `wardmesh people`: invitations, roles, teams, and the end of a person's access.
+
+use clap::builder::PossibleValuesParser;
+use serde::Serialize;
+use wardmesh_aggregator::state::credentials::Role;
+use wardmesh_common::text::distance;
+use wardmesh_common::text::visible;
+
+use super::prelude::*;
+use crate::list;
+
+const PATH: &str = "/api/v1/people";
+
+const LIST: &[Column] = &[
+    Column { heading: "ID", cell: |one| at(one, "/id") },
+    Column { heading: "NAME", cell: |one| at(one, "/name") },
+    Column { heading: "STATE", cell: |one| at(one, "/state") },
+    Column { heading: "ROLE", cell: |one| at(one, "/roles") },
+    Column { heading: "SITES", cell: |one| at(one, "/sites") },
+    Column { heading: "TEAMS", cell: |one| at(one, "/teams") },
+    Column { heading: "METHOD", cell: |one| at(one, "/method") },
+];
+
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Examples:\n  \
+    wardmesh people invite biomed@example.org --name 'Biomed lead' --role clinical-engineer\n  \
+    wardmesh people list\n  \
+    wardmesh people disable biomed@example.org")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+    #[command(flatten)]
+    access: Access,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// List people with their roles, sites and teams
+    #[command(after_help = "Example:\n  wardmesh people list")]
+    List {
+        #[command(flatten)]
+        limit: Limit,
+    },
+    /// Add a person, and print a link that sets their password and second factor
+    #[command(after_help = "Example:\n  \
+        wardmesh people invite biomed@example.org --name 'Biomed lead' --role clinical-engineer --team Biomed")]
+    #[command(mut_arg("name", |name| name.required(true)), mut_arg("role", |role| role.required(true)))]
+    Invite {
+        /// Invite this e-mail address
+        address: String,
+        #[command(flatten)]
+        fields: Fields,
+    },
+    /// Change a person's name, role, sites or teams
+    #[command(
+        after_help = "Examples:\n  wardmesh people set biomed@example.org --team Biomed --team 'On call'\n  \
+        wardmesh people set biomed@example.org --site ''"
+    )]
+    Set {
+        /// Select the person by ID
+        id: String,
+        #[command(flatten)]
+        fields: Fields,
+    },
+    /// End a person's sessions and personal tokens, and refuse further sign-ins
+    #[command(after_help = "Example:\n  wardmesh people disable biomed@example.org")]
+    Disable {
+        /// Select the person by ID
+        id: String,
+    },
+    /// Let a disabled person sign in again
+    #[command(after_help = "Example:\n  wardmesh people enable biomed@example.org")]
+    Enable {
+        /// Select the person by ID
+        id: String,
+    },
+    /// Delete a person's password and second factor, and print a new link
+    #[command(after_help = "Example:\n  wardmesh people reset biomed@example.org")]
+    Reset {
+        /// Select the person by ID
+        id: String,
+    },
+}
+
+#[derive(clap::Args, Debug, Serialize)]
+struct Fields {
+    /// Show the person under this name
+    #[arg(long)]
+    name: Option<String>,
+    /// Grant this RBAC role
+    #[arg(long, value_parser = PossibleValuesParser::new(Role::ALL.iter().map(|role| role.as_str())))]
+    role: Option<String>,
+    /// Limit the person to this site (repeatable); '' for all sites
+    #[arg(long = "site", value_name = "SITE")]
+    sites: Option<Vec<String>>,
+    /// Put the person into this team (repeatable); '' for none
+    #[arg(long = "team", value_name = "TEAM")]
+    teams: Option<Vec<String>>,
+}
+
+impl Fields {
+    /// The members that were given. An empty value leaves a list empty.
+    fn body(&self) -> Value {
+        let Value::Object(mut members) = json!(self) else { return Value::Null };
+        members.retain(|_, value| !value.is_null());
+        members
+            .values_mut()
+            .filter_map(Value::as_array_mut)
+            .for_each(|list| list.retain(|item| item != ""));
+        members.into()
+    }
+}
+
+pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(), Failure> {
+    let client = access.client();
+    let change =
+        |id: &str, body: &Value| client.patch(&format!("{PATH}/{}", segment(id)), "*", body);
+    let answer = match verb {
+        Verb::List { limit } => return list::print(access, (PATH, Vec::new()), *limit, LIST, out),
+        Verb::Invite { address, fields } => {
+            let mut body = fields.body();
+            body["address"] = json!(address);
+            client.post(PATH, &body)?
+        }
+        Verb::Set { id, fields } => change(id, &fields.body())?,
+        Verb::Disable { id } => change(id, &json!({"disabled": true}))?,
+        Verb::Enable { id } => change(id, &json!({"disabled": false}))?,
+        Verb::Reset { id } => client.post(&format!("{PATH}/{}/reset", segment(id)), &json!({}))?,
+    };
+    if matches!(verb, Verb::Disable { .. }) && answer["issued_tokens"][0].is_string() {
+        note(&format!(
+            "warning: the service tokens that this person created stay valid: {}",
+            at(&answer, "/issued_tokens")
+        ));
+    }
+    match answer["link"].as_str().filter(|_| access.output == Format::Table) {
+        Some(link) => {
+            note(&format!(
+                "give this link only to that person; it works once, until {}",
+                at(&answer, "/until")
+            ));
+            Ok(writeln!(out, "{}", visible(link))?)
+        }
+        None => Ok(output::thing(&answer, access.output, out)?),
+    }
+}
+
+/// Warns of an owner or assignee that names nobody, where there are people to choose from.
+pub(crate) fn check_owner(client: &Client, owner: Option<&str>) {
+    let Some(owner) = owner.filter(|owner| !owner.is_empty()) else { return };
+    // An older server has no such list.
+    let known = client.whole("/api/v1/owners").map(|page| page.items).unwrap_or_default();
+    let ids: Vec<_> = known.iter().map(|one| at(one, "/id")).collect();
+    if let Some(nearest) =
+        ids.iter().min_by_key(|id| distance(&owner.to_lowercase(), &id.to_lowercase()))
+        && !nearest.eq_ignore_ascii_case(owner)
+    {
+        note(&format!(
+            "warning: '{owner}' is no known person or team, so nobody is told; the nearest is '{nearest}'"
+        ));
+    }
+}

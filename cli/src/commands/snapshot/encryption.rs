@@ -1,0 +1,118 @@
+//! Backups in the age format (age-encryption.org/v1). The plain snapshot never reaches the backup's volume.
+
+use std::fs::File;
+use std::io::{self, BufReader, Read, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+
+use age::{Decryptor, Encryptor, IdentityFile};
+use anyhow::Context;
+use tempfile::TempDir;
+use wardmesh_aggregator::backup;
+
+use crate::failure::Failure;
+
+const MAGIC: &[u8] = b"age-encryption.org/";
+
+/// A public key, as `age-keygen` prints it.
+#[derive(Clone, Debug)]
+pub(crate) struct Recipient(String);
+
+impl Recipient {
+    #[expect(deprecated, reason = "age before 1.3 makes and reads only classic keys")]
+    fn key(&self) -> Option<Box<dyn age::Recipient>> {
+        let classic = self
+            .0
+            .parse::<age::x25519::Recipient>()
+            .ok()
+            .map(|key| Box::new(key) as Box<dyn age::Recipient>);
+        classic.or_else(|| Some(Box::new(self.0.parse::<age::pq::Recipient>().ok()?)))
+    }
+}
+
+impl FromStr for Recipient {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let recipient = Self(text.trim().to_owned());
+        recipient
+            .key()
+            .map(|_| recipient)
+            .ok_or("expected a public key such as age1…, which 'age-keygen -y FILE' prints")
+    }
+}
+
+/// Lets `fill` write a file, through encryption if there are recipients.
+pub(super) fn write(
+    mut file: &File,
+    recipients: &[Recipient],
+    fill: impl FnOnce(&mut dyn Write) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    if recipients.is_empty() {
+        return fill(&mut file);
+    }
+    let keys: Vec<_> = recipients.iter().filter_map(Recipient::key).collect();
+    let encryptor = Encryptor::with_recipients(keys.iter().map(AsRef::as_ref))
+        .context("cannot encrypt to these recipients")?;
+    let mut encrypting = encryptor.wrap_output(file)?;
+    fill(&mut encrypting)?;
+    Ok(encrypting.finish().map(drop)?)
+}
+
+/// A backup that can be read. A decrypted copy is removed when this is dropped.
+pub(super) struct Opened {
+    pub(super) path: PathBuf,
+    _copy: Option<TempDir>,
+}
+
+impl Opened {
+    /// Decrypts an encrypted backup and its rollups into a private folder in `scratch`.
+    pub(super) fn new(
+        file: &Path,
+        identity: Option<&Path>,
+        scratch: &Path,
+    ) -> Result<Self, Failure> {
+        if !is_encrypted(file) {
+            return Ok(Self { path: file.to_owned(), _copy: None });
+        }
+        let missing = || {
+            Failure::Usage(format!(
+                "{} is encrypted: name the private key's file with --identity",
+                file.display()
+            ))
+        };
+        let identity = identity.ok_or_else(missing)?;
+        let folder = std::fs::create_dir_all(scratch).and_then(|()| {
+            tempfile::Builder::new()
+                .prefix("decrypted-")
+                .permissions(PermissionsExt::from_mode(0o700))
+                .tempdir_in(scratch)
+        });
+        let folder = folder.with_context(|| format!("cannot write to {}", scratch.display()))?;
+        let path = folder.path().join("snapshot");
+        let rollups = Some((backup::rollups_path(file), backup::rollups_path(&path)))
+            .filter(|(own, _)| own.exists());
+        for (from, to) in [(file.to_owned(), path.clone())].into_iter().chain(rollups) {
+            decrypt(&from, identity, &to).with_context(|| {
+                format!("cannot decrypt {} with {}", from.display(), identity.display())
+            })?;
+        }
+        Ok(Self { path, _copy: Some(folder) })
+    }
+}
+
+/// A file that cannot be read counts as plain, so that its reader reports the cause.
+fn is_encrypted(file: &Path) -> bool {
+    let mut start = [0; MAGIC.len()];
+    File::open(file).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == MAGIC
+}
+
+fn decrypt(from: &Path, identity: &Path, to: &Path) -> anyhow::Result<()> {
+    let keys =
+        IdentityFile::from_buffer(BufReader::new(File::open(identity)?))?.into_identities()?;
+    let decryptor = Decryptor::new_buffered(BufReader::new(File::open(from)?))?;
+    let mut plain = decryptor.decrypt(keys.iter().map(|key| &**key as &dyn age::Identity))?;
+    io::copy(&mut plain, &mut File::create(to)?)?;
+    Ok(())
+}
