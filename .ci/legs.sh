@@ -100,13 +100,34 @@ leg_demo() {
     python3 tests/system/demo.py "$scratch/demo.json"
 }
 
-# Chromium uses the console of a three-node demo, signed in through an OIDC provider.
-leg_console() {
+MAILPIT=$PWD/target/delivery-tools/mailpit
+
+need_mailpit() {
+    command -v mailpit >/dev/null \
+        || micromamba create --quiet --yes --prefix "$MAILPIT" --channel conda-forge --override-channels mailpit
+    command -v mailpit >/dev/null || left_out 'mailpit is not installed'
+}
+
+need_browser() {
     need chromium procps
     need_console_tools || return
     [ -x "${CHROMIUM:-/usr/bin/chromium}" ] || { left_out 'Chromium is not installed; CHROMIUM names its path'; return; }
     node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { left_out 'Node.js is older than 20'; return; }
+}
+
+# Chromium uses the console of a three-node demo, signed in through an OIDC provider.
+leg_console() {
+    need_browser || return
     programs && within 900 node --test-reporter=spec tests/system/console/console.test.js
+}
+
+# Chromium goes from an empty `serve` to named people, with Mailpit and the age program.
+leg_access() {
+    local PATH=$PATH:$MAILPIT/bin
+    need age
+    need_browser && need_mailpit || return
+    command -v age-keygen >/dev/null || { left_out 'age is not installed'; return; }
+    programs && within 600 node --test-reporter=spec tests/system/console/access.test.js
 }
 
 leg_fhir() {
@@ -141,14 +162,13 @@ leg_charts() {
 # delivery SCENARIO: sends notifications to rsyslog, Mailpit and Alertmanager, and validates OCSF and STIX.
 delivery() {
     local tools=$PWD/target/delivery-tools tool
-    local PATH=$PATH:/usr/sbin:$tools/mailpit/bin
+    local PATH=$PATH:/usr/sbin:$MAILPIT/bin
     need openssl rsyslog rsyslog-gnutls liblognorm-utils prometheus-alertmanager
     need_venv
     { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r tests/system/delivery/requirements.txt; } \
         || { left_out 'the OCSF, STIX and webhook validators cannot be installed'; return; }
-    command -v mailpit >/dev/null \
-        || micromamba create --quiet --yes --prefix "$tools/mailpit" --channel conda-forge --override-channels mailpit
-    for tool in openssl rsyslogd lognormalizer prometheus-alertmanager mailpit; do
+    need_mailpit || return
+    for tool in openssl rsyslogd lognormalizer prometheus-alertmanager; do
         command -v $tool >/dev/null || { left_out "$tool is not installed"; return; }
     done
     programs && within 900 "$tools/bin/python" tests/system/delivery/check.py "$1"

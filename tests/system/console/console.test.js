@@ -93,6 +93,7 @@ scenario("single sign-on returns to the requested page", async () => {
   assert.equal(page.url(), `${demo.url}/console/devices?class=infusion-pump`);
   await shows(page, "engineer@example.org");
   assert.match(await page.evaluate(() => document.cookie), /^(wardmesh-zone=[^;]*)?$/);
+  await demo.api("PATCH", "/people/oidc:engineer@example.org", { teams: ["Night shift", MARKUP] });
 });
 
 scenario("an account without a mapped group is refused", async () => {
@@ -121,7 +122,7 @@ scenario("the campaign is triaged, and another tab's queue follows", async () =>
   await follow(page, "link", "Campaigns");
   await follow(page, "link", /across 3 sites/);
   await shows(page, "Patient safety");
-  await page.getByLabel("Assignee").fill("Night shift");
+  await page.getByLabel("Assignee").selectOption("Night shift");
   await page.getByLabel("Note").fill("Wards informed");
   await follow(page, "button", "Acknowledge");
   await shows(page, "Wards informed");
@@ -289,6 +290,14 @@ scenario("a form needs its CSRF token, and signing out ends the session on every
   await follow(page, "button", "Sign out");
   await shows(page, "You have signed out");
   await eventually(async () => assert.deepEqual(await statuses(), [401, 401]));
+});
+
+scenario("signing out at the provider ends the session", async () => {
+  const tab = await signIn("engineer", "/");
+  await tab.goto(`${demo.issuer}/session/end`);
+  await follow(tab, "button", "Yes, sign me out");
+  await eventually(async () => assert.equal((await tab.request.get("/api/v1/whoami")).status(), 401));
+  await tab.close();
 });
 
 test("no page reads a JSON member that does not exist", () => {

@@ -38,8 +38,18 @@ async function startProvider(directory, consoleUrl, accounts) {
   // These characters must be encoded for HTTP Basic authentication.
   const secret = `+%:${randomUUID()}`;
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  const logoutUrl = `${consoleUrl}/console/sign-out/oidc`;
   const provider = new Provider(issuer, {
-    clients: [{ client_id: "console", client_secret: secret, redirect_uris: [`${consoleUrl}/console/sign-in/callback`] }],
+    clients: [{
+      client_id: "console",
+      client_secret: secret,
+      redirect_uris: [`${consoleUrl}/console/sign-in/callback`],
+      backchannel_logout_uri: logoutUrl,
+      backchannel_logout_session_required: true,
+    }],
+    features: { backchannelLogout: { enabled: true } },
+    // By default the provider calls no loopback address. The console's logout URL is the one exception.
+    fetch: (url, options) => fetch(url, String(url) === logoutUrl ? { ...options, dispatcher: undefined } : options),
     pkce: { required: () => true },
     jwks: { keys: [privateKey.export({ format: "jwk" })] },
     // The e-mail address is served only by the UserInfo endpoint.
@@ -63,6 +73,7 @@ async function startProvider(directory, consoleUrl, accounts) {
      name_claim = "email"
      roles = { admin = ["wardmesh-admins"] }`,
   );
+  return issuer;
 }
 
 export class Deployment {
@@ -75,7 +86,7 @@ export class Deployment {
     balancer.on("request", (request, response) => this.#forward(request, response));
     // To a browser, localhost and the provider's 127.0.0.1 are different sites.
     this.url = `http://localhost:${balancer.address().port}`;
-    await startProvider(directory, this.url, accounts);
+    this.issuer = await startProvider(directory, this.url, accounts);
 
     const flags = ["--keep", `${directory}/demo`, "--oidc", `${directory}/oidc.toml`];
     this.#demo = spawn(program, ["demo", ...flags], { stdio: ["ignore", "pipe", "inherit"] });

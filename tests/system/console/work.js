@@ -33,7 +33,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
   task("an advisory becomes work, and updated pumps close themselves", async (page) => {
     await page.goto("/console/vulnerabilities/CVE-2099-0001");
     await follow(page, "link", "Create work");
-    await page.getByLabel("Owner").fill("oidc:engineer@example.org");
+    await page.getByLabel("Owner").selectOption("oidc:engineer@example.org");
     await page.getByLabel("Ticket link").fill("https://tickets.example.org/7");
     await follow(page, "button", "Create work");
     await page.locator("[data-select]").first().check();
