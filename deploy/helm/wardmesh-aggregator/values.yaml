@@ -106,12 +106,22 @@ tls:
     raft: ""
 # Admin token Secret (`token`); defaults to `<name>-admin`
 adminSecret: ""
+# Secret whose `token` is an operator's API token, for the backup and feed jobs; defaults to the admin token
+jobSecret: ""
 
 signIn:
   # URL at which browsers reach the console; defaults to the request's host
   publicUrl: ""
   # Lifetime of a console session; defaults to `12h`
   sessionLifetime: ""
+  # End sessions without activity for this long; defaults to `15m` for local accounts and no limit for others
+  idleTimeout: ""
+  # Existing Secret whose `account-key` protects passwords and second factors; empty turns local accounts off
+  accountKeySecret: ""
+  # Admit only named people with a second factor to the console and to approvals
+  requireMfa: false
+  # Networks of the Ingress or Gateway, whose `X-Forwarded-For` names the client: `[10.244.0.0/16]`
+  trustedProxies: []
   oidc:
     # Issuer URL of the identity provider; empty turns OIDC off. Allow it in `networkPolicy.egress`
     issuer: ""
@@ -133,6 +143,10 @@ signIn:
     nameClaim: ""
     # Claim values that grant each role: `{analyst: [soc]}`
     roles: {}
+    # `acr` values that show a second factor
+    mfaAcr: []
+    # `amr` values that show a second factor; defaults to `mfa`
+    mfaAmr: []
 
 # Extra `aggregator.toml` settings: `{log: {filter: debug}}`. Unknown keys are errors
 config: {}
@@ -140,7 +154,7 @@ config: {}
 persistence:
   # Volume size per node, in Gi. The event archive uses up to 60%
   size: 100Gi
-  # Storage class; empty uses the cluster default
+  # Storage class, which should encrypt; empty uses the cluster default
   storageClass: ""
   # Claim retention on scale-down: `Retain` or `Delete`. A removed node cannot reuse its volume
   whenScaled: Retain
@@ -197,6 +211,10 @@ sinks:
   caConfigMap: ""
   # URL of the API for links in notifications; defaults to the sending node's internal name
   linkUrl: ""
+  # Networks that sinks and connectors may reach: `[10.20.0.0/16]`; empty allows all
+  allowedNetworks: []
+  # Hosts to which a secret may be sent: `[mail=smtp.example.org]`; other secrets may go to any host
+  secretHosts: []
 
 history:
   clickhouse:
@@ -287,6 +305,10 @@ backup:
   archive: false
   # Also back up the traffic rollups, with a full copy for each schedule
   rollups: false
+  # `age` public keys to which the backups are encrypted; not with `archive`
+  recipients: []
+  # Raise a finding if no backup succeeds for this long; defaults to `26h` with all seven weekday schedules, else `32d`
+  maxAge: ""
   # Cron schedule per backup file; names have at most 9 characters
   schedules:
     monday: 17 2 * * 1

@@ -140,6 +140,7 @@ tests:
       - {series: 'wardmesh_findings_unacknowledged{namespace="wardmesh",job="wardmesh-nodes",pod="wardmesh-0",rule="site-blind",severity="high"}', values: '1x20'}
       - {series: 'wardmesh_findings_unacknowledged{namespace="wardmesh",job="wardmesh-nodes",pod="wardmesh-0",rule="sink-failing",severity="high"}', values: '1x20'}
       - {series: 'wardmesh_findings_unacknowledged{namespace="wardmesh",job="wardmesh-nodes",pod="wardmesh-0",rule="history-lagging",severity="high"}', values: '1x20'}
+      - {series: 'wardmesh_findings_unacknowledged{namespace="wardmesh",job="wardmesh-nodes",pod="wardmesh-0",rule="backup-failing",severity="high"}', values: '1x20'}
       - {series: 'wardmesh_history_lag_seconds{namespace="wardmesh",job="wardmesh-nodes",pod="wardmesh-0"}', values: '900x20'}
     promql_expr_test:
       - expr: count by (rule) (ALERTS{alertname="WardmeshAttack",alertstate="firing"})

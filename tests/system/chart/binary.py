@@ -15,7 +15,7 @@ FOLDER = pathlib.Path(os.environ.get("WARDMESH_BIN", ROOT / "target/debug"))
 SENSOR = "spiffe://wardmesh/tenant/default/sensor/018f0c5e-7a1b-7c3d-9e4f-a0b1c2d3e4f5"
 
 # What is in the files that a configuration names, by their names' ends; any other path is a folder.
-CERTIFICATES, KEYS, TOKENS = (".crt", "certificate.pem", "authority.pem", "trusted.pem"), (".key", "key.pem"), ("token", "client-secret")
+CERTIFICATES, KEYS, TOKENS = (".crt", "certificate.pem", "authority.pem", "trusted.pem"), (".key", "key.pem"), ("token", "client-secret", "account-key")
 
 
 def throw_away(folder):

@@ -55,7 +55,8 @@ def references_resolve(case):
     names = {(thing["kind"], thing["metadata"]["name"]) for thing in case.objects}
     made = {thing["spec"]["secretName"] for thing in case.kind("Certificate")}
     given = {value for value in map(str, (case.all_values.get("tls") or {}).values())} | {
-        case.all_values.get("adminSecret"), case.all_values.get("tokenSecret"),
+        case.all_values.get("adminSecret"), case.all_values.get("tokenSecret"), case.all_values.get("jobSecret"),
+        case.all_values.get("signIn", {}).get("accountKeySecret"),
         case.all_values.get("signIn", {}).get("oidc", {}).get("existingSecret"),
         case.all_values.get("history", {}).get("clickhouse", {}).get("existingSecret"),
         case.all_values.get("sinks", {}).get("existingSecret")}

@@ -11,6 +11,10 @@ persistence: {size: 200Gi, storageClass: fast}
 signIn:
   publicUrl: https://wardmesh.example.org
   sessionLifetime: 8h
+  idleTimeout: 10m
+  accountKeySecret: wardmesh-accounts
+  requireMfa: true
+  trustedProxies: [10.244.0.0/16]
   oidc:
     issuer: https://login.example.org
     clientId: wardmesh
@@ -22,7 +26,15 @@ signIn:
     siteClaim: sites
     nameClaim: email
     roles: {analyst: [soc], clinical-engineer: [biomed]}
-sinks: {existingSecret: wardmesh-sinks, caConfigMap: wardmesh-more, linkUrl: "https://wardmesh.example.org"}
+    mfaAcr: [gold]
+    mfaAmr: [otp, hwk]
+jobSecret: wardmesh-jobs
+sinks:
+  existingSecret: wardmesh-sinks
+  caConfigMap: wardmesh-more
+  linkUrl: https://wardmesh.example.org
+  allowedNetworks: [10.20.0.0/16]
+  secretHosts: [mail=smtp.example.org]
 history:
   clickhouse:
     url: https://clickhouse-0.example.org:8443

@@ -98,7 +98,7 @@ groups:
         # One that is cut off does not know what was taken on since.
         expr: >-
           max by (rule) (wardmesh_findings_unacknowledged{$cluster,severity=~"high|critical",
-          rule!~"sensor-(silent|blind|forked)|site-blind|.*-full|capacity-low|certificate-ends|clock-suspect|sink-failing|history-.*"}
+          rule!~"sensor-(silent|blind|forked)|site-blind|.*-full|capacity-low|certificate-ends|clock-suspect|(sink|backup)-failing|history-.*"}
           and on (pod) wardmesh_raft_has_leader{$cluster} == 1) > 0
         labels: {severity: critical}
         annotations:

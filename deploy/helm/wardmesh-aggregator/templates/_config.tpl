@@ -23,18 +23,20 @@ http:
     key: {{ $secrets }}/api-tls/tls.key
   # This turns trust_loopback off. Naming that key would stop images that predate it.
   admin_token: {{ $secrets }}/admin/token
-  {{- with (.Values.signIn).publicUrl }}
-  public_url: {{ quote . }}
+  {{- range $key, $value := pick (.Values.signIn | default dict) "publicUrl" "sessionLifetime" "idleTimeout" "requireMfa" "trustedProxies" }}
+  {{- with $value }}
+  {{ snakecase $key }}: {{ toJson . }}
   {{- end }}
-  {{- with (.Values.signIn).sessionLifetime }}
-  session_lifetime: {{ quote . }}
+  {{- end }}
+  {{- if (.Values.signIn).accountKeySecret }}
+  account_key: {{ $secrets }}/accounts/account-key
   {{- end }}
   {{- with (.Values.signIn).oidc }}
   {{- if or .issuer .clientId }}
   oidc:
     issuer: {{ required "signIn.oidc.issuer is required" .issuer | quote }}
     audience: {{ .audience | default .clientId | required "signIn.oidc needs a clientId or an audience" | quote }}
-    {{- range $key, $value := dict "client_id" .clientId "scopes" .scopes "role_claim" .roleClaim "site_claim" .siteClaim "name_claim" .nameClaim "roles" .roles }}
+    {{- range $key, $value := dict "client_id" .clientId "scopes" .scopes "role_claim" .roleClaim "site_claim" .siteClaim "name_claim" .nameClaim "roles" .roles "mfa_acr" .mfaAcr "mfa_amr" .mfaAmr }}
     {{- with $value }}
     {{ $key }}: {{ toJson . }}
     {{- end }}
@@ -47,11 +49,13 @@ http:
     {{- end }}
   {{- end }}
   {{- end }}
-{{- if or (.Values.sinks).existingSecret (.Values.sinks).linkUrl }}
+{{- if or (.Values.sinks).existingSecret (.Values.sinks).linkUrl (.Values.sinks).allowedNetworks (.Values.sinks).secretHosts }}
 delivery:
   secrets: {{ $secrets }}/sinks
-  {{- with .Values.sinks.linkUrl }}
-  link_url: {{ quote . }}
+  {{- range $key, $value := pick .Values.sinks "linkUrl" "allowedNetworks" "secretHosts" }}
+  {{- with $value }}
+  {{ snakecase $key }}: {{ toJson . }}
+  {{- end }}
   {{- end }}
 {{- end }}
 {{- if ((.Values.history).clickhouse).url }}

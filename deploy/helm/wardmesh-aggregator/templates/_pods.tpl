@@ -46,8 +46,8 @@ affinity:
 {{- end }}
 
 {{/*
-A pod's template that runs `wardmesh` with the administrator's token. `steps` run one after the other, each with
-`name`, `server` and `args`; a `claim` is mounted at /backup.
+A pod template that runs `wardmesh` with the token in `tokenSecret`, by default the admin token. `steps` run in order,
+each with `name`, `server`, `args` and `env`. A `claim` is mounted at /backup.
 */}}
 {{- define "wardmesh-aggregator.client" -}}
 {{- $chart := .chart -}}
@@ -74,7 +74,7 @@ spec:
               optional: true
               {{- end }}
           - secret:
-              name: {{ include "wardmesh-aggregator.adminSecret" $chart }}
+              name: {{ .tokenSecret | default (include "wardmesh-aggregator.adminSecret" $chart) }}
               items: [{key: token, path: token}]
               {{- if .optionalSecrets }}
               optional: true
@@ -100,6 +100,7 @@ spec:
     - name: WARDMESH_TOKEN_FILE
       value: /run/secrets/wardmesh/token
     {{- end }}
+    {{- with .step.env }}{{ toYaml . | nindent 4 }}{{ end }}
   resources:
     requests: {cpu: 10m, memory: 32Mi}
     limits: {memory: 128Mi}

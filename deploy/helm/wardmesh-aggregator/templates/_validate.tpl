@@ -45,6 +45,12 @@
 {{- if and ((.Values.history).clickhouse).fallbackUrls (not ((.Values.history).clickhouse).cluster) -}}
   {{- $faults = append $faults "history.clickhouse.fallbackUrls: requires history.clickhouse.cluster" -}}
 {{- end -}}
+{{- if and .Values.backup.recipients .Values.backup.archive -}}
+  {{- $faults = append $faults "backup.recipients: the backup of events cannot be encrypted; turn backup.archive off" -}}
+{{- end -}}
+{{- if and (.Values.signIn).requireMfa (not (or .Values.signIn.accountKeySecret (.Values.signIn.oidc).clientId)) -}}
+  {{- $faults = append $faults "signIn.requireMfa: needs signIn.accountKeySecret or signIn.oidc.clientId, or nobody could sign in" -}}
+{{- end -}}
 {{- if $faults -}}
   {{- fail (printf "\n\nThese values do not fit:\n- %s\n" (join "\n- " $faults)) -}}
 {{- end -}}

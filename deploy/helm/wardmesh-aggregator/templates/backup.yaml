@@ -19,8 +19,17 @@ spec:
       storage: {{ .Values.backup.size }}
 {{- end }}
 {{- $claim := .Values.backup.existingClaim | default $name }}
-{{- $first := list (dict "name" "save" "args" (list "snapshot" "save" "/backup/installed.snapshot")) }}
-{{- $pod := include "wardmesh-aggregator.client" (dict "chart" . "steps" $first "claim" $claim) }}
+{{- $options := list }}
+{{- range .Values.backup.recipients }}
+{{- $options = concat $options (list "--recipient" .) }}
+{{- end }}
+{{- $suffix := ternary "snapshot" "snapshot.age" (empty $options) }}
+{{- $weekdays := pick .Values.backup.schedules "monday" "tuesday" "wednesday" "thursday" "friday" "saturday" "sunday" }}
+{{- $maxAge := .Values.backup.maxAge | default (ternary "26h" "32d" (eq (values $weekdays | compact | len) 7)) }}
+{{- /* A variable, because older images would refuse the flag. */}}
+{{- $env := list (dict "name" "WARDMESH_BACKUP_MAX_AGE" "value" $maxAge) }}
+{{- $first := list (dict "name" "save" "args" (concat (list "snapshot" "save" (printf "/backup/installed.%s" $suffix)) $options)) }}
+{{- $pod := include "wardmesh-aggregator.client" (dict "chart" . "steps" $first "claim" $claim "tokenSecret" .Values.jobSecret) }}
 ---
 # A WaitForFirstConsumer claim stays pending until a pod uses it, and `helm install --wait` waits for the claim.
 apiVersion: batch/v1
@@ -32,7 +41,6 @@ spec:
   # Retries for about an hour, until the cluster is initialised.
   backoffLimit: 16
   template: {{- $pod | nindent 4 }}
-{{- $options := list }}
 {{- if .Values.backup.rollups }}
 {{- $options = append $options "--rollups" }}
 {{- end }}
@@ -56,7 +64,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 4
-      {{- $steps := list (dict "name" "save" "args" (concat (list "snapshot" "save" (printf "/backup/%s.snapshot" $file)) $options)) }}
-      template: {{- include "wardmesh-aggregator.client" (dict "chart" $ "steps" $steps "claim" $claim) | nindent 8 }}
+      {{- $steps := list (dict "name" "save" "args" (concat (list "snapshot" "save" (printf "/backup/%s.%s" $file $suffix)) $options) "env" $env) }}
+      template: {{- include "wardmesh-aggregator.client" (dict "chart" $ "steps" $steps "claim" $claim "tokenSecret" $.Values.jobSecret) | nindent 8 }}
 {{- end }}
 {{- end }}

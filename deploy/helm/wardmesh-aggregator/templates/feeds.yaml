@@ -4,11 +4,10 @@
 {{- fail "feeds.caConfigMap is required to reach the publishers: the image has no public CAs (see docs/imports.md)" }}
 {{- end }}
 {{- $name := printf "%s-feeds" (include "wardmesh-aggregator.fullname" $) }}
-{{- $step := dict "name" "update" "args" (concat (list "advisories" "update" "--timeout" "300") .args) }}
-{{- $pod := include "wardmesh-aggregator.client" (dict "chart" $ "steps" (list $step)) | fromYaml }}
+{{- $step := dict "name" "update" "args" (concat (list "advisories" "update" "--timeout" "300") .args) "env" .env }}
+{{- $pod := include "wardmesh-aggregator.client" (dict "chart" $ "steps" (list $step) "tokenSecret" $.Values.jobSecret) | fromYaml }}
 {{- $container := first $pod.spec.containers }}
 {{- $_ := set $pod.metadata.labels "wardmesh-job" "feeds" }}
-{{- $_ = set $container "env" (concat $container.env .env) }}
 {{- $_ = set $container "resources" .resources }}
 {{- $_ = set $container "volumeMounts" (append $container.volumeMounts (dict "name" "scratch" "mountPath" "/tmp")) }}
 {{- $_ = set $pod.spec "volumes" (append $pod.spec.volumes (dict "name" "scratch" "emptyDir" (dict "sizeLimit" (.scratchSize | default "2Gi")))) }}

@@ -95,6 +95,9 @@ spec:
             - {name: raft-ca, mountPath: /run/secrets/wardmesh/raft-ca, readOnly: true}
             - {name: api-tls, mountPath: /run/secrets/wardmesh/api-tls, readOnly: true}
             - {name: admin, mountPath: /run/secrets/wardmesh/admin, readOnly: true}
+            {{- if (.Values.signIn).accountKeySecret }}
+            - {name: accounts, mountPath: /run/secrets/wardmesh/accounts, readOnly: true}
+            {{- end }}
             {{- if ((.Values.signIn).oidc).existingSecret }}
             - {name: oidc-secret, mountPath: /run/secrets/wardmesh/oidc, readOnly: true}
             {{- end }}
@@ -126,6 +129,10 @@ spec:
           secret: {secretName: {{ include "wardmesh-aggregator.apiSecret" . }}, defaultMode: 0440}
         - name: admin
           secret: {secretName: {{ include "wardmesh-aggregator.adminSecret" . }}, defaultMode: 0440}
+        {{- with (.Values.signIn).accountKeySecret }}
+        - name: accounts
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
         {{- with ((.Values.signIn).oidc).existingSecret }}
         - name: oidc-secret
           secret: {secretName: {{ quote . }}, defaultMode: 0440}

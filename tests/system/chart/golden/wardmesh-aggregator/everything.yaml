@@ -48,7 +48,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: wardmesh-backup-first-8922a2de
+  name: wardmesh-backup-first-910b3b88
   labels:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
@@ -126,7 +126,7 @@ spec:
                   name: wardmesh-api-tls
                   items: [{key: ca.crt, path: ca.crt}]
               - secret:
-                  name: wardmesh-admin
+                  name: wardmesh-jobs
                   items: [{key: token, path: token}]
         - name: backup
           persistentVolumeClaim: {claimName: wardmesh-backup}
@@ -202,6 +202,8 @@ spec:
                   value: /run/secrets/wardmesh/ca.crt
                 - name: WARDMESH_TOKEN_FILE
                   value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 32d
               resources:
                 requests: {cpu: 10m, memory: 32Mi}
                 limits: {memory: 128Mi}
@@ -223,7 +225,7 @@ spec:
                       name: wardmesh-api-tls
                       items: [{key: ca.crt, path: ca.crt}]
                   - secret:
-                      name: wardmesh-admin
+                      name: wardmesh-jobs
                       items: [{key: token, path: token}]
             - name: backup
               persistentVolumeClaim: {claimName: wardmesh-backup}
@@ -299,6 +301,8 @@ spec:
                   value: /run/secrets/wardmesh/ca.crt
                 - name: WARDMESH_TOKEN_FILE
                   value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 32d
               resources:
                 requests: {cpu: 10m, memory: 32Mi}
                 limits: {memory: 128Mi}
@@ -320,7 +324,7 @@ spec:
                       name: wardmesh-api-tls
                       items: [{key: ca.crt, path: ca.crt}]
                   - secret:
-                      name: wardmesh-admin
+                      name: wardmesh-jobs
                       items: [{key: token, path: token}]
             - name: backup
               persistentVolumeClaim: {claimName: wardmesh-backup}
@@ -464,19 +468,25 @@ metadata:
 data:
   aggregator.toml: |
     [delivery]
+    allowed_networks = ["10.20.0.0/16"]
     link_url = "https://wardmesh.example.org"
+    secret_hosts = ["mail=smtp.example.org"]
     secrets = "/run/secrets/wardmesh/sinks"
     
     [history]
     clickhouse = { ca_file = "/etc/wardmesh-clickhouse/ca.crt", cluster = "main", database = "wardmesh", fallback_urls = ["https://clickhouse-1.example.org"], password_file = "/run/secrets/wardmesh/clickhouse/password", replicated = true, retention_days = 0, url = "https://clickhouse-0.example.org:8443", user = "default" }
     
     [http]
+    account_key = "/run/secrets/wardmesh/accounts/account-key"
     admin_token = "/run/secrets/wardmesh/admin/token"
+    idle_timeout = "10m"
     listen = "0.0.0.0:8443"
-    oidc = { audience = "wardmesh-api", ca_file = "/etc/wardmesh-oidc/ca.crt", client_id = "wardmesh", client_secret_file = "/run/secrets/wardmesh/oidc/client-secret", issuer = "https://login.example.org", name_claim = "email", role_claim = "groups", roles = { analyst = ["soc"], clinical-engineer = ["biomed"] }, scopes = ["email", "groups"], site_claim = "sites" }
+    oidc = { audience = "wardmesh-api", ca_file = "/etc/wardmesh-oidc/ca.crt", client_id = "wardmesh", client_secret_file = "/run/secrets/wardmesh/oidc/client-secret", issuer = "https://login.example.org", mfa_acr = ["gold"], mfa_amr = ["otp", "hwk"], name_claim = "email", role_claim = "groups", roles = { analyst = ["soc"], clinical-engineer = ["biomed"] }, scopes = ["email", "groups"], site_claim = "sites" }
     public_url = "https://wardmesh.example.org"
+    require_mfa = true
     session_lifetime = "8h"
     tls = { certificate = "/run/secrets/wardmesh/api-tls/tls.crt", key = "/run/secrets/wardmesh/api-tls/tls.key" }
+    trusted_proxies = ["10.244.0.0/16"]
     
     [ingest]
     authority = { certificate = "/run/secrets/wardmesh/ingest-ca/tls.crt", key = "/run/secrets/wardmesh/ingest-ca/tls.key" }
@@ -618,7 +628,7 @@ spec:
                   items:
                   - key: token
                     path: token
-                  name: wardmesh-admin
+                  name: wardmesh-jobs
           - emptyDir:
               sizeLimit: 2Gi
             name: scratch
@@ -831,7 +841,7 @@ spec:
             runbook_url: https://example.org/wardmesh/docs/alerts.md#wardmeshattack
             summary: 'Wardmesh detected an attack: {{ $labels.rule }}'
           expr: max by (rule) (wardmesh_findings_unacknowledged{namespace="wardmesh",job="wardmesh-nodes",severity=~"high|critical",
-            rule!~"sensor-(silent|blind|forked)|site-blind|.*-full|capacity-low|certificate-ends|clock-suspect|sink-failing|history-.*"}
+            rule!~"sensor-(silent|blind|forked)|site-blind|.*-full|capacity-low|certificate-ends|clock-suspect|(sink|backup)-failing|history-.*"}
             and on (pod) wardmesh_raft_has_leader{namespace="wardmesh",job="wardmesh-nodes"}
             == 1) > 0
           labels:
@@ -1262,7 +1272,7 @@ spec:
         app.kubernetes.io/component: node
         example.org/tier: core
       annotations:
-        checksum/config: 3657a98aabab2bf5fce8d68cf53ac0046a38204d9d8bb9aebb19413ddeb790d1
+        checksum/config: 8305beef609b84b1ec7e0e67bfac4caf9d53086c2ad810810e20521ffd48d1b2
         example.org/team: clinical-engineering
     spec:
       automountServiceAccountToken: false
@@ -1372,6 +1382,7 @@ spec:
             - {name: raft-ca, mountPath: /run/secrets/wardmesh/raft-ca, readOnly: true}
             - {name: api-tls, mountPath: /run/secrets/wardmesh/api-tls, readOnly: true}
             - {name: admin, mountPath: /run/secrets/wardmesh/admin, readOnly: true}
+            - {name: accounts, mountPath: /run/secrets/wardmesh/accounts, readOnly: true}
             - {name: oidc-secret, mountPath: /run/secrets/wardmesh/oidc, readOnly: true}
             - {name: oidc-cas, mountPath: /etc/wardmesh-oidc, readOnly: true}
             - {name: sink-secrets, mountPath: /run/secrets/wardmesh/sinks, readOnly: true}
@@ -1392,6 +1403,8 @@ spec:
           secret: {secretName: wardmesh-api-tls, defaultMode: 0440}
         - name: admin
           secret: {secretName: wardmesh-admin, defaultMode: 0440}
+        - name: accounts
+          secret: {secretName: "wardmesh-accounts", defaultMode: 0440}
         - name: oidc-secret
           secret: {secretName: "wardmesh-oidc", defaultMode: 0440}
         - name: oidc-cas
