@@ -146,8 +146,12 @@ impl State {
         }
         facts.source.is_some_and(|other| {
             // Another site sees a host by its address alone. Sites may use the same addresses for different hosts.
-            let is_remote =
-                earlier.sites != later.sites && source.mac.is_some() && other.mac.is_none();
+            let has_own_mac = |id| {
+                let device = self.device(&later.cause.tenant, self.whole_of(id));
+                self.is_v4_or_later() && device.is_some_and(|device| device.macs().next().is_some())
+            };
+            let is_bare = other.mac.is_none() && !other.device.is_some_and(has_own_mac);
+            let is_remote = earlier.sites != later.sites && source.mac.is_some() && is_bare;
             let is_unlisted = earlier.sites == later.sites && other.device.is_none();
             other.device.is_some_and(is_involved)
                 || source.ip.is_some() && source.ip == other.ip && (is_remote || is_unlisted)
