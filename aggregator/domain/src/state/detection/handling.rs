@@ -74,6 +74,14 @@ impl State {
         self.tables.handlings.insert(row);
     }
 
+    /// Forgets an acknowledgement of the time `at` that an undo takes back. Since apply version 4.
+    pub(super) fn forget_handling(&mut self, finding: &Finding, restored: Status, at: Timestamp) {
+        let is_undone = self.handling(finding).is_some_and(|row| row.acknowledged_at == at);
+        if self.is_v4_or_later() && restored == Status::Open && is_undone {
+            self.tables.handlings.remove([(finding.cause.tenant.clone(), finding.id)]);
+        }
+    }
+
     /// A verdict does not outlast a reopening.
     pub(super) fn withdraw_verdict(&mut self, finding: &Finding) {
         if finding.status != Status::Resolved

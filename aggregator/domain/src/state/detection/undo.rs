@@ -171,8 +171,11 @@ impl State {
                         findings: vec![finding],
                         status: Some(status),
                         assignee: Some(assignee),
-                        note: None,
+                        note: self
+                            .is_v4_or_later()
+                            .then(|| "The previous change was undone.".to_owned()),
                     };
+                    self.forget_handling(&now, status, change.at);
                     self.triage_one(now, by, &triage);
                 }
                 None => kept += 1,
