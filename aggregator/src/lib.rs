@@ -31,6 +31,8 @@
 //! ```
 
 pub use wardmesh_analysis::{device_index as facets, exposures, guides};
+#[doc(hidden)]
+pub use wardmesh_api::backend::machine;
 pub use wardmesh_api::{denials as refusals, metrics};
 pub use wardmesh_common::quota as shares;
 pub use wardmesh_connectors::outbound;

@@ -35,6 +35,8 @@
 pub mod advisory;
 pub mod clock;
 pub mod config;
+#[doc(hidden)]
+pub mod doctor;
 pub mod event;
 #[doc(hidden)]
 pub mod fault;

@@ -2,20 +2,79 @@
 
 const ACRONYMS: &[&str] = &[
     "ae", "api", "arp", "cdp", "cef", "cmms", "ct", "cve", "dhcp", "dicom", "dns", "ecg", "ecs",
-    "eeg", "ehr", "epss", "fhir", "hl7", "http", "https", "hvac", "id", "ip", "it", "json", "kev",
-    "lis", "lldp", "mac", "mr", "mri", "mud", "ntp", "ocsf", "oidc", "ok", "os", "ot", "oui",
-    "pacs", "pet", "poct1a", "rdp", "sbom", "smb", "snmp", "ssdp", "ssh", "syn", "tcp", "tls",
-    "udi", "udp", "ups", "url", "vlan", "vnc", "vpn",
+    "eeg", "ehr", "epss", "fhir", "hl7", "hmi", "http", "https", "hvac", "id", "ip", "it", "json",
+    "kev", "lis", "lldp", "mac", "mr", "mri", "mud", "ntp", "ocsf", "oidc", "ok", "os", "ot",
+    "oui", "pacs", "pc", "plc", "pet", "poct1a", "rdp", "sbom", "smb", "snmp", "ssdp", "ssh",
+    "syn", "tcp", "tls", "udi", "udp", "ups", "url", "vlan", "vnc", "vpn",
 ];
 
 /// An API keyword as a label: `ct-scanner` becomes `CT scanner`.
 pub fn label(keyword: &str) -> String {
     let words = keyword.split(['-', '_']).map(|word| match word {
         "iot" => "IoT".to_owned(),
+        "voip" => "VoIP".to_owned(),
         word if ACRONYMS.contains(&word) => word.to_uppercase(),
         word => word.to_owned(),
     });
-    sentence(&words.collect::<Vec<_>>().join(" ").replace("x ray", "X-ray"))
+    let text = sentence(&words.collect::<Vec<_>>().join(" ").replace("x ray", "X-ray"));
+    text.replace("Mdns", "mDNS").replace("mdns", "mDNS")
+}
+
+/// A detection rule in the field's usual words.
+#[doc(hidden)]
+pub fn rule_name(rule: &str) -> String {
+    label(match rule {
+        "unlike-its-kind" => return "Peer-group anomaly".to_owned(),
+        "certificate-ends" => "certificate_expiring",
+        "identity-concurrent" => "duplicate_identity",
+        "identity-moved" => "device_moved",
+        "sensor-forked" => "sensor_history_conflict",
+        "new-outside-peer" => "new_external_peer",
+        "sink-failing" => "notification_failing",
+        other => other,
+    })
+}
+
+/// The day of an RFC 3339 date or time: `1 Mar 2026`.
+#[doc(hidden)]
+pub fn date(text: &str) -> Option<String> {
+    let mut parts = text
+        .get(..10)
+        .filter(|day| day.bytes().all(|byte| byte == b'-' || byte.is_ascii_digit()))?
+        .split('-')
+        .map(|part| part.parse::<usize>().ok());
+    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
+    let month =
+        "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(' ').nth(month.checked_sub(1)?)?;
+    (year >= 1000 && (1..=31).contains(&day)).then(|| format!("{day} {month} {year}"))
+}
+
+/// An RFC 3339 time in UTC, to the minute: `1 Mar 2026, 10:14 UTC`.
+#[doc(hidden)]
+pub fn minute(text: &str) -> Option<String> {
+    let clock = text.get(10..16)?.strip_prefix('T').filter(|_| text.ends_with('Z'))?;
+    Some(format!("{}, {clock} UTC", date(text)?))
+}
+
+/// A sentence of the API for people: its dates and times in words, and its sites by name.
+///
+/// A site's ID may be an ordinary word, so it counts only after `at` or `site`.
+#[doc(hidden)]
+pub fn prose<'a>(text: &str, site_name: impl Fn(&str) -> Option<&'a str>) -> String {
+    let mut before = "";
+    let words = text.split(' ').map(|word| {
+        let (core, previous) = (
+            word.trim_end_matches([',', '.', ':', ';', ')']),
+            std::mem::replace(&mut before, word),
+        );
+        let is_site = matches!(previous, "at" | "site" | "Site");
+        let worded = match core.len() {
+            10 if let Some(day) = date(core) => Some(day),
+            _ => minute(core).or_else(|| site_name(core).filter(|_| is_site).map(str::to_owned)),
+        };
+        worded.map_or_else(|| word.to_owned(), |worded| worded + &word[core.len()..])
+    });
+    words.collect::<Vec<_>>().join(" ")
 }
 
 /// A number with a noun whose plural adds an `s`: `1 host`, `3 hosts`.
@@ -42,7 +101,8 @@ pub fn sentence(text: &str) -> String {
 
 /// The title of a campaign, whose subject is a detection rule or an indicator. Without `sites`, the reader sees only a part.
 pub fn campaign_title(subject: &str, sites: Option<usize>) -> String {
-    let what = if is_rule(subject) { label(subject) } else { format!("Contact with {subject}") };
+    let what =
+        if is_rule(subject) { rule_name(subject) } else { format!("Contact with {subject}") };
     match sites {
         Some(1) => format!("{what} at 1 site"),
         Some(count) => format!("{what} across {count} sites"),
@@ -53,4 +113,14 @@ pub fn campaign_title(subject: &str, sites: Option<usize>) -> String {
 /// Whether a campaign's subject names a rule. Rule names have only letters and hyphens.
 pub fn is_rule(subject: &str) -> bool {
     subject.chars().all(|c| c.is_ascii_lowercase() || c == '-')
+}
+
+#[test]
+fn prose_names_sites_and_times_and_leaves_other_words() {
+    let name = |id: &str| (id == "a").then_some("Elm Road");
+    assert_eq!(
+        prose("pc-1 at a: opened a session (at 2026-03-01T10:14:09.5Z), then 2026-03-01.", name),
+        "pc-1 at Elm Road: opened a session (at 1 Mar 2026, 10:14 UTC), then 1 Mar 2026."
+    );
+    assert_eq!(["plc", "hmi", "mdns-reflector"].map(label), ["PLC", "HMI", "mDNS reflector"]);
 }

@@ -21,6 +21,8 @@ pub struct FindingQuery<'a> {
     pub since: Option<Timestamp>,
     /// Most severe first, and newest first within a severity. Otherwise newest first.
     pub by_severity: bool,
+    /// Leaves out a finding whose campaign or incident is selected too.
+    pub nested: bool,
 }
 
 impl FindingQuery<'_> {

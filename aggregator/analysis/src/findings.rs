@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use wardmesh_common::id::TenantId;
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::wording::{campaign_title, prose};
 use wardmesh_domain::correlate::{CAMPAIGN, INCIDENT, INDICATOR_SEEN};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::alerts::{Endpoint, Facts};
@@ -131,12 +133,27 @@ fn timeline(state: &State, incident: &Finding) -> Vec<Step> {
     steps.collect()
 }
 
+/// Whether it is a campaign or an incident.
+pub fn has_parts(finding: &Finding) -> bool {
+    [CAMPAIGN, INCIDENT].contains(&finding.rule.as_str())
+}
+
+/// A device as a reader of all `sites`, or of some, sees it.
+pub fn device_within<'a>(
+    state: &'a State,
+    tenant: &TenantId,
+    id: DeviceId,
+    sites: Option<&[SiteId]>,
+) -> Option<Cow<'a, Device>> {
+    let device = state.shown(state.device(tenant, state.whole_of(id))?)?;
+    sites.into_iter().try_fold(device, Device::within)
+}
+
 impl FindingFacts {
     /// The facts of a finding, or of a site's part of one, for a reader of all `sites` or of some.
     pub fn of(state: &State, finding: &Finding, sites: Option<&[SiteId]>) -> Self {
         Self::seen_through(state, finding, |id| {
-            let device = state.shown(state.device(&finding.cause.tenant, state.whole_of(id))?)?;
-            sites.into_iter().try_fold(device, Device::within)
+            device_within(state, &finding.cause.tenant, id, sites)
         })
     }
 
@@ -159,20 +176,7 @@ impl FindingFacts {
         };
         let facts = traffic(state, finding);
         let source = facts.source.map(end);
-        let parts =
-            if finding.rule == INCIDENT { state.campaign_parts(finding) } else { Vec::new() };
-        let actors = parts.iter().filter_map(|part| traffic(state, part).source);
-        let actors: Vec<_> = actors.chain(facts.source).collect();
-        let named = |text: &str| {
-            let renamed = actors.iter().find_map(|actor| {
-                let rest = text.strip_prefix(&actor.address()?)?.strip_prefix(" at ")?;
-                Some(format!("{} at {rest}", end(*actor).label()))
-            });
-            renamed.unwrap_or_else(|| text.to_owned())
-        };
-        let title =
-            Vec::from_iter(finding.title.split(ACTOR_SEPARATOR).map(named)).join(ACTOR_SEPARATOR);
-
+        let title = with_actors(state, finding, |actor| end(actor).label());
         let (device_count, mut affected) = affected(state, finding);
         if finding.rule == INCIDENT {
             // The acting hosts are named first, in the order in which they began.
@@ -212,6 +216,64 @@ impl FindingFacts {
             truncated: state.context_of(finding).is_some_and(|context| context.is_truncated),
         }
     }
+}
+
+/// A finding's title with another label in place of each acting host's address. Sites may share addresses.
+fn with_actors(state: &State, finding: &Finding, label: impl Fn(Endpoint) -> String) -> String {
+    let parts = if finding.rule == INCIDENT { state.campaign_parts(finding) } else { Vec::new() };
+    let actor = |one: &Finding| Some((traffic(state, one).source?, one.sites.clone()));
+    let actors: Vec<_> =
+        parts.iter().filter_map(|part| actor(part)).chain(actor(finding)).collect();
+    let named = |text: &str| {
+        let renamed = actors.iter().find_map(|(actor, sites)| {
+            let rest = text.strip_prefix(&actor.address()?)?.strip_prefix(" at ")?;
+            let site = rest.split([' ', ':', ',']).next()?;
+            (parts.is_empty() || sites.iter().any(|own| own.as_str() == site))
+                .then(|| format!("{} at {rest}", label(*actor)))
+        });
+        renamed.unwrap_or_else(|| text.to_owned())
+    };
+    Vec::from_iter(finding.title.split(ACTOR_SEPARATOR).map(named)).join(ACTOR_SEPARATOR)
+}
+
+/// The title that people read in the console, the CLI, the report and mail: with names in place of identifiers.
+///
+/// `is_whole` is false if the reader sees only a part of the finding, and `device` shows what the reader may see.
+pub fn display_title<'a>(
+    state: &State,
+    (finding, is_whole): (&Finding, bool),
+    device: impl Fn(DeviceId) -> Option<Cow<'a, Device>>,
+) -> String {
+    let name = |id| device(id).and_then(|device| Host::of(&device).name);
+    let subject = || finding.devices.iter().find_map(|id| name(*id));
+    let title = match (finding.rule.as_str(), is_whole) {
+        (CAMPAIGN, _) => {
+            return campaign_title(&finding.cause.subject, is_whole.then_some(finding.sites.len()));
+        }
+        ("identity-moved", true) => {
+            format!("{} moved between sites", subject().as_deref().unwrap_or("A device"))
+        }
+        ("identity-concurrent", true) => {
+            format!(
+                "{} was active at several sites at once",
+                subject().as_deref().unwrap_or("A device")
+            )
+        }
+        _ => with_actors(state, finding, |actor| {
+            actor.device.and_then(name).or_else(|| actor.address()).unwrap_or_default()
+        }),
+    };
+    with_site_names(state, &finding.cause.tenant, &title)
+}
+
+/// A sentence with its sites by name and its times in words.
+pub fn with_site_names(state: &State, tenant: &TenantId, text: &str) -> String {
+    prose(text, |id| site_name(state, tenant, id))
+}
+
+/// The name of a site, if it has one.
+pub fn site_name<'a>(state: &'a State, tenant: &TenantId, id: &str) -> Option<&'a str> {
+    Some(state.site(tenant, &id.parse().ok()?)?.title.as_str()).filter(|title| !title.is_empty())
 }
 
 /// The number of affected devices, and some of them with the latest last. A large finding of one site is not walked.

@@ -22,6 +22,8 @@ use crate::access::SignInSettings;
 use crate::access::oidc::Oidc;
 
 mod backup;
+#[doc(hidden)]
+pub mod machine;
 mod members;
 mod pins;
 
@@ -132,6 +134,12 @@ pub trait Backend: Send + Sync + 'static {
     /// The folder from which `serve` reads uploaded captures. It leaves `NAME.result` in place of each, empty unless that failed.
     #[doc(hidden)]
     fn capture_folder(&self) -> Option<&std::path::Path> {
+        None
+    }
+
+    /// The machine, if `serve` runs this node.
+    #[doc(hidden)]
+    fn machine(&self) -> Option<Arc<dyn machine::Machine>> {
         None
     }
 

@@ -95,7 +95,7 @@ impl Aggregator {
             Arc::clone(&identities.ingest),
         );
         let backend = backend
-            .taking_captures(extras.captures)
+            .under_serve(extras.captures, extras.machine)
             .delivering(environment.clone())
             .with_history(history.clone());
         let shared =

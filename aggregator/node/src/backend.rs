@@ -8,6 +8,7 @@ use futures::future::BoxFuture;
 use wardmesh_analysis::device_index::Facets;
 use wardmesh_api::access::oidc::Oidc;
 use wardmesh_api::access::{AdminToken, SignInSettings};
+use wardmesh_api::backend::machine::Machine;
 use wardmesh_api::backend::{
     Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, Consistency, EventsError,
     Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
@@ -53,6 +54,7 @@ pub struct NodeBackend {
     oidc: Option<Oidc>,
     delivery: Environment,
     captures: Option<std::path::PathBuf>,
+    machine: Option<Arc<dyn Machine>>,
 }
 
 impl NodeBackend {
@@ -80,6 +82,7 @@ impl NodeBackend {
             oidc: None,
             delivery: Environment::default(),
             captures: None,
+            machine: None,
         }
     }
 
@@ -87,8 +90,12 @@ impl NodeBackend {
         Self { history, ..self }
     }
 
-    pub(crate) fn taking_captures(self, captures: Option<std::path::PathBuf>) -> Self {
-        Self { captures, ..self }
+    pub(crate) fn under_serve(
+        self,
+        captures: Option<std::path::PathBuf>,
+        machine: Option<Arc<dyn Machine>>,
+    ) -> Self {
+        Self { captures, machine, ..self }
     }
 
     pub(crate) fn delivering(self, delivery: Environment) -> Self {
@@ -315,6 +322,10 @@ impl Backend for NodeBackend {
             self.consensus.snapshot_and_purge().await.map_err(not_agreed)?;
             newest().ok_or(ProposeError::TimedOut)
         })
+    }
+
+    fn machine(&self) -> Option<Arc<dyn Machine>> {
+        self.machine.clone()
     }
 
     fn capture_folder(&self) -> Option<&std::path::Path> {

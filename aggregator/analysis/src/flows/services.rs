@@ -10,6 +10,19 @@ use wardmesh_store::rollups::Row;
 /// Services that a summary names.
 const NAMED_MAX: usize = 10;
 
+const CLINICAL: [&str; 10] = [
+    "alaris",
+    "astm",
+    "carescape",
+    "dicom",
+    "dicomweb",
+    "fhir",
+    "hl7",
+    "intellivue",
+    "medibus",
+    "poct1a",
+];
+
 type Service = (Transport, Option<u16>);
 
 /// The bytes and the protocol of each service.
@@ -31,7 +44,38 @@ impl Services {
 
     /// The busiest services, such as `dicom tcp/104`.
     pub fn names(&self) -> Vec<String> {
+        self.names_where(|_, _| true)
+    }
+
+    /// Those whose protocol carries patient data without encryption.
+    pub fn patient_data_in_clear(&self) -> Vec<String> {
+        self.names_where(|_, protocol| CLINICAL.contains(&protocol))
+    }
+
+    /// Those that are TLS on a port of DICOM or HL7. Patient data in other TLS cannot be told from the rest.
+    pub fn encrypted_patient_data(&self) -> Vec<String> {
+        self.names_where(|port, protocol| {
+            protocol == "tls" && matches!(port, Some(104 | 2_575 | 2_762 | 11_112))
+        })
+    }
+
+    /// Those with which a host is controlled from another.
+    pub fn administration(&self) -> Vec<String> {
+        self.names_where(|port, protocol| {
+            matches!(protocol, "rdp" | "vnc" | "ssh" | "telnet")
+                || matches!(port, Some(22 | 23 | 3_389 | 5_900 | 5_985 | 5_986))
+        })
+    }
+
+    /// `is_wanted` gets the TCP port and the protocol.
+    fn names_where(&self, is_wanted: impl Fn(Option<u16>, &str) -> bool) -> Vec<String> {
         let mut all: Vec<_> = self.0.iter().collect();
+        all.retain(|((transport, port), (_, protocol))| {
+            is_wanted(
+                port.filter(|_| *transport == Transport::Tcp),
+                protocol.as_deref().unwrap_or_default(),
+            )
+        });
         all.sort_by_key(|(_, (bytes, _))| Reverse(*bytes));
         let named = all.into_iter().take(NAMED_MAX).map(|((transport, port), (_, protocol))| {
             let protocol =

@@ -36,6 +36,14 @@ pub fn mean(tally: &RiskTally) -> f64 {
 }
 
 impl Risk<'_> {
+    /// Whether an open exposure is known to be exploited.
+    pub(crate) fn has_exploited_flaw(&self) -> bool {
+        let mut all = self.assessed.exposures();
+        all.any(|one| {
+            one.hit.is_exploited && matches!(one.standing, Standing::Affected | Standing::Likely)
+        })
+    }
+
     /// Whether it has an open exposure; `None` if that cannot be ruled out.
     pub(crate) fn is_exposed(&self) -> Option<bool> {
         let has = |standings: &[Standing]| {

@@ -45,10 +45,13 @@ impl Attribute {
         Self::ALL.into_iter().find(|one| one.1 == name).map(|one| one.0)
     }
 
-    /// The values of a cell that users see. Further lines of a vendor, model, switch or port are other spellings.
+    /// The values of a cell that users see. Further lines of a vendor, model, switch, port or exposure serve only filters.
     pub(super) fn shown(self, cell: &str) -> impl Iterator<Item = &str> {
         cell.split('\n').take(
-            if matches!(self, Self::Vendor | Self::Model | Self::Switch | Self::Port) {
+            if matches!(
+                self,
+                Self::Vendor | Self::Model | Self::Switch | Self::Port | Self::Exposed
+            ) {
                 1
             } else {
                 usize::MAX
@@ -67,7 +70,12 @@ impl Attribute {
 
     /// The cells of [`Self::ASSESSED`].
     pub(super) fn assessed_values<'a>(risk: &'a Risk<'_>) -> [&'a str; 4] {
-        let exposed = risk.is_exposed().map_or("", |is| if is { "yes" } else { "no" });
+        let exposed = match risk.is_exposed() {
+            Some(true) if risk.has_exploited_flaw() => "yes\nexploited",
+            Some(true) => "yes",
+            Some(false) => "no",
+            None => "",
+        };
         [level(risk.score()), risk.assessed.software_titles(), risk.checked.as_str(), exposed]
     }
 

@@ -48,6 +48,8 @@ pub enum Test {
     /// A host name, with or without its domain.
     IsHost(String),
     Within(IpNet),
+    /// Any value.
+    Known,
 }
 
 impl Test {
@@ -67,6 +69,7 @@ impl Test {
             Self::IsHost(wanted) => {
                 after(wanted).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
             }
+            Self::Known => value != UNKNOWN,
             Self::Within(subnet) => value.parse().is_ok_and(|ip: IpAddr| subnet.contains(&ip)),
         }
     }

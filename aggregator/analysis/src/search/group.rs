@@ -37,6 +37,8 @@ pub struct Action<'a> {
     pub tally: Tally,
     /// The sum of the devices' reductions, in tenths of a point.
     pub reduction: u64,
+    /// Those of the devices that only an equipment list has.
+    pub listed: u64,
     pub advisories: BTreeSet<usize>,
     /// The highest among the flaws that it addresses.
     pub urgency: Option<Urgency>,
@@ -58,6 +60,10 @@ impl Action<'_> {
 }
 
 impl<'a> Selection<'a> {
+    pub fn total(&self) -> u64 {
+        self.slots.len() as u64
+    }
+
     /// The devices for each combination of values, most first. A device counts under each of its sites or VLANs.
     pub fn counts(self, by: &[Attribute]) -> Vec<(Vec<&'a str>, Tally)> {
         let index = self.index;
@@ -111,15 +117,16 @@ impl<'a> Selection<'a> {
 
     /// The remedies, by the risk that they remove in total.
     pub fn actions(&self) -> Vec<(&'a Remedy, Action<'a>)> {
-        let (index, mut groups) = (self.index, BTreeMap::<_, (Tally, Vec<_>)>::new());
+        let (index, mut groups) = (self.index, BTreeMap::<_, (Tally, u64, Vec<_>)>::new());
         for &slot in &self.slots {
             let entry = index.scored(slot);
             if index.scores.plans[entry.plan as usize].is_empty() {
                 continue;
             }
-            let (tally, examples) =
+            let (tally, listed, examples) =
                 groups.entry((entry.plan, index.code(slot, Attribute::Class))).or_default();
             tally.include(1, entry.score);
+            *listed += u64::from(index.index.entries[slot as usize].is_stand_in);
             let example = (Reverse(entry.score), index.cell(slot, Attribute::Name));
             if examples.get(EXAMPLES_MAX - 1).is_none_or(|last| example < *last) {
                 examples.push(example);
@@ -127,11 +134,12 @@ impl<'a> Selection<'a> {
             }
         }
         let mut actions: BTreeMap<&Remedy, Action<'_>> = BTreeMap::new();
-        for ((plan, class), (tally, examples)) in groups {
+        for ((plan, class), (tally, listed, examples)) in groups {
             for step in index.scores.plans[plan as usize].iter() {
                 let action = actions.entry(&step.remedy).or_default();
                 action.tally.include(tally.count, tally.max_score);
                 action.reduction += u64::from(step.reduction) * tally.count;
+                action.listed += listed;
                 action.advisories.extend(&step.advisories);
                 action.urgency = action.urgency.into_iter().chain(step.urgency).min();
                 action.classes.insert(index.column(Attribute::Class).get(class));

@@ -78,7 +78,7 @@ pub(super) fn forecast(
             "unseen-path",
             history.site.unseen_subnets(&rules).iter().map(ToString::to_string).collect(),
             format!(
-                "No sensor at {site} sees the traffic within these subnets, such as that to a central station, so port ACLs are refused"
+                "Switch port rules are unavailable at {site}, because traffic inside these subnets is not monitored"
             ),
         ),
         (

@@ -44,6 +44,7 @@ choices! {
     Audiences = wardmesh_analysis::guides::cards::AUDIENCES;
     Buckets = ["hour", "day"];
     Categories = Category::ALL.iter().map(|one| one.as_str());
+    CategoryFilters = Category::ALL.iter().map(|one| one.as_str()).chain(["unknown"]);
     Consistencies = Consistency::ALL.map(Consistency::as_str), default "leader";
     Criticalities = Criticality::ALL.iter().map(|one| one.as_str());
     DeviceAttributes = Attribute::ALL.map(|one| one.1);

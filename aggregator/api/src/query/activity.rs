@@ -102,7 +102,7 @@ fn of_finding(view: &Pinned<'_>, entry: &Deed, plain: &Activity) -> Option<Activ
     Some(Activity {
         action: parts.next().unwrap_or_else(|| "Added a note".to_owned()),
         subject: Some(("finding", entry.about.clone())),
-        title: view.finding_facts(&finding).title,
+        title: view.display_title(&finding),
         detail: parts.next().unwrap_or_default(),
         note: plain.note.clone(),
         sites: finding.sites.clone(),

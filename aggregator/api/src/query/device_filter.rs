@@ -15,7 +15,7 @@ use wardmesh_common::time::Timestamp;
 
 use super::requester::Requester;
 use crate::Api;
-use crate::http::choices::{Assessments, Categories, Criticalities, Lifecycles};
+use crate::http::choices::{Assessments, CategoryFilters, Criticalities, Lifecycles};
 use crate::http::format::deadline;
 use crate::http::page::Cursor;
 use crate::http::parameters::{Parameters, StoredQuery};
@@ -33,18 +33,18 @@ pub(crate) struct FilterParameters {
     q: Option<String>,
     /// Filter by site.
     site: Option<Vec<String>>,
-    /// Filter by device class, or `unknown` for none.
+    /// Filter by device class, `known` for any, or `unknown` for none.
     class: Option<Vec<String>>,
     /// Filter by vendor (case-insensitive).
     vendor: Option<Vec<String>>,
-    /// Filter by model (case-insensitive).
+    /// Filter by model (case-insensitive), or `known` for any.
     model: Option<Vec<String>>,
     /// Filter by category.
     #[param(inline)]
-    category: Option<Vec<Categories>>,
+    category: Option<Vec<CategoryFilters>>,
     /// Filter by operating system or its first words: `Windows` matches `Windows XP`.
     os: Option<Vec<String>>,
-    /// Filter by firmware version.
+    /// Filter by firmware version, or `known` for any.
     firmware: Option<Vec<String>>,
     /// Filter by the name of any software, with or without its version: `OpenSSH`, `OpenSSH 8.9p1`.
     software: Option<Vec<String>>,
@@ -111,7 +111,7 @@ pub(crate) struct FilterParameters {
     service: Option<Vec<String>>,
     /// Filter by contact with the internet: `inbound`, `outbound` or `not_seen`.
     internet: Option<Vec<String>>,
-    /// Filter by open exposures: `yes`, `no`, or `unknown` if the device was not fully checked.
+    /// Filter by open exposures: `yes`, `exploited` for a known exploited flaw, `no`, or `unknown` if none was found and the device was not fully checked.
     exposed: Option<Vec<String>>,
     /// Filter by the `key` of a remedy, as `/risks/actions` lists it.
     remedy: Option<Vec<String>>,
@@ -135,7 +135,7 @@ pub(crate) fn read(
     now: Timestamp,
 ) -> Result<Filter, Problem> {
     parameters.all_read::<SiteId>("site")?;
-    parameters.all_of("category", &Categories::words())?;
+    parameters.all_of("category", &CategoryFilters::words())?;
     parameters.all_of("criticality", &Criticalities::words())?;
     parameters.all_of("lifecycle", &Lifecycles::words())?;
     parameters.all_of("assessment", &Assessments::words())?;
@@ -247,8 +247,11 @@ fn test(attribute: Attribute, value: &str) -> Result<Test, String> {
         Attribute::Internet if !["inbound", "outbound", "not_seen"].contains(&value) => {
             return Err(invalid("inbound, outbound or not_seen"));
         }
-        Attribute::Exposed if !["yes", "no", UNKNOWN].contains(&value) => {
-            return Err(invalid("yes, no or unknown"));
+        Attribute::Exposed if !["yes", "no", "exploited", UNKNOWN].contains(&value) => {
+            return Err(invalid("yes, no, exploited or unknown"));
+        }
+        Attribute::Class | Attribute::Model | Attribute::Firmware if value == "known" => {
+            Test::Known
         }
         Attribute::Service if value.parse::<u16>().is_ok() => {
             return Err(invalid("a protocol, or a port such as tcp/104"));

@@ -257,7 +257,7 @@ impl Reach {
             (
                 self.without_attachment > 0,
                 format!(
-                    "whether the {} medical devices without a known port are plugged into it",
+                    "what is plugged into it among the medical devices without a known port ({})",
                     self.without_attachment
                 ),
             ),

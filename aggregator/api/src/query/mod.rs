@@ -22,6 +22,7 @@ pub(crate) mod device_filter;
 pub(crate) mod equipment_import;
 pub(crate) mod events;
 mod exposures;
+pub(crate) mod figures;
 pub(crate) mod follow_up;
 pub(crate) mod history;
 pub(crate) mod hunts;

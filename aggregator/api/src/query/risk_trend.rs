@@ -27,12 +27,19 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::http::problem::Problem;
 
-/// Measures and commits the risk of each tenant that has no measurement in this clock hour.
+/// Measures and commits the risk of each tenant that has no measurement in this clock hour, and the figures of a day that has ended.
 pub(crate) async fn record_due(api: &Api) {
     let tenants = due(&api.backend.state());
     for tenant in tenants {
         if let Err(cause) = record(api, tenant).await {
             tracing::warn!(?cause, "the risk trend was not recorded; retrying in a minute");
+        }
+    }
+    let tenants: BTreeSet<_> =
+        Site::all(&api.backend.state()).map(|site| site.tenant.clone()).collect();
+    for tenant in tenants.into_iter().filter(|_| api.has_people()) {
+        if let Err(cause) = super::figures::history::record_due(api, tenant).await {
+            tracing::warn!(?cause, "yesterday's figures were not recorded; retrying in a minute");
         }
     }
 }

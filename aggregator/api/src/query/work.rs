@@ -6,6 +6,7 @@ use wardmesh_analysis::exposures::{Equipment, Selection, Standing};
 use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_analysis::work;
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::work::{Origin, Progress, Task, Tracked, UNITS_MAX, Unit, WorkItem};
 
 use super::aside;
@@ -167,4 +168,22 @@ pub(crate) fn within_sites(mut units: Vec<Unit>, task: &Task) -> Vec<Unit> {
     units.sort_by_key(|unit| unit.device);
     units.dedup_by_key(|unit| unit.device);
     units
+}
+
+fn units_at<'a>(item: &'a WorkItem, sites: &'a [SiteId]) -> impl Iterator<Item = &'a Unit> {
+    item.units.iter().filter(|unit| unit.site.as_ref().is_some_and(|site| sites.contains(site)))
+}
+
+/// Whether an item concerns any of some sites. No site stands for all.
+pub(crate) fn is_at(item: &WorkItem, sites: &[SiteId]) -> bool {
+    sites.is_empty()
+        || units_at(item, sites).next().is_some()
+        || item.task.sites.iter().any(|site| sites.contains(site))
+}
+
+/// Whether an item concerns some sites, and their units are not all done.
+pub(crate) fn is_left_at(item: &WorkItem, sites: &[SiteId]) -> bool {
+    is_at(item, sites)
+        && (units_at(item, sites).next().is_none()
+            || units_at(item, sites).any(|unit| unit.progress == Progress::Open))
 }

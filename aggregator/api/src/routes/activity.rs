@@ -48,6 +48,7 @@ struct ActivityView {
     params(("since" = Option<String>, Query, description = "Start of the period: a date, a time, or a span such as `-12h`."),
         ("until" = Option<String>, Query, description = "End of the period (exclusive)."),
         ("by" = Option<Vec<String>>, Query, description = "Filter by author."),
+        ("subject" = Option<String>, Query, description = "Only changes of this finding or device."),
         ("site" = Option<Vec<String>>, Query, description = "Only changes that concern this site."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<ActivityView>)))]
@@ -66,6 +67,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let entries = entries.filter(|entry| until.is_none_or(|until| entry.at < until));
         let entries =
             entries.filter(|entry| authors.is_empty() || authors.contains(&entry.by.as_str()));
+        let subject = parameters.one("subject")?;
+        let entries = entries.filter(|entry| subject.is_none_or(|id| entry.about == id));
         let is_here = |one: &Activity| {
             sites.is_empty()
                 || one.sites.is_empty()

@@ -1,9 +1,11 @@
 //! `/audit`: the audit log of changes and denied requests.
 
+use wardmesh_analysis::summary::display_name;
 use wardmesh_domain::state::audit::Deed;
 
 use crate::http::format::given;
 use crate::http::page::take;
+use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -29,6 +31,8 @@ struct DeedView {
     what: String,
     /// ID of the target resource.
     about: String,
+    /// The title or name of the finding or device that `about` names, while it exists.
+    title: Option<String>,
     /// Details of the action.
     detail: String,
     /// Reason for the action.
@@ -47,7 +51,7 @@ struct DeedView {
 }
 
 impl DeedView {
-    fn of(view: &View<'_>, deed: &Deed) -> Self {
+    fn of(view: &Pinned<'_>, deed: &Deed) -> Self {
         let provenance = view.provenance(deed);
         Self {
             tenant: deed.tenant.to_string(),
@@ -57,6 +61,11 @@ impl DeedView {
             from: given(&deed.from),
             what: deed.what.clone(),
             about: deed.about.clone(),
+            title: match (deed.about.parse(), deed.about.parse()) {
+                (Ok(id), _) => view.finding(id).map(|(finding, _)| view.display_title(&finding)),
+                (_, Ok(id)) => view.device(id).map(|device| display_name(&device)),
+                _ => None,
+            },
             detail: deed.detail.clone(),
             reason: given(&deed.reason),
             hash: digits(&deed.hash()),

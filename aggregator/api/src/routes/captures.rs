@@ -21,7 +21,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 /// Whether this node takes captures.
 #[derive(Serialize, ToSchema)]
 struct CaptureSupport {
-    /// True for `wardmesh serve` without `--interface`.
+    /// True for `wardmesh serve` while it captures on no interface.
     accepted: bool,
 }
 
@@ -38,8 +38,15 @@ struct CaptureImport {
     responses((status = 200, body = CaptureSupport)))]
 async fn support(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let support = CaptureSupport { accepted: api.backend.capture_folder().is_some() };
+    let support = CaptureSupport { accepted: folder(&api).is_some() };
     Ok(fresh.one(api.view(&asked).applied(), support))
+}
+
+/// Reading an upload would interrupt a live capture.
+fn folder(api: &Api) -> Option<&Path> {
+    let is_capturing =
+        api.backend.machine().is_some_and(|machine| !machine.status().capturing.is_empty());
+    api.backend.capture_folder().filter(|_| !is_capturing)
 }
 
 /// The sensor never sees a partial file.
@@ -67,11 +74,14 @@ async fn import(
     Upload(bytes): Upload,
 ) -> Result<Json<CaptureImport>, Problem> {
     let refusal = || {
-        Problem::new(&kinds::REFUSED, "Only 'wardmesh serve' without --interface takes captures.")
-            .hint("Run 'wardmesh sensor replay FILE' on a sensor.")
+        Problem::new(
+            &kinds::REFUSED,
+            "Only 'wardmesh serve' takes captures, and only while it captures on no interface.",
+        )
+        .hint("Run 'wardmesh sensor replay FILE' on a sensor.")
     };
     let name = HEXLOWER.encode(&Sha256::digest(&bytes)[..16]);
-    let path = api.backend.capture_folder().ok_or_else(refusal)?.join(&name).with_extension("pcap");
+    let path = folder(&api).ok_or_else(refusal)?.join(&name).with_extension("pcap");
     let result = path.with_extension("result");
     if std::fs::metadata(&result).is_ok_and(|file| file.len() == 0) {
         return Ok(Json(CaptureImport { status: "known" }));

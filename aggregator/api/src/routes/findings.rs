@@ -61,6 +61,7 @@ pub(super) fn query<'a>(
             .filter(|text| !text.is_empty()),
         since: cursor.map_or(since, |cursor| cursor.since),
         by_severity: parameters.one("sort")? == Some("severity"),
+        nested: parameters.read("nested")?.unwrap_or(false),
     })
 }
 
@@ -81,6 +82,7 @@ pub(super) fn query<'a>(
         ("assignee" = Option<Vec<String>>, Query, description = "Filter by assignee, or `none`."),
         ("verdict" = inline(Option<Vec<Verdicts>>), Query, description = "Filter by verdict."),
         ("q" = Option<String>, Query, description = "Search the title, the hosts' names and addresses, and the notes."),
+        ("nested" = Option<bool>, Query, description = "Leave out a finding whose campaign or incident passes the filters too."),
         ("since" = Option<String>, Query, description = "Only findings raised or last seen at or \
             after this time: RFC 3339, or relative such as `-24h`."),
         ("sort" = inline(Option<FindingOrders>), Query,

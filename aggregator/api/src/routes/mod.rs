@@ -28,6 +28,7 @@ mod events;
 mod exceptions;
 mod exposures;
 mod feeds;
+mod figures;
 mod findings;
 mod flows;
 mod groups;
@@ -49,6 +50,7 @@ mod sboms;
 mod scans;
 mod sensors;
 mod sessions;
+mod setup;
 mod sinks;
 mod sites;
 mod stix;
@@ -71,6 +73,7 @@ pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
     totals::routes,
     utilisation::routes,
     risks::routes,
+    figures::routes,
     registry::routes,
     packs::routes,
     events::routes,
@@ -96,6 +99,7 @@ pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
     changes::routes,
     activity::routes,
     captures::routes,
+    setup::routes,
     models::routes,
     advisories::routes,
     exposures::routes,

@@ -13,7 +13,7 @@ use crate::routes::prelude::*;
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(list, add))
-        .routes(routes!(remove))
+        .routes(routes!(change, remove))
         .routes(routes!(send_test))
 }
 
@@ -243,6 +243,63 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewSink>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
     let add = read(&api, &asked, new).map_err(invalid)?;
+    store(&api, &asked, add).await
+}
+
+/// Changes to what a sink sends, and to whom. An omitted member keeps its value.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SinkChange {
+    /// Topics.
+    #[schema(value_type = Option<Vec<Topics>>, inline)]
+    topics: Option<Vec<String>>,
+    /// Omit less severe findings and exposures.
+    #[schema(value_type = Option<Severities>, inline)]
+    min_severity: Option<String>,
+    /// Sites; empty for all.
+    sites: Option<Vec<String>>,
+    /// Mail recipients.
+    to: Option<Vec<String>>,
+    /// Leave the sink as it is, and save the result as the sink of this name, replacing one that exists.
+    save_as: Option<String>,
+}
+
+/// Change or copy a sink
+///
+/// Its destination, secret and backlog stay.
+#[utoipa::path(patch, path = "/sinks/{name}", tag = "notifications", operation_id = "change_sink",
+    params(("name" = String, Path, description = "Name of the sink.")),
+    request_body = SinkChange, responses((status = 201, body = SinkView)))]
+async fn change(
+    api: Api,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(change): Body<SinkChange>,
+) -> Reply {
+    api.freshen(&asked, Consistency::Leader).await?;
+    let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
+    let settings = {
+        let view = api.view(&asked);
+        let sink = find(&view, &name)?;
+        let old = SinkView::of(&view, sink);
+        let topics =
+            change.topics.unwrap_or_else(|| old.topics.into_iter().map(str::to_owned).collect());
+        let severity = change.min_severity.as_deref().unwrap_or(old.min_severity);
+        let filter = filter(&view, &topics, Some(severity), &change.sites.unwrap_or(old.sites));
+        Settings {
+            name: change.save_as.unwrap_or(name),
+            filter: filter.map_err(|(_, cause)| invalid(cause))?,
+            to: change.to.unwrap_or(old.to),
+            ..sink.settings.clone()
+        }
+    };
+    settings::check(&settings).map_err(invalid)?;
+    let destination = settings::destination(&settings);
+    store(&api, &asked, AddSink { destination, settings, backfill: false, replace: true }).await
+}
+
+async fn store(api: &Api, asked: &Asked, add: AddSink) -> Reply {
+    let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
     if add
         .settings
         .filter
@@ -251,20 +308,19 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewSink>) -> Reply {
         .any(|topic| ![Topic::Findings, Topic::Exposures, Topic::Audit].contains(topic))
     {
         // Nodes before apply version 3 could not read the topic.
-        api.check_version(&asked, Intent::RemoveConnector(String::new()))?;
+        api.check_version(asked, Intent::RemoveConnector(String::new()))?;
     }
     if add.settings.filter.topics.contains(&Topic::Assignments) {
-        api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
+        api.check_version(asked, asked.principal.write_documents(Vec::new()))?;
     }
     let name = add.settings.name.clone();
     let mut sender =
         Sender::new(api.backend.delivery(), asked.principal.tenant.clone(), add.settings.clone());
     aside(move || sender.check()).await?.map_err(invalid)?;
-    let (receipt, index) =
-        api.decide(&asked, String::new(), Intent::AddSink(Box::new(add))).await?;
+    let (receipt, index) = api.decide(asked, String::new(), Intent::AddSink(Box::new(add))).await?;
     decided(receipt, "sink", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
-    let view = api.view(&asked);
+    let view = api.view(asked);
     let body = Json(SinkView::of(&view, find(&view, &name)?));
     Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
 }

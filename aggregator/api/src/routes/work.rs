@@ -7,6 +7,7 @@ use wardmesh_domain::state::work::{Progress, WorkItem};
 
 use crate::http::choices::WorkStatuses;
 use crate::http::format::given;
+use crate::query::work;
 use crate::routes::prelude::*;
 
 mod acceptances;
@@ -187,19 +188,9 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             || parameters.all(name).any(|one| one.trim().eq_ignore_ascii_case(value))
     };
     let wanted = view.work_items().filter(|item| {
-        let here = || {
-            item.units
-                .iter()
-                .filter(|unit| unit.site.as_ref().is_some_and(|site| sites.contains(site)))
-        };
-        let is_here = sites.is_empty()
-            || here().next().is_some()
-            || item.task.sites.iter().any(|site| sites.contains(site));
-        let is_left = sites.is_empty()
-            || here().next().is_none()
-            || here().any(|unit| unit.progress == Progress::Open);
+        let is_here = work::is_at(item, &sites);
         let has_status = |word: &&str| match *word {
-            "overdue" => item.is_overdue(view.at()) && is_left,
+            "overdue" => item.is_overdue(view.at()) && work::is_left_at(item, &sites),
             word => item.closed_at.is_some() == (word == "closed"),
         };
         is_here

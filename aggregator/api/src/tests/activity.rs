@@ -38,7 +38,7 @@ async fn a_hand_over_has_titles_people_and_notes_within_the_readers_sites() {
     night.post("/api/v1/findings/triage", &triage.to_string()).await;
 
     let all = [
-        json!(["night", "Resolved", finding["title"], "lent to north"]),
+        json!(["night", "Resolved", "Pump 1 moved between sites", "lent to north"]),
         json!(["night", "Created work", "New key", "from Monday"]),
         json!(["night", "Labelled", "Pump 2", null]),
         json!(["night", "Labelled", "Pump 1", "tag read"]),

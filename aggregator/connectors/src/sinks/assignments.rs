@@ -3,7 +3,7 @@
 //! One message goes to all who may open its subject, so it holds only what each of them may read.
 
 use serde_json::json;
-use wardmesh_analysis::findings::FindingFacts;
+use wardmesh_analysis::findings;
 use wardmesh_analysis::guides;
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_domain::documents::Person;
@@ -84,7 +84,9 @@ fn of_finding(reader: &Reader, state: &State, change: &Change, entry: &Deed) -> 
         sees_whole(reader, person, sites) || has_part(person)
     });
     let title = match people.iter().all(|person| sees_whole(reader, person, sites)) {
-        true => FindingFacts::of(state, finding, None).title,
+        true => findings::display_title(state, (finding, true), |id| {
+            findings::device_within(state, &change.tenant, id, None)
+        }),
         false => guides::of(&finding.rule).map_or_else(|| finding.rule.clone(), |guide| guide.what),
     };
     Some(Message {

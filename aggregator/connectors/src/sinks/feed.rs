@@ -74,7 +74,7 @@ impl Reader {
                 && severity >= self.filter.min_severity
                 && (self.filter.sites.is_none() || sites.iter().any(|site| self.sees(site)))
         };
-        match &change.subject {
+        let message = match &change.subject {
             Changed::Finding(finding) => wants(Topic::Findings, finding.severity, &finding.sites)
                 .then(|| Message::finding(self, state, change, finding))?,
             Changed::Exposure(exposure) => {
@@ -91,7 +91,8 @@ impl Reader {
                 (is_within && is_addressed && wants(topic, Severity::Critical, &notice.sites))
                     .then(|| Message::notice(self, state, change, notice))
             }
-        }
+        };
+        message.map(|message| message.with_site_names(state, &self.tenant))
     }
 
     pub(super) fn sees(&self, site: &SiteId) -> bool {

@@ -6,12 +6,10 @@ use data_encoding::HEXLOWER;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use url::form_urlencoded::byte_serialize;
-use wardmesh_analysis::findings::{FindingFacts, Host};
+use wardmesh_analysis::findings::{self, FindingFacts, Host};
 use wardmesh_analysis::guides;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_common::wording::campaign_title;
-use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::documents::{Person, find};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::announced::{NewExposure, Unit};
@@ -83,6 +81,9 @@ pub struct Message {
     /// The typed part of `facts`; empty unless this is a finding.
     #[serde(skip)]
     pub(crate) finding: FindingFacts,
+    /// The names of `sites`, for mail and chat.
+    #[serde(skip)]
+    pub(crate) site_names: Vec<String>,
     pub(crate) first_step: String,
     pub(crate) patient_safety: String,
     pub(crate) link: String,
@@ -129,6 +130,7 @@ impl Message {
             devices: Vec::new(),
             facts: json!({}),
             finding: FindingFacts::default(),
+            site_names: Vec::new(),
             first_step: String::new(),
             patient_safety: String::new(),
             link: String::new(),
@@ -199,13 +201,22 @@ impl Message {
         Some(message)
     }
 
+    /// Adds the sites' names, which mail and chat show in place of their IDs.
+    pub(super) fn with_site_names(mut self, state: &State, tenant: &TenantId) -> Self {
+        let name = |id: &String| findings::site_name(state, tenant, id).unwrap_or(id).to_owned();
+        self.site_names = self.sites.iter().map(name).collect();
+        self.heading.get_or_insert_with(|| findings::with_site_names(state, tenant, &self.title));
+        self
+    }
+
     fn describe(&mut self, state: &State, finding: &Finding, sites: Option<&[SiteId]>) {
         let facts = FindingFacts::of(state, finding, sites);
         self.facts = json!(facts);
         self.title.clone_from(&facts.title);
-        let site_count = Some(finding.sites.len()).filter(|count| sites.is_none() || *count > 1);
-        self.heading =
-            (finding.rule == CAMPAIGN).then(|| campaign_title(&finding.cause.subject, site_count));
+        let is_whole = sites.is_none() || finding.sites.len() > 1;
+        self.heading = Some(findings::display_title(state, (finding, is_whole), |id| {
+            findings::device_within(state, &finding.cause.tenant, id, sites)
+        }));
         let is_source =
             |host: &Host| facts.source.as_ref().is_some_and(|source| source.device == host.device);
         let others = facts.named_devices.iter().filter(|host| !is_source(host));

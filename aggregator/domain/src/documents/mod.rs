@@ -17,9 +17,11 @@ use crate::state::storage::record::{Record, record};
 mod answers;
 mod approvers;
 mod backup;
+mod figures;
 mod lists;
 mod people;
 mod scans;
+mod setup;
 mod support;
 #[cfg(test)]
 mod tests;
@@ -27,11 +29,13 @@ mod tests;
 pub use answers::NeedAnswers;
 pub use approvers::Approvers;
 pub use backup::{BackupSchedule, LatestBackup};
+pub use figures::FigureDays;
 pub use lists::ListDates;
 pub use people::{
     Account, Holder, Invitation, PROVIDER_PREFIX, Person, PersonalCredential, SessionActivity,
 };
 pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult};
+pub use setup::SkippedSteps;
 pub use support::ModelSupport;
 
 /// A type of document.

@@ -235,6 +235,12 @@ fn kinds_keep_their_encoding() {
         Change::put("sample", Vec::new(), &SessionActivity { at }),
         Change::put("sample", Vec::new(), &approvers),
         Change::put("sample", Vec::new(), &schedule),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &FigureDays { days: [(1, (true, [(text("a"), 2)].into()))].into() },
+        ),
+        Change::put("sample", Vec::new(), &SkippedSteps { steps: vec![text("a")] }),
     ]
     .map(|change| {
         let content = change.content.unwrap();

@@ -55,6 +55,9 @@ pub struct Extras {
     /// Set by `serve`: the folder for uploaded captures.
     #[doc(hidden)]
     pub captures: Option<std::path::PathBuf>,
+    /// Set by `serve`: what the console may change on its machine.
+    #[doc(hidden)]
+    pub machine: Option<std::sync::Arc<dyn wardmesh_api::backend::machine::Machine>>,
 }
 
 impl Extras {
@@ -86,7 +89,7 @@ impl Extras {
                 "is required with replicated or fallback_urls, so that every server has the tables",
             ));
         }
-        Ok(Self { captures: None, sign_in, rollups, delivery, history })
+        Ok(Self { captures: None, machine: None, sign_in, rollups, delivery, history })
     }
 }
 

@@ -287,8 +287,7 @@ impl<'a> Evaluator<'a> {
             self.windows(record, product, platforms)
         };
         if found.standing == Standing::Likely {
-            let text =
-                "its updates are not visible, and unless it is patched this release has a flaw in";
+            let text = "the patch level is unknown, and it is vulnerable unless patched in";
             found.why = Why::About(text, product);
         }
         let service =
@@ -338,9 +337,7 @@ impl<'a> Evaluator<'a> {
             }
             (Listed::Yes, None) => (
                 Standing::Likely,
-                Why::Text(
-                    "this Windows release is affected unless it is patched, and its updates are not visible",
-                ),
+                Why::Text("the patch level is unknown, and it is vulnerable unless patched"),
             ),
             (Listed::Partly, _) => (
                 Standing::Unknown,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_analysis::finding_query::FindingQuery;
 use wardmesh_analysis::findings::FindingFacts;
+use wardmesh_analysis::findings::{display_title, has_parts};
 use wardmesh_analysis::summary::display_name;
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_domain::state::alerts::Facts;
@@ -39,18 +40,33 @@ impl Pinned<'_> {
             let all = self.state.findings(self.tenant(), None).rev();
             all.filter(move |finding| severity.is_none_or(|wanted| finding.severity == wanted))
         });
-        ordered.filter_map(|finding| self.shown_finding(finding)).filter(|finding| {
-            query.admits(finding)
-                && (query.statuses.is_empty()
-                    || query.statuses.contains(&self.status_of(finding).as_str()))
-                && (query.devices.is_empty()
-                    || query.devices.iter().any(|id| self.involvement(finding, *id).is_some()))
-                && (query.verdicts.is_empty()
-                    || self
-                        .handling(finding)
-                        .and_then(|one| one.verdict)
-                        .is_some_and(|one| query.verdicts.contains(&one.as_str())))
-                && query.text.as_ref().is_none_or(|text| self.mentions(finding, text))
+        let is_nested = move |finding: &Finding| {
+            let wholes = self.state.linked(finding).into_iter().filter_map(|id| self.finding(id));
+            wholes.map(|(whole, _)| whole).any(|whole| self.selects(query, &whole))
+        };
+        ordered.filter_map(|finding| self.shown_finding(finding)).filter(move |finding| {
+            self.selects(query, finding)
+                && !(query.nested && !has_parts(finding) && is_nested(finding))
+        })
+    }
+
+    fn selects(&self, query: &FindingQuery<'_>, finding: &Finding) -> bool {
+        query.admits(finding)
+            && (query.statuses.is_empty()
+                || query.statuses.contains(&self.status_of(finding).as_str()))
+            && (query.devices.is_empty()
+                || query.devices.iter().any(|id| self.involvement(finding, *id).is_some()))
+            && (query.verdicts.is_empty()
+                || self
+                    .handling(finding)
+                    .and_then(|one| one.verdict)
+                    .is_some_and(|one| query.verdicts.contains(&one.as_str())))
+            && query.text.as_ref().is_none_or(|text| self.mentions(finding, text))
+    }
+
+    pub(crate) fn display_title(&self, finding: &Finding) -> String {
+        display_title(&self.state, (finding, self.owns_finding(finding.id)), |id| {
+            self.shown(self.state.device(self.tenant(), self.whole_of(id))?)
         })
     }
 
@@ -104,9 +120,15 @@ impl Pinned<'_> {
         };
         let facts = self.finding_facts(finding);
         let hosts = facts.source.iter().chain(&facts.peer).chain(&facts.medical_reached);
-        [&facts.title, &finding.rule, &finding.assignee, &finding.id.to_string()]
-            .into_iter()
-            .any(|own| has(own))
+        [
+            &facts.title,
+            &self.display_title(finding),
+            &finding.rule,
+            &finding.assignee,
+            &finding.id.to_string(),
+        ]
+        .into_iter()
+        .any(|own| has(own))
             || hosts.flat_map(|host| [&host.name, &host.ip]).flatten().any(|own| has(own))
             || self.notes_of(finding).iter().any(|note| has(&note.text))
             || finding.devices.iter().filter_map(|id| self.device(*id)).any(|device| names(&device))

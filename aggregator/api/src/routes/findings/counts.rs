@@ -32,6 +32,7 @@ struct FindingCounts {
         ("assignee" = Option<Vec<String>>, Query, description = "Filter by assignee, or `none`."),
         ("verdict" = inline(Option<Vec<Verdicts>>), Query, description = "Filter by verdict."),
         ("q" = Option<String>, Query, description = "Search the title, the hosts' names and addresses, and the notes."),
+        ("nested" = Option<bool>, Query, description = "Leave out a finding whose campaign or incident passes the filters too."),
         ("since" = Option<String>, Query, description = "Only findings raised or last seen at or after this time."),
         ReadParameters),
     responses((status = 200, body = FindingCounts)))]

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_analysis::findings::{Host, Step};
+use wardmesh_analysis::findings::{began, has_parts};
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::expectations::is_expectable;
 use wardmesh_domain::state::findings::Finding;
@@ -50,6 +51,10 @@ pub(super) struct FindingView {
     suppression: Option<u64>,
     /// One-sentence summary.
     title: String,
+    /// The same for people, with the names of hosts and sites in place of their identifiers.
+    display_title: String,
+    /// The first 64 findings of a campaign or an incident, in the order in which they began.
+    parts: Vec<FindingPart>,
     /// The host that acted; null for a grouped finding.
     #[schema(value_type = Option<FindingHost>)]
     source: Option<Host>,
@@ -160,6 +165,40 @@ struct IncidentStep {
     title: String,
 }
 
+const PARTS_MAX: usize = 64;
+
+/// One finding of a campaign or an incident.
+#[derive(Debug, Serialize, ToSchema)]
+struct FindingPart {
+    /// Finding ID.
+    id: String,
+    /// Its title for people.
+    display_title: String,
+    /// Its severity.
+    severity: &'static str,
+    /// Its triage status.
+    status: &'static str,
+    /// Time at which its behaviour began.
+    at: String,
+}
+
+impl FindingPart {
+    fn all(state: &Pinned<'_>, whole: &Finding) -> Vec<Self> {
+        let ids = if has_parts(whole) { state.linked(whole) } else { Vec::new() };
+        let mut parts: Vec<_> =
+            ids.into_iter().filter_map(|id| Some(state.finding(id)?.0)).collect();
+        parts.sort_by_key(|part| (began(part), part.id));
+        let views = parts.iter().take(PARTS_MAX).map(|part| Self {
+            id: part.id.to_string(),
+            display_title: state.display_title(part),
+            severity: part.severity.as_str(),
+            status: state.status_of(part).as_str(),
+            at: time(began(part)),
+        });
+        views.collect()
+    }
+}
+
 /// A triage note.
 #[derive(Debug, Serialize, ToSchema)]
 struct FindingNote {
@@ -201,6 +240,8 @@ impl FindingView {
             status: state.status_of(finding).as_str(),
             suppression: state.suppression_of(finding).map(|one| one.number),
             title: facts.title,
+            display_title: state.display_title(finding),
+            parts: FindingPart::all(state, finding),
             source: facts.source,
             peer: facts.peer,
             transport: facts.transport,

@@ -71,6 +71,12 @@ struct CellView {
     servers: usize,
     /// Whether any flow was answered.
     answered: bool,
+    /// The services whose protocol carries patient data without encryption.
+    patient_data_in_clear: Vec<String>,
+    /// The services that are TLS on a port of DICOM or HL7.
+    encrypted_patient_data: Vec<String>,
+    /// The services of remote administration, such as RDP and SSH.
+    administration: Vec<String>,
     #[serde(flatten)]
     totals: TotalsView,
 }
@@ -136,6 +142,9 @@ async fn scan_matrix(
         clients: cell.initiators,
         servers: cell.responders,
         answered: cell.is_answered,
+        patient_data_in_clear: cell.services.patient_data_in_clear(),
+        encrypted_patient_data: cell.services.encrypted_patient_data(),
+        administration: cell.services.administration(),
         totals: TotalsView::of(&cell.services, &cell.counts()),
     });
     Ok(ScannedMatrix { cells: cells.collect(), meta: searched(meta, &query, &scanned)? })

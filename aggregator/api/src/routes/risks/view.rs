@@ -160,6 +160,10 @@ pub(super) struct RankedAction {
     version: Option<String>,
     /// Number of devices.
     devices: u64,
+    /// Those of them that an equipment list has and no sensor has seen.
+    listed: u64,
+    /// The instruction without the number of devices.
+    title: String,
     /// Points of risk that this action alone removes, summed over the devices.
     reduction: u64,
     /// Highest risk score among the devices.
@@ -187,6 +191,8 @@ impl RankedAction {
             subject: remedy.subject.clone(),
             version: remedy.version.clone(),
             devices: action.tally.count,
+            listed: action.listed,
+            title: remedy.instruction(None),
             reduction: (action.reduction + 5) / 10,
             max_risk: action.tally.max_score,
             urgency: action.urgency.map(Urgency::as_str),

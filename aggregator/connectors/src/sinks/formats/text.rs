@@ -96,7 +96,7 @@ pub(super) fn fields(message: &Message) -> Vec<(&'static str, String)> {
         ),
         ("Summary", plain(&facts["summary"])),
         ("Coverage", plain(&facts["coverage"])),
-        ("Site", message.sites.join(", ")),
+        ("Site", message.site_names.join(", ")),
         ("Device", hosts(&message.devices, &facts["device_count"])),
         ("First step", message.first_step.clone()),
         ("Patient safety", message.patient_safety.clone()),

@@ -1,0 +1,199 @@
+//! `/figures`: the headline figures, now and on earlier days.
+
+use std::collections::BTreeMap;
+
+use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::risk_history::{DAYS_MAX, day};
+
+use super::prelude::*;
+use crate::query::figures::history::{self, Day};
+use crate::query::figures::{FIGURES, QUARTER_DAYS, measure};
+
+const MONTH_DAYS: u64 = 30;
+/// A day without a measurement is replaced by one up to this many days earlier.
+const GAP_DAYS_MAX: u64 = 7;
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(list_days, import))
+}
+
+/// A figure's value now and earlier. An earlier one is null if it was not measured.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+struct FigureValues {
+    /// The present value; null for a median of nothing.
+    value: Option<u64>,
+    /// The value 30 days ago.
+    month_ago: Option<u64>,
+    /// The value 91 days ago.
+    quarter_ago: Option<u64>,
+}
+
+/// One headline figure.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = Figure)]
+struct FigureView {
+    /// Its name in the history, such as `vulnerable`.
+    key: &'static str,
+    /// Its name for people.
+    title: &'static str,
+    /// The console page that lists what it counts.
+    list: String,
+    /// Whether it is a part of `medical_devices`.
+    share: bool,
+    #[serde(flatten)]
+    values: FigureValues,
+    /// The count at each site. What is at several sites counts at each.
+    sites: BTreeMap<String, FigureValues>,
+}
+
+/// The site of a request, and the sites whose history answers it.
+fn scope(api: &Api, asked: &Asked) -> Result<(Option<SiteId>, Option<Vec<SiteId>>), Problem> {
+    let site = asked.parameters().read::<SiteId>("site")?;
+    if let Some(site) =
+        site.as_ref().filter(|site| api.view(asked).sites().all(|one| one.id != **site))
+    {
+        return Err(Problem::no_such("site", site));
+    }
+    Ok((site.clone(), site.map(|site| vec![site]).or_else(|| asked.principal.sites.clone())))
+}
+
+/// List the headline figures
+///
+/// The console, the report and its mail show these values.
+#[utoipa::path(get, path = "/figures", tag = "risks", operation_id = "list_figures",
+    params(("site" = Option<String>, Query, description = "Count only what is at this site."), PageParameters, ReadParameters),
+    responses((status = 200, body = List<FigureView>)))]
+async fn list(api: Api, request: ListRequest) -> Reply {
+    let (site, scope) = scope(&api, &request.asked)?;
+    let measured = measure(&api, &request.asked, site.clone()).await?;
+    let view = api.view(&request.asked);
+    let today = day(view.at());
+    let read = |sites: Option<&[SiteId]>| {
+        history::read(&view, sites, today.saturating_sub(QUARTER_DAYS + GAP_DAYS_MAX))
+    };
+    let values = |value, key: &str, days: &BTreeMap<u64, Day>| {
+        let earlier = |age: u64| {
+            let near =
+                days.range(today.saturating_sub(age + GAP_DAYS_MAX)..=today.saturating_sub(age));
+            near.rev().find_map(|(_, (_, values))| values.get(key).copied())
+        };
+        FigureValues { value, month_ago: earlier(MONTH_DAYS), quarter_ago: earlier(QUARTER_DAYS) }
+    };
+    let (all, mut sites) = (read(scope.as_deref())?, Vec::new());
+    for one in view.sites().filter(|one| site.as_ref().is_none_or(|site| *site == one.id)) {
+        sites.push((one.id.to_string(), read(Some(std::slice::from_ref(&one.id)))?));
+    }
+    let figures = FIGURES.iter().zip(measured).map(|(figure, measured)| {
+        let counted =
+            sites.iter().filter(|_| figure.key != crate::query::figures::DAYS_TO_REMEDIATE);
+        let sites = counted.map(|(id, days)| {
+            (
+                id.clone(),
+                values(Some(measured.by_site.get(id).copied().unwrap_or(0)), figure.key, days),
+            )
+        });
+        FigureView {
+            key: figure.key,
+            title: figure.title,
+            list: format!("/console{}", figure.list),
+            share: figure.is_share,
+            values: values(measured.total, figure.key, &all),
+            sites: sites.collect(),
+        }
+    });
+    request.answer(&view, (0_u8..).zip(figures), |(rank, _)| [*rank], |(_, figure)| figure.clone())
+}
+
+/// The figures at the end of one UTC day.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct FigureDay {
+    /// The date, such as `2026-03-01`.
+    date: String,
+    /// Whether the values were imported, and not measured here. An import ignores it.
+    #[serde(default)]
+    imported: bool,
+    /// The value of each figure, by its key.
+    values: BTreeMap<String, u64>,
+}
+
+/// List the figures of earlier days
+///
+/// Oldest first, without today and without the days that were not measured.
+#[utoipa::path(get, path = "/figures/history", tag = "risks", operation_id = "list_figure_days",
+    params(("site" = Option<String>, Query, description = "Those of this site."),
+        ("days" = Option<u64>, Query, description = "How many days back, from 1 to 400. The default is 30."),
+        PageParameters, ReadParameters),
+    responses((status = 200, body = List<FigureDay>)))]
+async fn list_days(api: Api, request: ListRequest) -> Reply {
+    let period = request.asked.parameters().read("days")?.unwrap_or(MONTH_DAYS);
+    if !(1..=DAYS_MAX).contains(&period) {
+        return Err(Problem::parameter("days", format!("must be from 1 to {DAYS_MAX}")));
+    }
+    let (_, sites) = scope(&api, &request.asked)?;
+    let view = api.view(&request.asked);
+    let days = history::read(&view, sites.as_deref(), day(view.at()).saturating_sub(period))?;
+    request.answer(
+        &view,
+        days.iter(),
+        |(day, _)| day.to_be_bytes(),
+        |(day, (imported, values))| FigureDay {
+            date: format!("{:.10}", time(history::start_of(**day))),
+            imported: *imported,
+            values: values.clone(),
+        },
+    )
+}
+
+/// Earlier figures of a site or of the tenant.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct FigureImport {
+    /// Site ID. Omit for all sites together.
+    site: Option<String>,
+    /// Days of the last 400 that have no figures yet.
+    days: Vec<FigureDay>,
+}
+
+/// Import the figures of earlier days
+///
+/// Carries a trend over from another installation. The days are marked as imported, and none is overwritten.
+#[utoipa::path(post, path = "/figures/history", tag = "risks", operation_id = "import_figure_days",
+    request_body = FigureImport, responses((status = 204, description = "The days were added.")))]
+async fn import(api: Api, asked: Asked, Body(new): Body<FigureImport>) -> Reply {
+    api.freshen(&asked, Consistency::Leader).await?;
+    let site = new.site.map(|site| api.site_named(&asked, &site)).transpose()?;
+    let changes = {
+        let (view, mut days) = (api.view(&asked), BTreeMap::new());
+        let (today, sites) = (day(view.at()), site.as_ref().map(std::slice::from_ref));
+        let first = today.saturating_sub(DAYS_MAX);
+        let known = history::read(&view, sites, first)?;
+        for FigureDay { date, values, .. } in new.days {
+            let number = format!("{date}T00:00:00Z")
+                .parse()
+                .ok()
+                .map(day)
+                .filter(|day| (first..today).contains(day));
+            let fault = match (
+                number,
+                values.keys().find(|key| FIGURES.iter().all(|figure| figure.key != *key)),
+            ) {
+                (None, _) => format!("'{date:.40}' is not a date of the last {DAYS_MAX} days"),
+                (_, Some(key)) => format!("'{key:.40}' is not the key of a figure"),
+                (Some(number), _)
+                    if known.contains_key(&number)
+                        || days.insert(number, (true, values.clone())).is_some() =>
+                {
+                    format!("{date} has figures already")
+                }
+                _ => continue,
+            };
+            return Err(Problem::field("/days", fault));
+        }
+        history::add(&view, site.as_ref(), &days)?
+    };
+    let about = site.map_or_else(|| "figures".to_owned(), |site| format!("figures at {site}"));
+    let entry = Note { what: "import".to_owned(), about, detail: String::new() };
+    let index = api.write_access(&asked.principal, changes, Some(entry)).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}

@@ -1,0 +1,105 @@
+//! `/setup`: the skipped steps of the set-up checklist, and the machine of `serve`.
+
+use wardmesh_domain::documents::SkippedSteps;
+use wardmesh_domain::state::documents::Change;
+
+use super::prelude::*;
+use crate::backend::machine::{MachineChange, MachineStatus};
+
+const STEPS: [&str; 9] = [
+    "traffic",
+    "networks",
+    "feeds",
+    "equipment",
+    "scanners",
+    "mail",
+    "people",
+    "backups",
+    "access",
+];
+
+pub(super) fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new().routes(routes!(show, skip)).routes(routes!(change_machine))
+}
+
+/// What the set-up checklist cannot read elsewhere.
+#[derive(Debug, Serialize, ToSchema)]
+struct Setup {
+    /// The steps that do not apply to this hospital.
+    skipped: Vec<String>,
+    /// Null unless `serve` runs this node and the caller manages the cluster.
+    machine: Option<MachineStatus>,
+}
+
+/// Get the state of the set-up
+#[utoipa::path(get, path = "/setup", tag = "cluster", operation_id = "get_setup",
+    params(ReadParameters), responses((status = 200, body = Setup)))]
+async fn show(api: Api, asked: Asked) -> Reply {
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
+    let machine = api.backend.machine().filter(|_| asked.principal.runs_the_cluster());
+    let machine = aside(move || machine.map(|machine| machine.status())).await?;
+    let view = api.view(&asked);
+    let skipped =
+        view.document::<SkippedSteps>(SkippedSteps::KEY)?.map(|stored| stored.value.steps);
+    Ok(fresh.one(view.applied(), Setup { skipped: skipped.unwrap_or_default(), machine }))
+}
+
+/// The steps to skip.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SetupSkips {
+    /// Any of `traffic`, `networks`, `feeds`, `equipment`, `scanners`, `mail`, `people`, `backups` and `access`.
+    skipped: Vec<String>,
+}
+
+/// Set the skipped steps of the set-up
+#[utoipa::path(put, path = "/setup", tag = "cluster", operation_id = "skip_setup_steps",
+    request_body = SetupSkips, responses((status = 204, description = "The steps are stored.")))]
+async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSkips>) -> Reply {
+    if let Some(other) = skipped.iter().find(|step| !STEPS.contains(&step.as_str())) {
+        return Err(Problem::field(
+            "/skipped",
+            format!("'{other:.40}' is not one of {}", STEPS.join(", ")),
+        ));
+    }
+    let mut stored = SkippedSteps::default();
+    stored.steps =
+        STEPS.map(str::to_owned).into_iter().filter(|step| skipped.contains(step)).collect();
+    let intent =
+        asked.principal.write_documents(vec![Change::put(SkippedSteps::KEY, Vec::new(), &stored)]);
+    commit(&api, &asked, "", intent, ("set-up", String::new())).await
+}
+
+/// Change the capture, feed updates, backups or a secret of serve
+///
+/// Applies to the node that serves the request. A secret is written to a file there, and to no log.
+#[utoipa::path(post, path = "/setup/machine", tag = "cluster", operation_id = "change_machine",
+    request_body = MachineChange, responses((status = 200, body = MachineStatus)))]
+async fn change_machine(
+    api: Api,
+    asked: Asked,
+    Body(mut change): Body<MachineChange>,
+) -> Result<Json<MachineStatus>, Problem> {
+    let machine = api.backend.machine();
+    let machine = machine.ok_or_else(|| {
+        Problem::new(&kinds::REFUSED, "Only 'wardmesh serve' can be set up this way.")
+    })?;
+    let about = match &mut change {
+        MachineChange::Capture { interfaces } => {
+            format!("capture on {:.200}", interfaces.join(", "))
+        }
+        MachineChange::UpdateFeeds => "update the feeds".to_owned(),
+        MachineChange::DailyFeeds { enabled } => format!("daily feeds: {enabled}"),
+        MachineChange::Backups { dir, recipient } => {
+            format!("back up to {dir:.200} for {:.100}", recipient.as_deref().unwrap_or("no key"))
+        }
+        MachineChange::Secret { name, .. } => {
+            let checked = api.backend.delivery().secret_name(&asked.principal.tenant, name);
+            *name = checked.map_err(|cause| Problem::field("/name", cause))?;
+            format!("write the secret {name}")
+        }
+    };
+    api.note(&asked, "setup", about).await?;
+    let changed = aside(move || machine.change(change).map(|()| machine.status())).await?;
+    changed.map(Json).map_err(|cause| Problem::new(&kinds::INVALID_BODY, cause))
+}
