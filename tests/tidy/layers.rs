@@ -18,6 +18,7 @@ const COMMON: Layers = &[
     ("text", &[]),
     ("switch_ports", &[]),
     ("wording", &[]),
+    ("doctor", &[]),
     ("shutdown", &[]),
     ("supervisor", &["offload"]),
     ("golden", &[]),

@@ -1,14 +1,14 @@
-// The live triage queue with its keys, and the wait for a running hunt.
+// The live triage queue with its keys and its panel, and the wait for a running hunt or backup.
 {
   const CHANGES = ["created", "updated", "escalated", "reopened", "resolved"].map((kind) => `finding.${kind}`);
   const REFRESH_MS = 2000;
   const RECONNECT_MS = 10000;
   const ROW_KEY = "wardmesh-queue-row";
 
-  /** This page as the server renders it now, or null if that fails. */
-  const fetchPage = async () => {
+  /** A page as the server renders it now, or null if that fails. */
+  const fetchPage = async (url = location.href, isBackground = true) => {
     try {
-      const response = await fetch(location.href, { redirect: "error", headers: { "x-wardmesh-background": "1" } });
+      const response = await fetch(url, { redirect: "error", headers: isBackground ? { "x-wardmesh-background": "1" } : {} });
       return response.ok ? new DOMParser().parseFromString(await response.text(), "text/html") : null;
     } catch {
       return null;
@@ -50,6 +50,9 @@
       const fresh = page?.getElementById("queue");
       if (!fresh || held()) return false;
       const focused = document.activeElement?.closest("tr")?.querySelector("a")?.id;
+      for (const parts of queue.querySelectorAll(".parts[open]")) {
+        page?.getElementById(parts.parentElement?.querySelector("a")?.id ?? "")?.parentElement?.querySelector(".parts")?.setAttribute("open", "");
+      }
       queue.replaceChildren(...fresh.childNodes);
       queue.dataset.stream = fresh.dataset.stream;
       document.querySelector(".freshness")?.replaceWith(page?.querySelector(".freshness") ?? "");
@@ -100,6 +103,31 @@
     });
   };
 
+  /** Opens findings beside the list without a page load. @param {HTMLElement} queue */
+  const bindPanel = (queue) => {
+    const panel = document.getElementById("panel");
+    let latest = "";
+    document.addEventListener("click", async (event) => {
+      const link = event.target instanceof Element && event.target.closest("a[data-open]");
+      if (!panel || !(link instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+      event.preventDefault();
+      latest = link.href;
+      const fresh = (await fetchPage(link.href, false))?.getElementById("panel");
+      if (latest !== link.href) return;
+      if (!fresh) return location.assign(link.href);
+      history.pushState(null, "", link.href);
+      panel.replaceChildren(...fresh.childNodes);
+      panel.scrollTop = 0;
+      const opened = queue.querySelector("a[data-open][aria-current]");
+      opened?.removeAttribute("aria-current");
+      if (queue.contains(link)) link.ariaCurrent = "true";
+      else if (opened instanceof HTMLElement) opened.focus();
+      // A narrow screen shows the panel in place of the list.
+      if (!queue.offsetParent) panel.focus();
+    });
+    addEventListener("popstate", () => location.hash || location.reload());
+  };
+
   const awaitResult = async () => {
     const page = await fetchPage();
     if (page && !page.querySelector("[data-reload]")) location.reload();
@@ -112,5 +140,6 @@
     if (!queue) return;
     follow(queue);
     bindKeys(queue);
+    bindPanel(queue);
   });
 }

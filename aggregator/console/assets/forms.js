@@ -1,4 +1,4 @@
-// Row selection, confirmations, and refilling a form that the server rejected.
+// Row selection, filters, confirmations, and refilling a form that the server rejected.
 {
   /** @param {HTMLFormElement} form */
   const countSelected = (form) => {
@@ -77,9 +77,26 @@
     countSelected(target.form);
   });
 
-  document.addEventListener("click", ({ target }) => {
-    if (!(target instanceof HTMLElement) || !target.matches("[data-facets-switch]")) return;
-    target.ariaExpanded = String(target.ariaExpanded !== "true");
+  const FOCUS_KEY = "wardmesh-filter";
+
+  // Filters apply at once, and keep the focus across the page load.
+  document.addEventListener("change", ({ target }) => {
+    if (!(target instanceof HTMLInputElement || target instanceof HTMLSelectElement)) return;
+    const { form, name, type, value } = target;
+    // A date also changes with each digit of its year.
+    if (!form?.matches(".live:not(.menu *)") || (type === "date" && value.startsWith("0"))) return;
+    if (name === "since") for (const day of form.querySelectorAll("input")) if (day.type === "date") day.value = "";
+    sessionStorage.setItem(FOCUS_KEY, name);
+    form.requestSubmit();
+  });
+
+  document.addEventListener("DOMContentLoaded", () => {
+    const name = sessionStorage.getItem(FOCUS_KEY);
+    sessionStorage.removeItem(FOCUS_KEY);
+    const control = name && document.querySelector(`.live [name="${CSS.escape(name)}"]:not([type=hidden])`);
+    if (control instanceof HTMLElement) control.focus({ preventScroll: true });
+    // A link to a folded step opens it.
+    document.getElementById(location.hash.slice(1))?.querySelector("details")?.setAttribute("open", "");
   });
 
   document.addEventListener("submit", (event) => {

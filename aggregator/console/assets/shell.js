@@ -4,13 +4,15 @@
   const THEME_KEY = "wardmesh-theme";
   root.dataset.theme = localStorage.getItem(THEME_KEY) ?? "";
 
+  root.classList.add("scripted");
+
   const switchTheme = () => {
     const system = matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
     root.dataset.theme = (root.dataset.theme || system) === "dark" ? "light" : "dark";
     localStorage.setItem(THEME_KEY, root.dataset.theme);
   };
 
-  const localTime = new Intl.DateTimeFormat(undefined, {
+  const localTime = new Intl.DateTimeFormat("en-US", {
     year: "numeric",
     month: "short",
     day: "numeric",
@@ -26,9 +28,29 @@
     for (const time of document.querySelectorAll("time[data-local]")) {
       const date = Date.parse(time.getAttribute("datetime") ?? "");
       time.removeAttribute("data-local");
-      if (!Number.isNaN(date)) time.textContent = localTime.format(date);
+      if (Number.isNaN(date)) continue;
+      // The same form as the node's, in the browser's zone.
+      const part = Object.fromEntries(localTime.formatToParts(date).map(({ type, value }) => [type, value]));
+      time.textContent = `${part.day} ${part.month} ${part.year}, ${part.hour}:${part.minute} ${part.timeZoneName}`;
     }
   };
+
+  // A phone shows a row as a card, whose cells carry their column's heading.
+  const labelCells = () => {
+    for (const row of document.querySelectorAll(".table tbody tr:not(:has([data-label]))")) {
+      const headings = row.closest("table")?.querySelectorAll("thead th") ?? [];
+      for (const [index, cell] of [...row.children].entries()) {
+        if (!cell.matches(".select")) cell.setAttribute("data-label", headings[index]?.textContent ?? "");
+        if (!cell.querySelector("input, svg") && /^[\s–]*$/.test(cell.textContent ?? "")) cell.classList.add("blank");
+      }
+    }
+  };
+
+  const enhance = () => {
+    localiseTimes();
+    labelCells();
+  };
+
   const IDLE_CHECK_MS = 20000;
 
   // Another tab may have renewed the session, so only the node knows when it has ended.
@@ -42,8 +64,8 @@
     const idleSeconds = document.querySelector("[data-idle-timeout]")?.getAttribute("data-idle-timeout");
     // A longer delay would overflow, and fire at once.
     if (idleSeconds) setTimeout(leaveIfSignedOut, Math.min((Number(idleSeconds) + 1) * 1000, 2 ** 31 - 1));
-    localiseTimes();
-    new MutationObserver(localiseTimes).observe(root, { childList: true, subtree: true });
+    enhance();
+    new MutationObserver(enhance).observe(root, { childList: true, subtree: true });
   });
 
   /** @param {Element} button */
@@ -78,6 +100,8 @@
     if (!(target instanceof Element)) return;
     closeMenus(target);
     if (target.closest("[data-theme-switch]")) switchTheme();
+    const toggle = target.closest("[data-toggle]");
+    if (toggle) toggle.ariaExpanded = String(toggle.ariaExpanded !== "true");
     if (target.closest("[data-print]")) print();
     if (target.closest("[data-back]")) history.back();
     if (target.matches("[data-copy]")) void copy(target);

@@ -17,6 +17,7 @@ pub(crate) const STYLES: &str = concat!(
     include_str!("../assets/training.css"),
     include_str!("../assets/charts.css"),
     include_str!("../assets/workflows.css"),
+    include_str!("../assets/phone.css"),
 );
 
 /// Runs before the body is parsed, so that the theme applies to the first paint.
@@ -26,6 +27,7 @@ const SCRIPT: &str = concat!(
     include_str!("../assets/shell.js"),
     include_str!("../assets/forms.js"),
     include_str!("../assets/findings.js"),
+    include_str!("../assets/search.js"),
 );
 
 const FILES: [(&str, &str, &str); 3] = [

@@ -46,8 +46,7 @@ impl Form {
     }
 
     pub(crate) fn origin(&self) -> Link {
-        let root = Link::console("");
-        Link::parse_under(self.get(ORIGIN), &root).unwrap_or(root)
+        Link::named(self.get(ORIGIN))
     }
 
     fn verified(self, extensions: &Extensions) -> Result<Self, Failure> {

@@ -1,38 +1,10 @@
-//! The frame around every page: navigation, top bar, freshness strip and heading.
+//! The frame around every page: menu, top bar and heading.
 
 use maud::{DOCTYPE, Render};
 
-use crate::assets;
 use crate::prelude::*;
-
-/// A path under `/console`, its label, and the SVG path of its icon.
-type Entry = (&'static str, &'static str, &'static str);
-
-#[rustfmt::skip]
-const NAVIGATION: &[(&str, &[Entry])] = &[
-    ("Inventory", &[
-        ("", "Overview", "M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z"),
-        ("/devices", "Devices", "M3 4h18v13H3zM8 21h8M6 11h3l2-3 2 5 2-2h3"),
-        ("/models", "Models", "M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5 8-4.5M12 12v9"),
-        ("/work-items", "Work", "M9 4h6v3H9zM7 5H5v16h14V5h-2M9 14l2 2 4-5"),
-    ]),
-    ("Detect", &[
-        ("/findings", "Findings", "M12 4l9 16H3zM12 10v4M12 17v.1"),
-        ("/campaigns", "Campaigns", "M3 6h8M8 12h9M14 18h7M8 6v6M14 12v6"),
-        ("/hunts", "Hunts", "M12 5a7 7 0 1 0 .01 0M12 2v6M12 16v6M2 12h6M16 12h6"),
-    ]),
-    ("Protect", &[
-        ("/vulnerabilities", "Vulnerabilities", "M12 3l8 3v6q0 6-8 9-8-3-8-9V6zM13 8l-3 4h4l-3 4"),
-        ("/segmentation", "Segmentation", "M3 5h18v14H3zM3 12h18M9 5v7M15 12v7"),
-        ("/segmentation/remote-access", "Remote access", "M14 4h6v16h-6M3 12h12M11 8l4 4-4 4"),
-    ]),
-    ("Prepare", &[
-        ("/report", "Report", "M5 3h10l4 4v14H5zM9 17v-3M12 17v-7M15 17v-5"),
-        ("/guides", "Guides", "M12 6Q8 3 3 5v14q5-2 9 1 4-3 9-1V5q-5-2-9 1v14"),
-        ("/drills", "Drills", "M12 6a7.5 7.5 0 1 0 .01 0M12 10v4l2 1M9 3h6"),
-    ]),
-    ("System", &[("/admin", "Administration", "M4 7h16M4 17h16M9 4v6M15 14v6")]),
-];
+use crate::ui::icon;
+use crate::{assets, navigation};
 
 /// A node that last heard the leader longer ago than this may show outdated data.
 const STALE_MS: u64 = 5000;
@@ -105,7 +77,7 @@ pub(crate) fn frame(page: &Page, heading: &Heading, body: &Markup) -> Markup {
         a.skip href="#content" { "Skip to content" }
         div.app data-idle-timeout=[page.user["idle_timeout"].as_u64()] {
             (rail(page, heading))
-            header.top { (top_bar(page, heading)) (freshness(page)) }
+            header.top { (top_bar(page, heading)) (lag(page)) }
             main.stack #content tabindex="-1" {
                 div.heading {
                     div {
@@ -132,24 +104,18 @@ pub(crate) fn frame(page: &Page, heading: &Heading, body: &Markup) -> Markup {
     document(&heading.title, &content)
 }
 
-fn icon(path: &str) -> Markup {
-    html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(path) {} } }
-}
-
 fn rail(page: &Page, heading: &Heading) -> Markup {
     let here = heading.parent.as_ref().map_or_else(|| page.here(), |(_, link)| link.clone());
-    let paths = NAVIGATION.iter().flat_map(|(_, entries)| *entries).map(|(path, ..)| *path);
-    let current =
-        paths.filter(|path| here.is_under(&Link::console(path))).max_by_key(|path| path.len());
+    let current = navigation::current(&here).map(|entry| entry.label);
     html! {
         nav.rail aria-label="Main" { div {
             (brand())
-            @for (group, entries) in NAVIGATION {
-                p { (group) }
-                @for &(path, label, shape) in *entries {
-                    a href=(page.link(path)) aria-current=[(current == Some(path)).then_some("page")] {
-                        (icon(shape)) span { (label) }
-                    }
+            button.toggle type="button" aria-expanded="false" data-toggle { (icon("M4 7h16M4 12h16M4 17h16")) "Menu" }
+            @for entry in &navigation::MENU {
+                // Only a person has work of their own.
+                @let path = if entry.label == "Work" && page.user["person"].is_null() { "/work-items/all" } else { entry.paths[0] };
+                a href=(page.link(path)) aria-current=[(current == Some(entry.label)).then_some("page")] {
+                    (icon(entry.icon)) span { (entry.label) }
                 }
             }
         } }
@@ -177,9 +143,17 @@ fn top_bar(page: &Page, heading: &Heading) -> Markup {
             form.search role="search" action="/console/search" {
                 (icon("M10 4a6 6 0 1 0 .01 0M15 15l5 5"))
                 @if !page.site().is_empty() { (ui::hidden("site", page.site())) }
-                input #search type="search" name="q" aria-label="Search" aria-keyshortcuts="/"
-                    placeholder="Search devices, models, CVEs, findings, subnets";
+                input #search type="search" name="q" aria-label="Search" aria-keyshortcuts="/" autocomplete="off"
+                    placeholder="Search devices, addresses, CVEs and pages";
                 kbd aria-hidden="true" { "/" }
+            }
+            (freshness(page))
+            details.menu.right {
+                summary.button.quiet { "Help" }
+                div {
+                    a href=(page.link("/guides")) { "Response guides" }
+                    a href=(page.link("/drills")) { "Drills" }
+                }
             }
             button.quiet type="button" data-theme-switch aria-label="Switch between light and dark" {
                 (icon("M10 4a8 8 0 1 0 10 10 7.5 7.5 0 0 1-10-10"))
@@ -202,33 +176,38 @@ fn top_bar(page: &Page, heading: &Heading) -> Markup {
     }
 }
 
+/// Whether every site in view delivers data.
 fn freshness(page: &Page) -> Markup {
     let meta = &page.sites["meta"];
     let in_view = |id: &Value| page.site().is_empty() || id == page.site();
     let active = |site: &&Value| in_view(&site["id"]) && site["health"] != "retired";
     let total = page.sites.items().iter().filter(active).count() as u64;
     let partial = meta["partial_sites"].items().iter().filter(|id| in_view(id)).count();
-    let staleness = meta["staleness_ms"].number();
+    let (tone, text) = match (total, partial) {
+        (0, _) => (Tone::Neutral, "No sites are monitored".to_owned()),
+        (_, 0) => (Tone::Good, format!("{} reporting", ui::plural(total, "site"))),
+        _ => {
+            (Tone::High, format!("Data is missing from {partial} of {}", ui::plural(total, "site")))
+        }
+    };
     html! {
         div.freshness {
-            span { "Data as of " (ui::time(&meta["as_of"])) }
-            @if page.is_updating() {
-                span { "An update is under way: some results are older. Reload to see it" }
-            }
-            @if page.may_be_stale() {
-                span.signal.high { "The cluster has no leader or this node lags: data may be outdated and changes may fail" }
-            } @else if staleness > STALE_MS {
-                span.signal.high { "This node is " (ui::duration(staleness / 1000)) " behind" }
-            }
-            @if total == 0 {
-                span.signal.neutral { "No sites are monitored" }
-            } @else if partial == 0 {
-                span.signal.good { "Complete: " (ui::plural(total, "site")) " reporting" }
-            } @else {
-                a.signal.high href=(page.link("/admin/sensors")) {
-                    "Incomplete: data is missing from " (partial) " of " (ui::plural(total, "site"))
-                }
-            }
+            a.signal.(tone) href=(page.link("/coverage")) { (text) }
+            small { (ui::time(&meta["as_of"])) }
+        }
+    }
+}
+
+/// Says so if the page's data may be older than its time.
+fn lag(page: &Page) -> Markup {
+    let staleness = page.sites["meta"]["staleness_ms"].number();
+    html! {
+        @if page.may_be_stale() {
+            p.lag.signal.high { "The cluster has no leader or this node lags: data may be outdated and changes may fail" }
+        } @else if staleness > STALE_MS {
+            p.lag.signal.high { "This node is " (ui::duration(staleness / 1000)) " behind" }
+        } @else if page.is_updating() {
+            p.lag.signal.neutral { "An update is under way: some results are older. Reload to see it" }
         }
     }
 }

@@ -19,15 +19,21 @@
 
 mod api;
 mod assets;
+#[doc(hidden)]
+pub mod device_columns;
 mod digest;
+#[doc(hidden)]
+pub mod doctor;
 #[doc(hidden)]
 pub mod enrolment;
 mod export;
 mod failure;
+mod figures;
 mod form;
 mod json;
 mod layout;
 mod link;
+mod navigation;
 mod page;
 mod pages;
 mod recovery;

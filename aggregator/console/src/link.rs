@@ -34,6 +34,11 @@ impl Link {
         Some(Self::of(&text.parse().ok()?)).filter(|link| link.is_under(root))
     }
 
+    /// A page of the console that the API names, or else the overview.
+    pub(crate) fn named(text: &str) -> Self {
+        Self::parse_under(text, &Self::console("")).unwrap_or_else(|| Self::console(""))
+    }
+
     pub(crate) fn is_under(&self, root: &Self) -> bool {
         let rest = self.path.strip_prefix(&root.path);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))

@@ -8,6 +8,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
+use wardmesh_common::wording;
 
 use crate::api::Visitor;
 use crate::prelude::*;
@@ -152,6 +153,18 @@ impl Page {
         site.map_or(id, |site| site["title"].or(id))
     }
 
+    /// A sentence of the API with its sites' names and readable times.
+    pub(crate) fn prose(&self, text: &str) -> String {
+        wording::prose(text, |id| {
+            self.site_options().find(|(own, _)| *own == id).map(|(_, title)| title)
+        })
+    }
+
+    /// [`Self::prose`] for an array of sentences.
+    pub(crate) fn all_prose(&self, texts: &Value) -> Value {
+        texts.items().iter().map(|text| crate::pages::in_words(&self.prose(text.text()))).collect()
+    }
+
     /// The display names of an array of site ids.
     pub(crate) fn site_titles(&self, ids: &Value) -> String {
         ids.items().iter().map(|id| self.site_title(id.text())).collect::<Vec<_>>().join(", ")
@@ -188,15 +201,16 @@ impl Page {
         html! { (ui::hidden(form::CSRF, &self.csrf)) (ui::hidden(form::ORIGIN, self.back())) }
     }
 
-    /// A filter bar that sets the query parameters `names` and keeps the others.
+    /// A filter bar that sets the query parameters `names` and keeps the others. `forms.js` sends it at each change.
     pub(crate) fn filters(&self, names: &[&str], body: Markup) -> Markup {
         html! {
-            form.filters method="get" action=(self.here.path()) {
+            form.filters.live method="get" action=(self.here.path()) {
                 @for (name, value) in self.here().pairs().filter(|(name, _)| !names.contains(name)) {
                     (ui::hidden(name, value))
                 }
+                button.small.toggle type="button" aria-expanded="false" data-toggle { "Filters" }
                 (body)
-                button { "Apply" }
+                button.apply { "Apply" }
             }
         }
     }
@@ -220,9 +234,10 @@ impl Page {
         &self.zone
     }
 
-    /// Redirects to another page of the console.
-    pub(crate) fn redirect(&self, path: &'static str) -> Response {
-        Redirect::to(&self.link(path).to_string()).into_response()
+    /// Redirects to another page of the console, with this view's query.
+    pub(crate) fn redirect(&self, to: Link) -> Response {
+        let to = self.here.pairs().fold(to, |to, (name, value)| to.and(name, value));
+        Redirect::to(&to.to_string()).into_response()
     }
 
     /// Redirects after a change and shows `message` there.

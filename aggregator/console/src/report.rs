@@ -67,12 +67,9 @@ pub(crate) fn subtitle(evidence: &Evidence) -> Markup {
 pub(crate) fn body(evidence: &Evidence) -> Markup {
     let parts = [
         ("Summary", summary::summary(evidence)),
-        ("Risk trend", summary::trend(evidence)),
+        ("Trend", summary::trend(evidence)),
         ("Coverage", sections::coverage(evidence)),
-        (
-            "Sites compared",
-            html! { (evidence.rates.table(None, evidence.covered_sites())) p { small { (crate::pages::rates::NOTE) } } },
-        ),
+        ("Sites compared", sections::sites(evidence)),
         ("Inventory", sections::inventory(evidence)),
         ("Top risks", sections::risks(evidence)),
         ("Findings", sections::findings(evidence)),
@@ -83,6 +80,11 @@ pub(crate) fn body(evidence: &Evidence) -> Markup {
 }
 
 pub(crate) fn document(evidence: &Evidence) -> String {
+    file(TITLE, &evidence.scope_name(), evidence.as_of(), &body(evidence))
+}
+
+/// A dated HTML document that loads nothing.
+pub(crate) fn file(title: &str, scope: &str, as_of: &Value, body: &Markup) -> String {
     let document = html! {
         (DOCTYPE)
         html lang="en" data-theme="light" {
@@ -90,13 +92,15 @@ pub(crate) fn document(evidence: &Evidence) -> String {
                 meta charset="utf-8";
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (TITLE) " · " (evidence.scope_name()) }
+                title { (title) " · " (scope) }
                 style { (PreEscaped(STYLES)) }
             }
-            body { main.report-file {
-                header { p { "Wardmesh · Confidential" } h1 { (TITLE) } p { (subtitle(evidence)) } }
-                (body(evidence))
-            } }
+            body {
+                main.report-file {
+                    header { p { "Wardmesh · Confidential" } h1 { (title) } p { (scope) " · " (ui::time(as_of)) } }
+                    (body)
+                }
+            }
         }
     };
     document.into_string()

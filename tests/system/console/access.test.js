@@ -1,16 +1,17 @@
-// From an empty `serve` to named people, in Chromium, with Mailpit and the age program. The tests build on each other.
+// From an empty `serve` to named people and daily use, in Chromium, with Mailpit and the age program. The tests build on each other.
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import http from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
 
-import { audit, follow, launch, newPage } from "./browser.js";
+import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { eventually } from "./servers.js";
 
 const PROGRAM = resolve(`${process.env.WARDMESH_BIN ?? "target/debug"}/wardmesh`);
@@ -157,11 +158,11 @@ scenario("two people approve a pump policy, and the approval shows who issued wh
 scenario("work is assigned to a team, whose member gets a mail and sees who did it", async () => {
   await admin.goto("/console/admin/sinks");
   for (const [name, value] of Object.entries({ name: "mail", url: mailpit.url, to: "soc@example.org" })) await admin.locator(`main [name=${name}]`).fill(value);
-  await follow(admin, "button", "Add sink");
+  await follow(admin, "button", "Add notification");
   await admin.goto("/console/devices?class=infusion-pump");
   await admin.locator("[data-select]").first().check();
   await admin.getByLabel("Or work to do").fill("Change the Wi-Fi key");
-  await follow(admin, "button", "Create work");
+  await follow(admin, "button", "Create work item");
   await admin.getByRole("combobox", { name: "Owner" }).selectOption({ label: "Biomed (team)" });
   await follow(admin, "button", "Save");
 
@@ -241,4 +242,60 @@ scenario("an open page leaves for the sign-in page when its session is idle", as
   await page.getByLabel("Token").fill(readFileSync(`${directory}/idle/admin-token`, "utf8"));
   await follow(page, "button", "Sign in");
   await page.waitForURL(/sign-in.*reason=ended/);
+});
+
+scenario("a clinic is set up in the browser", async () => {
+  delete options.env.WARDMESH__HTTP__IDLE_TIMEOUT;
+  let downloads = 0;
+  const kev = { catalogVersion: "2099.01.01", dateReleased: new Date().toISOString(), count: 1, vulnerabilities: [{ cveID: "CVE-2099-0001" }] };
+  const mirror = http.createServer((_, response) => response.end(JSON.stringify(kev), () => (downloads += 1))).listen(0, "127.0.0.1").unref();
+  await once(mirror, "listening");
+  const node = await serve("clinic", `--update-advisories=--kev-url http://127.0.0.1:${mirror.address().port}/kev.json`);
+  const token = readFileSync(`${directory}/clinic/admin-token`, "utf8");
+  const read = async (path) => (await fetch(`${node.url}/api/v1/${path}`, { headers: { authorization: `Bearer ${token}` } })).json();
+  const page = await newPage(browser, node.url, faults);
+  await signInWithToken(page, token);
+  await shows(page, "Welcome to Wardmesh", "No traffic has arrived");
+  const step = async (id, fields, button, status) => {
+    await page.goto("/console/setup");
+    await page.locator(`#${id} > details`).evaluate((details) => (details.open = true));
+    for (const [label, value] of Object.entries(fields)) await page.locator(`#${id}`).getByLabel(label).fill(value);
+    const [response] = await Promise.all([page.waitForNavigation(), page.locator(`#${id}`).getByText(button, { exact: true }).click()]);
+    assert.equal(response.status(), status ?? 200, await page.locator("body").innerText());
+  };
+  const done = (id) => eventually(async () => assert.match(await (await page.request.get("/console/setup")).text(), new RegExp(`class="good" id="${id}"`)));
+
+  await page.locator("[type=file]").setInputFiles(`${directory}/ward.pcap`);
+  await follow(page, "button", "Upload capture");
+  await page.goto("/console/setup");
+  await shows(page, "Devices were found, but no live traffic arrives");
+  const { capture_error: denied } = (await read("setup")).machine;
+  await page.getByRole("checkbox", { name: "lo", exact: true }).check();
+  await follow(page, "button", "Capture", denied ? 422 : 200);
+  if (denied) await shows(page, "CAP_NET_RAW");
+  else await eventually(async () => assert.ok((await read("sensors")).data[0].interfaces.includes("lo")));
+
+  await step("networks", {}, /^Networks of/);
+  await page.getByLabel("Prefix", { exact: true }).fill("10.20.1.0/24");
+  await follow(page, "button", "Add network");
+  await eventually(() => assert.equal(downloads, 1));
+  await step("feeds", {}, "Update now");
+  await eventually(() => assert.equal(downloads, 2));
+  await step("scanners", { "Scanner's address": "10.20.0.252" }, "Add scanner");
+  const mail = { "Mail server": mailpit.url, "Send findings to": "clinic@example.org" };
+  // This server has no TLS, so a password is stored but never sent to it.
+  await step("mail", { ...mail, "SMTP user": "clinic", "SMTP password": PASSWORD }, "Save and send a test", 502);
+  assert.equal(readFileSync(`${directory}/clinic/sink-secrets/mail-password`, "utf8"), PASSWORD);
+  await step("mail", mail, "Save and send a test");
+  await step("backups", { Folder: `${directory}/clinic-backups` }, "Back up now and daily");
+  for (const id of ["networks", "scanners", "mail", "backups"]) await done(id);
+  const stored = readdirSync(`${directory}/clinic/node`, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
+  assert.deepEqual(stored.filter((one) => readFileSync(`${one.parentPath ?? one.path}/${one.name}`).includes(PASSWORD)), []);
+  await page.goto("/console/setup");
+  while (await page.locator("[aria-current=step]").count()) {
+    await Promise.all([page.waitForNavigation(), page.locator("[aria-current=step]").getByRole("button", { name: "Skip this step" }).click()]);
+  }
+  await page.goto("/console");
+  await shows(page, "Happening now");
+  assert.equal(await page.getByRole("link", { name: /^Set-up/ }).count(), 0);
 });

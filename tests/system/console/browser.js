@@ -6,6 +6,7 @@ import { require } from "./tools.js";
 
 export const DESKTOP = { width: 1440, height: 900 };
 export const TABLET = { width: 820, height: 1100 };
+export const PHONE = { width: 390, height: 844 };
 
 const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 
@@ -56,7 +57,7 @@ export async function signInWithToken(page, token) {
   await follow(page, "button", "Sign in");
 }
 
-/** The page's serious and critical axe violations in both themes, and any overflow at tablet width. */
+/** The page's serious and critical axe violations in both themes, and any overflow on a tablet or a phone. */
 export async function audit(page) {
   const faults = [];
   await page.evaluate(AXE);
@@ -72,9 +73,11 @@ export async function audit(page) {
       if (["serious", "critical"].includes(impact)) faults.push(`${colorScheme}: ${id}: ${nodes[0].html}`);
     }
   }
-  await page.setViewportSize(TABLET);
-  const width = await page.evaluate(() => document.documentElement.scrollWidth);
-  if (width > TABLET.width) faults.push(`${width} pixels wide on a tablet`);
+  for (const size of [TABLET, PHONE]) {
+    await page.setViewportSize(size);
+    const width = await page.evaluate(() => document.documentElement.scrollWidth);
+    if (width > size.width) faults.push(`${width} pixels wide on a screen of ${size.width}`);
+  }
   await page.setViewportSize(DESKTOP);
   return faults.map((fault) => `${page.url()}: ${fault}`);
 }

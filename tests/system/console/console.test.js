@@ -6,8 +6,10 @@ import { after, before, test } from "node:test";
 
 import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
+import { figures } from "./figures.js";
 import { missingMembers, undefinedMembers } from "./members.js";
 import { Deployment, eventually } from "./servers.js";
+import { everydayTasks } from "./tasks.js";
 import { weeksWork } from "./work.js";
 import { workbook } from "./workbook.js";
 
@@ -73,12 +75,10 @@ before(async () => {
   writeFileSync(process.env.WARDMESH_CONSOLE_READS, "");
   await demo.start(`${process.env.WARDMESH_BIN ?? "target/debug"}/wardmesh`, directory, ACCOUNTS);
   browser = await launch(demo.url);
+  await eventually(async () => assert.equal((await demo.list("/findings?rule=incident"))[0]?.linked.length, 6));
   // The API lists devices by ID, which is random.
   devices = (await demo.list("/devices?limit=500")).sort((a, b) => String(a.macs).localeCompare(String(b.macs)));
   pump = devices.find((device) => device.class === "infusion-pump" && String(device.sites) === SITE);
-  for (const [index, { id }] of devices.entries()) {
-    await demo.api("PATCH", `/devices/${id}`, { name: `${MARKUP}${index}.`, location: null }, { "if-match": "*" });
-  }
 });
 
 after(async () => {
@@ -94,6 +94,15 @@ scenario("single sign-on returns to the requested page", async () => {
   await shows(page, "engineer@example.org");
   assert.match(await page.evaluate(() => document.cookie), /^(wardmesh-zone=[^;]*)?$/);
   await demo.api("PATCH", "/people/oidc:engineer@example.org", { teams: ["Night shift", MARKUP] });
+});
+
+figures({ scenario, demo, shows, faults, tab: () => page });
+
+test("every device gets a name with markup", async () => {
+  for (const [index, { id }] of devices.entries()) {
+    await demo.api("PATCH", `/devices/${id}`, { name: `${MARKUP}${index}.`, location: null }, { "if-match": "*" });
+  }
+  assert.equal((await demo.list("/devices?q=data-markup")).length, devices.length);
 });
 
 scenario("an account without a mapped group is refused", async () => {
@@ -119,12 +128,16 @@ scenario("the campaign is triaged, and another tab's queue follows", async () =>
   const queue = await page.context().newPage();
   await queue.goto("/console/findings?status=any");
   await queue.getByText("Live", { exact: true }).waitFor();
-  await follow(page, "link", "Campaigns");
-  await follow(page, "link", /across 3 sites/);
-  await shows(page, "Patient safety");
-  await page.getByLabel("Assignee").selectOption("Night shift");
-  await page.getByLabel("Note").fill("Wards informed");
-  await follow(page, "button", "Acknowledge");
+  await follow(page, "link", "Findings");
+  await page.getByRole("link", { name: /across 3 sites/ }).click();
+  const panel = page.getByRole("complementary", { name: "Opened finding" });
+  await panel.getByText("Patient safety").waitFor();
+  assert.ok(await page.locator("#queue").isVisible());
+  await inspect(page);
+  await panel.getByLabel("Assignee").selectOption("Night shift");
+  await panel.getByLabel("Note").fill("Wards informed");
+  await Promise.all([page.waitForNavigation(), panel.getByRole("button", { name: "Acknowledge" }).click()]);
+  await follow(page, "link", "Open the full page");
   await shows(page, "Wards informed");
   const [campaign] = await demo.list("/findings?rule=campaign");
   assert.deepEqual([campaign.status, campaign.assignee], ["ack", "Night shift"]);
@@ -186,6 +199,7 @@ scenario("an advisory leads to an approved, exported virtual patch", async () =>
 });
 
 scenario("a drill ends in a debrief and leaves the real data alone", async () => {
+  await page.locator("header summary", { hasText: "Help" }).click();
   await follow(page, "link", "Drills");
   await follow(page, "button", "Start");
   await inspect(page);
@@ -200,6 +214,7 @@ scenario("a drill ends in a debrief and leaves the real data alone", async () =>
 });
 
 weeksWork({ scenario, demo, shows, inspect, download, seeds, tab: () => page });
+everydayTasks({ scenario, demo, shows, inspect, download, tab: () => page });
 
 scenario("every screen is accessible and keeps markup as text", async () => {
   const found = await crawl(page, { seeds, samples: 2 });
@@ -252,10 +267,10 @@ scenario("a site's administrator sees nothing of other sites, counts included", 
   assert.equal((await tab.request.get(`/console/devices/${foreign[0].id}`)).status(), 404);
 
   const pumps = own.filter((device) => device.class === "infusion-pump");
-  const findings = await demo.list(`/findings?site=${SITE}&status=open`);
+  const findings = await demo.list(`/findings?site=${SITE}&severity=high&severity=critical&nested=true`);
   for (const [path, count] of [
-    ["", `Devices\n${own.length}\n`],
-    ["", `Open findings\n${findings.length}\n`],
+    ["", `of ${own.length} devices`],
+    ["", `Severe findings\n${findings.filter((one) => one.status !== "resolved").length}\n`],
     ["/devices", `Infusion pump\n${pumps.length}\n`],
     ["/report", `of ${own.length} devices`],
   ]) {
@@ -275,6 +290,18 @@ scenario("revoking a token ends its session and its live queue", async () => {
   await tab.getByText("Not live", { exact: true }).waitFor();
   await eventually(async () => assert.match((await tab.reload()).url(), /\/console\/sign-in/));
   await tab.close();
+});
+
+scenario("a closed site's equipment leaves the figures", async () => {
+  const medical = async () => (await demo.list("/figures")).find((one) => one.key === "medical_devices").value;
+  const own = (await demo.list("/devices?site=harbour&category=medical")).filter((device) => device.sites.length === 1);
+  const before = await medical();
+  await page.goto("/console/admin/sites/harbour");
+  const form = page.locator("form[action$='/lifecycle']");
+  await form.getByLabel("Reason").fill("The six weeks are over");
+  await form.getByLabel("Its equipment").selectOption("retired");
+  await follow(page, "button", "Retire site");
+  await eventually(async () => assert.equal(await medical(), before - own.length));
 });
 
 scenario("a form needs its CSRF token, and signing out ends the session on every node", async () => {

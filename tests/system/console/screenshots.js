@@ -1,13 +1,13 @@
 // Saves a screenshot of every screen of a running console, and prints its status, size and time to serve.
 import { parseArgs } from "node:util";
 
-import { TABLET, audit, launch, newPage, signInWithToken } from "./browser.js";
+import { PHONE, TABLET, audit, launch, newPage, signInWithToken } from "./browser.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
 
-const USAGE = "usage: [WARDMESH_TOKEN=…] node tests/system/console/screenshots.js [--dark] [--tablet] [--axe] URL DIRECTORY";
+const USAGE = "usage: [WARDMESH_TOKEN=…] node tests/system/console/screenshots.js [--dark] [--tablet | --phone] [--axe] URL DIRECTORY";
 
 const flag = { type: "boolean" };
-const { values, positionals } = parseArgs({ options: { dark: flag, tablet: flag, axe: flag }, allowPositionals: true });
+const { values, positionals } = parseArgs({ options: { dark: flag, tablet: flag, phone: flag, axe: flag }, allowPositionals: true });
 if (positionals.length !== 2) {
   console.error(USAGE);
   process.exit(2);
@@ -20,7 +20,7 @@ try {
   const page = await newPage(browser, url, faults);
   const save = async (link, screen) => {
     await page.emulateMedia({ colorScheme: values.dark ? "dark" : "light" });
-    if (values.tablet) await page.setViewportSize(TABLET);
+    if (values.tablet || values.phone) await page.setViewportSize(values.phone ? PHONE : TABLET);
     await page.goto(link);
     const name = screen.match(/\w+/g).slice(1).join("-") || "overview";
     await page.screenshot({ path: `${directory}/${name}.png`, fullPage: true, caret: "initial" });

@@ -82,6 +82,7 @@ export class Deployment {
   #turn = 0;
 
   async start(program, directory, accounts) {
+    this.program = program;
     const balancer = await listen();
     balancer.on("request", (request, response) => this.#forward(request, response));
     // To a browser, localhost and the provider's 127.0.0.1 are different sites.

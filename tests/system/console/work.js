@@ -18,7 +18,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     await follow(page, "link", /^2\.4\.1 \d+$/);
     await menu(page, "Columns");
     await page.getByRole("checkbox", { name: "Serial", exact: true }).check();
-    await Promise.all([page.waitForNavigation(), page.locator("details[open].panel").getByRole("button").click()]);
+    await Promise.all([page.waitForNavigation(), page.locator("details[open].panel").getByRole("button", { name: "Apply" }).click()]);
     const [head, ...rows] = readFileSync(await download("CSV"), "utf8").trim().split("\n");
     const shown = (await page.locator("main th a").allTextContents()).join();
     assert.equal(head.replace(/\ufeff|,Vulnerability check| \(UTC\)/g, ""), shown);
@@ -32,10 +32,10 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
 
   task("an advisory becomes work, and updated pumps close themselves", async (page) => {
     await page.goto("/console/vulnerabilities/CVE-2099-0001");
-    await follow(page, "link", "Create work");
+    await follow(page, "link", "Create work item");
     await page.getByLabel("Owner").selectOption("oidc:engineer@example.org");
     await page.getByLabel("Ticket link").fill("https://tickets.example.org/7");
-    await follow(page, "button", "Create work");
+    await follow(page, "button", "Create work item");
     await page.locator("[data-select]").first().check();
     await follow(page, "button", "Mark done");
     await shows(page, "1 of 3 done");
@@ -59,7 +59,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     try {
       await demo.api("POST", "/sinks", { name: "siem", type: "syslog", format: "json", url: `udp://127.0.0.1:${socket.address().port}`, backfill: true });
       const scans = await demo.list("/findings?rule=host-scan");
-      assert.equal(scans.length, 3);
+      assert.equal(scans.length, 4);
       await eventually(() => assert.deepEqual(scans.map((scan) => counts.get(scan.id)), scans.map((scan) => scan.medical_reached_count)));
     } finally {
       socket.close();
@@ -68,13 +68,18 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
 
   task("a campaign is resolved with a verdict, found again, and restored", async (page) => {
     await page.goto("/console/findings?rule=campaign");
+    const [before] = await demo.list("/findings?rule=campaign");
     await page.locator("[data-select]").first().check();
     await page.getByRole("combobox", { name: "Verdict" }).selectOption("true_positive");
     await follow(page, "button", "Resolve");
-    await shows(page, "Resolved 4 findings.");
+    await shows(page, "Resolved 5 findings.");
     assert.equal((await demo.list("/findings?verdict=true_positive&q=10.20.3.254")).length, 1);
     await follow(page, "button", "Undo");
     assert.deepEqual(await demo.list("/findings?status=resolved&rule=campaign&rule=host-scan"), []);
+    const [part] = await demo.list("/findings?rule=host-scan");
+    assert.deepEqual([part.acknowledged_at, part.resolved_at], [null, null]);
+    assert.match(part.notes.at(-1).text, /[Uu]nd[io]/);
+    assert.equal((await demo.api("GET", `/findings/${before.id}`)).acknowledged_at, before.acknowledged_at);
     await page.goto("/console/findings?assignee=Night+shift");
     await shows(page, "across 3 sites");
   });
@@ -91,18 +96,8 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     assert.deepEqual(await demo.list("/devices?owner=Everybody"), []);
   });
 
-  task("the report is scheduled", async (page) => {
-    await demo.api("POST", "/sinks", { name: "board", type: "email", url: "smtp://127.0.0.1:9", to: ["board@example.org"], topics: ["views"] });
-    await page.goto("/console/report");
-    await menu(page, "Schedule");
-    await page.getByLabel("Save this view as").fill("Weekly");
-    await page.getByLabel("Send to").selectOption("board");
-    await page.getByLabel("Schedule, at 07:00").selectOption("monday");
-    await follow(page, "button", "Save view");
-    await shows(page, "It is sent Mon 07:00");
-  });
-
   task("a model has one page, owned or not", async (page) => {
+    await follow(page, "link", "Devices");
     await follow(page, "link", "Models");
     await follow(page, "link", "FluxPump 4");
     for (const text of ["FICTIONAL-26-002", "2.5.0", "Usual peers"]) await shows(page, text);
@@ -124,14 +119,16 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     await page.getByLabel("Last day of support").fill("2098-06-30");
     await page.getByLabel("Source").fill("Letter of May");
     await follow(page, "button", "Save");
-    for (const text of ["This model: 2098-06-30", "Letter of May"]) await shows(page, text);
+    for (const text of ["This model: 30 Jun 2098", "Letter of May"]) await shows(page, text);
+    await page.goto("/console/devices?support_ends_by=36500d");
+    await shows(page, "FluxPump 4");
   });
 
   task("selected devices become work", async (page) => {
     await page.goto("/console/devices?model=FluxPump+4");
     await page.locator("[data-select]").first().check();
     await page.getByLabel("Or work to do").fill("Change the Wi-Fi key");
-    await follow(page, "button", "Create work");
+    await follow(page, "button", "Create work item");
     await shows(page, "0 of 1 done");
   });
 
@@ -149,22 +146,24 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
   });
 
   task("a scan's source is authorised as the hospital's scanner", async (page) => {
-    const [scan] = await demo.list("/findings?rule=host-scan");
+    const [scan] = await demo.list("/findings?rule=host-scan&site=harbour");
     await page.goto(`/console/findings/${scan.id}`);
     await menu(page, "This is our scanner");
     const form = page.locator("form[action$='/authorise']");
     await form.getByLabel("Reason").fill("Weekly scan");
     await Promise.all([page.waitForNavigation(), form.locator("button").click()]);
     await shows(page, "Host authorised, and finding resolved.");
+    await page.goto("/console/findings/exceptions");
+    await shows(page, "Weekly scan");
   });
 
-  task("a matrix cell leads to its hosts, and the map expands to devices", async (page) => {
-    await page.goto("/console/segmentation/traffic");
-    await Promise.all([page.waitForNavigation(), page.locator(".heat-map a").first().click()]);
+  task("a matrix cell leads to its hosts, and the map of patient data downloads", async (page) => {
+    await page.goto("/console/segmentation/map");
+    await Promise.all([page.waitForNavigation(), page.getByRole("combobox", { name: "Group by" }).selectOption("zone")]);
+    const map = readFileSync(await download("Download patient data map"), "utf8");
+    for (const text of [/\d+ \w{3} 20\d\d, \d\d:\d\d UTC/, /Clinical to Server/, /Patient data in clear/, /DICOM/]) assert.match(map, text);
+    await follow(page, "link", /^Clinical to Server: Patient data in clear/);
     assert.ok(await page.locator("main tbody tr").count());
-    await page.goto("/console/segmentation/map?by=zone");
-    await follow(page, "link", "Clinical");
-    assert.ok(await page.locator("svg a[href*='/devices/']").count());
     await inspect(page);
   });
 

@@ -1,33 +1,21 @@
 //! Who changed what, for a shift's hand-over, with a way to undo it.
 
 use super::parts;
+use super::period;
 use crate::prelude::*;
-
-const PERIODS: [(&str, &str); 4] = [
-    ("-12h", "Last 12 hours"),
-    ("-24h", "Last 24 hours"),
-    ("-7d", "Last 7 days"),
-    ("-30d", "Last 30 days"),
-];
 
 fn subject(page: &Page, entry: &Value) -> Markup {
     let list = match entry["kind"].text() {
         "finding" => "/findings",
         "device" => "/devices",
         "work" => "/work-items",
-        _ => return html! { (entry["title"].text()) },
+        _ => return html! { (page.prose(page.site_title(entry["title"].text()))) },
     };
     html! { a href=(page.link(list).join(entry["subject"].text())) { (entry["title"].text()) } }
 }
 
 pub(super) async fn list(page: Page) -> Reply {
-    let day = |name: &str, time: &str| {
-        Some(page.query(name)).filter(|date| !date.is_empty()).map(|date| format!("{date}T{time}Z"))
-    };
-    let source = page
-        .forward(Link::api("/activity"), &["site", "by"])
-        .with("since", day("from", "00:00:00").as_deref().unwrap_or(page.query("since")))
-        .with("until", day("to", "23:59:59.999").unwrap_or_default());
+    let source = period::apply(&page, page.forward(Link::api("/activity"), &["site", "by"]), "");
     let (entries, may_undo) =
         (page.list(source.clone()).await?, page.may("POST", "/changes/{id}/undo"));
     let table = Table::new("Activity")
@@ -38,7 +26,7 @@ pub(super) async fn list(page: Page) -> Reply {
         .rows(entries.items(), |entry| html! {
             td.nowrap { (ui::time(&entry["at"])) }
             td { a href=(page.here().with("by", entry["by"].text())) { (entry["person"].or(entry["by"].text())) } }
-            td.anywhere { (entry["action"].text()) small { (entry["detail"].text()) } }
+            td.anywhere { (entry["action"].text()) small { (page.prose(entry["detail"].text())) } }
             td.wide { (subject(&page, entry)) small.lines { (entry["note"].text()) } }
             td {
                 @if let Some(change) = entry["change"].as_u64().filter(|_| may_undo) {
@@ -48,10 +36,8 @@ pub(super) async fn list(page: Page) -> Reply {
                 }
             }
         });
-    let filters = page.filters(&["since", "from", "to", "by"], html! {
-        (Field::new("since", "Period").value(page.query("since")).placeholder("Any time").select(PERIODS))
-        (Field::new("from", "Or from (UTC)").value(page.query("from")).input("date"))
-        (Field::new("to", "To (UTC)").value(page.query("to")).input("date"))
+    let filters = page.filters(&["since", "start", "end", "by"], html! {
+        (period::fields(&page, "All recorded"))
         @if !page.query("by").is_empty() { (Field::new("by", "Only the chosen person").value(page.query("by")).checkbox(true)) }
     });
     super::work::render(&page, "Activity", html! { (filters) (table) })

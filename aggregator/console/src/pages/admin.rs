@@ -7,6 +7,7 @@ mod connectors;
 mod contacts;
 mod enrolment;
 mod feeds;
+mod health;
 mod networks;
 mod people;
 mod sensors;
@@ -18,7 +19,7 @@ use super::parts;
 use crate::prelude::*;
 
 /// Label, console path and the API route that the view reads.
-const VIEWS: [(&str, &str, &str); 9] = [
+const VIEWS: [(&str, &str, &str); 10] = [
     ("Sites", "/admin", "/sites"),
     ("Sensors", "/admin/sensors", "/sensors"),
     ("Notifications", "/admin/sinks", "/sinks"),
@@ -26,6 +27,7 @@ const VIEWS: [(&str, &str, &str); 9] = [
     ("Feeds", "/admin/feeds", "/feeds"),
     ("People", "/admin/people", "/people"),
     ("Tokens", "/admin/tokens", "/credentials"),
+    ("Health", "/admin/health", "/cluster"),
     ("Cluster", "/admin/cluster", "/cluster"),
     ("Audit log", "/admin/audit", "/audit"),
 ];
@@ -68,13 +70,20 @@ pub(super) fn routes() -> Router {
         .route("/console/admin/cluster/{id}/lead", post(cluster::lead))
         .route("/console/admin/cluster/{id}/promote", post(cluster::promote))
         .route("/console/admin/cluster/remove", post(cluster::remove))
+        .route("/console/admin/health", get(health::show))
+        .route("/console/admin/sinks/{name}", post(sinks::edit))
         .route("/console/admin/audit", get(audit::list))
 }
 
 fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
     let views = VIEWS.iter().filter(|(.., route)| page.may("GET", route));
     let views: Vec<_> = views.map(|&(label, path, _)| (label, path)).collect();
-    page.render(Heading::new(view).lead(lead), html! { (parts::tabs(page, view, &views)) (body) })
+    page.render(
+        Heading::new(view)
+            .lead(lead)
+            .actions(html! { a.button href="/console/setup" { "Set-up checklist" } }),
+        html! { (parts::tabs(page, view, &views)) (body) },
+    )
 }
 
 /// The form that adds to a list. It is open while the list is empty.

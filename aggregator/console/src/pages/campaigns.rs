@@ -1,8 +1,8 @@
-//! Attacks that move between sites.
+//! How an attack moved between sites.
 
 mod timeline;
 
-use wardmesh_common::wording::{campaign_title, is_rule};
+use wardmesh_common::wording::is_rule;
 
 use super::findings::{self, finding};
 use super::parts;
@@ -11,43 +11,9 @@ use crate::prelude::*;
 /// Findings that are read for a campaign's page.
 const MEMBERS_MAX: usize = 100;
 
-pub(super) fn routes() -> Router {
-    Router::new()
-        .route("/console/campaigns", get(list))
-        .route("/console/campaigns/{id}", get(finding::show))
-}
-
 /// A campaign follows either a detection rule or an indicator.
 fn rule(campaign: &Value) -> Option<&str> {
     Some(campaign["subject"].text()).filter(|subject| is_rule(subject))
-}
-
-pub(super) fn title(campaign: &Value) -> String {
-    let sites = (!campaign["read_only"].flag()).then(|| campaign["sites"].items().len());
-    campaign_title(campaign["subject"].text(), sites)
-}
-
-async fn list(page: Page) -> Reply {
-    let source = page.forward(Link::api("/findings"), &["site"]).with("rule", "campaign");
-    let campaigns = page.list(source.clone()).await?;
-    let table = Table::new("Campaigns")
-        .columns(&["Severity", "Campaign", "Status", "Began", "Last seen"])
-        .numbers(&["Medical devices reached"])
-        .empty("No campaign detected", html! { "Attacks at one or two sites are under " a href=(page.link("/findings")) { "Findings" } "." })
-        .export(&source)
-        .paged(&page, &campaigns)
-        .rows(campaigns.items(), |campaign| {
-            let route: Vec<_> = timeline::lanes(campaign, &[]).iter().map(|lane| page.site_title(lane.site)).collect();
-            html! {
-                td { (ui::status(campaign["severity"].text())) }
-                td { a href=(page.link("/campaigns").join(campaign["id"].text())) { (title(campaign)) } small { (route.join(" → ")) } }
-                td { (findings::status(campaign)) small { (super::owners::shown(campaign, "assignee")) } }
-                td { (ui::time(&campaign["first_seen"])) }
-                td { (ui::ago(&page, &campaign["last_seen"])) }
-                td.num { (ui::number(campaign["medical_reached_count"].number())) }
-            }
-        });
-    page.render(Heading::new("Campaigns").lead("Findings are linked when the same attack or indicator appears at three or more sites within 24 hours."), table)
 }
 
 /// The timeline of a campaign, and the same findings as a table.

@@ -20,7 +20,6 @@ pub(crate) use columns::csv;
 pub use columns::has_column;
 pub(super) use detail::version;
 pub(crate) use facets::total;
-pub(super) use facets::{RISK_LEVELS, facet_entry};
 
 pub(super) fn routes() -> Router {
     Router::new()
@@ -41,8 +40,8 @@ pub(super) fn routes() -> Router {
         .route("/console/devices/{id}", get(detail::show).post(labels::save))
 }
 
-/// The frame that the list and the CMMS comparison share.
-fn section(page: &Page, body: Markup) -> Reply {
+/// The frame of the lists of devices, models and equipment.
+pub(super) fn section(page: &Page, body: Markup) -> Reply {
     let upload = html! {
         @if import::may_import(page) {
             a.button href=(page.link("/devices/import")) { "Upload CMMS export" }
@@ -50,6 +49,7 @@ fn section(page: &Page, body: Markup) -> Reply {
     };
     let tabs = [
         ("Inventory", "/devices"),
+        ("Models", "/models"),
         ("Utilisation", "/devices/utilisation"),
         ("CMMS comparison", "/devices/cmms"),
     ]

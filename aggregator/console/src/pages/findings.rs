@@ -1,9 +1,9 @@
 //! The triage queue.
 
-mod coverage;
 mod evidence;
 mod exceptions;
 pub(super) mod finding;
+mod record;
 mod response;
 mod suppressions;
 
@@ -25,18 +25,15 @@ const STATUSES: [(&str, &str); 6] = [
 /// The status that each triage button sets.
 const TRANSITIONS: [(&str, &str); 4] = [
     ("ack", "Acknowledge"),
-    ("in_progress", "Start work"),
+    ("in_progress", "In progress"),
     ("resolved", "Resolve"),
     ("open", "Reopen"),
 ];
 
-const VIEWS: [(&str, &str); 3] =
-    [("Queue", "/findings"), ("Coverage", "/findings/coverage"), ("Exceptions", exceptions::PATH)];
+pub(super) const VIEWS: [(&str, &str); 3] =
+    [("Queue", "/findings"), ("Exceptions", exceptions::PATH), ("Hunts", "/hunts")];
 
 const VERDICTS: [&str; 3] = ["true_positive", "benign", "false_positive"];
-
-const SAFETY: &str = "Never switch off, restart or unplug a medical device: it may be treating a patient. \
-    Triage changes only the record.";
 
 pub(super) fn routes() -> Router {
     Router::new()
@@ -48,7 +45,7 @@ pub(super) fn routes() -> Router {
         .route("/console/findings/{id}/evidence/{event}", get(evidence::show))
         .route("/console/findings/{id}/expect", post(exceptions::expect))
         .route("/console/findings/{id}/authorise", post(exceptions::authorise))
-        .route("/console/findings/coverage", get(coverage::show))
+        .route("/console/findings/{id}/record", get(record::show))
         .route("/console/findings/exceptions", get(exceptions::list).post(exceptions::create))
         .route("/console/findings/exceptions/{id}/end", post(exceptions::end))
         .route("/console/findings/suppressions", get(suppressions::show).post(suppressions::create))
@@ -72,18 +69,22 @@ pub(super) fn pending(list: Link) -> Link {
 
 /// A short list of findings on another page.
 pub(super) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> Markup {
-    Table::new(name).columns(&["Severity", "Finding", "Status", "Last seen"]).empty(empty, coverage_link(page)).rows(findings.items(), |finding| html! {
-        td { (ui::status(finding["severity"].text())) }
-        td.wide {
-            a href=(page.link("/findings").join(finding["id"].text())) { (title(finding)) }
-            small {
-                (page.site_titles(&finding["sites"]))
-                @if let reached @ 1.. = finding["medical_reached_count"].number() { " · reached " (ui::plural(reached, "medical device")) }
+    Table::new(name).columns(&["Severity", "Finding", "Status", "Last seen"]).empty(empty, "").rows(
+        findings.items(),
+        |finding| {
+            html! {
+                td { (ui::status(finding["severity"].text())) }
+                td.wide {
+                    a href=(page.link("/findings").join(finding["id"].text())) { (title(finding)) }
+                    small {
+                        (sites(page, finding)) (reach(finding))
+                    }
+                }
+                td { (status(finding)) small { (owners::shown(finding, "assignee")) } }
+                td { (ui::ago(page, &finding["last_seen"])) }
             }
-        }
-        td { (status(finding)) small { (owners::shown(finding, "assignee")) } }
-        td { (ui::ago(page, &finding["last_seen"])) }
-    })
+        },
+    )
 }
 
 fn verdict_field() -> Markup {
@@ -104,14 +105,14 @@ async fn queue(page: Page) -> Reply {
     };
     let counts = severity_counts(&page, &source).await?;
     let source = source.with("sort", if page.query("sort") == "newest" { "" } else { "severity" });
-    let findings = page.list(source.clone()).await?;
+    let findings = page.list(source.clone().with("nested", true)).await?;
+    let opened = finding::panel(&page).await?;
     let guides = page.optional(Link::api("/guides").with("limit", 1000)).await?;
     let may_triage = page.may("POST", "/findings/triage");
     let (title, advice) = empty_queue(&page, is_filtered);
     let table = Table::new("Findings")
         .selectable(may_triage)
-        .columns(&["Severity", "Finding", "Sites", "Status", "Last seen"])
-        .numbers(&["Count"])
+        .columns(&["Severity", "Finding", "Status", "Last seen"])
         .empty(title, advice)
         .export(&source)
         .paged(&page, &findings)
@@ -127,7 +128,7 @@ async fn queue(page: Page) -> Reply {
     let choices = Owners::read(&page).await?;
     let views = super::views::menu(&page, "findings", &shortcuts).await?;
     let heading = Heading::new("Findings")
-        .lead("Attacks, insecure traffic and changes that need a decision.")
+        .lead(html! { "Attacks, insecure traffic and changes that need a decision. " (super::coverage::detection_gap(&page).await?) })
         .actions(html! {
             span.signal.neutral data-live-status aria-live="polite" { "Not live" }
             button.small type="button" data-live-pause { "Pause" }
@@ -138,12 +139,13 @@ async fn queue(page: Page) -> Reply {
         html! {
             (parts::tabs(&page, "Queue", &VIEWS))
             (filters(&page, &guides))
-            div #queue data-stream=(stream) {
-                (page.form(Link::console("/findings"), html! {
-                    (counts)
-                    (table)
-                    @if may_triage && !findings.items().is_empty() { (bulk_actions(&choices)) }
-                }))
+            div.queue {
+                div #queue data-stream=(stream) {
+                    (page.form(Link::console("/findings"), html! {
+                        (counts) (table) @if may_triage && !findings.items().is_empty() { (bulk_actions(&choices)) }
+                    }))
+                }
+                aside #panel aria-label="Opened finding" tabindex="-1" { (opened) }
             }
         },
     )
@@ -151,14 +153,15 @@ async fn queue(page: Page) -> Reply {
 
 /// The number of findings of each severity that pass the other filters.
 async fn severity_counts(page: &Page, source: &Link) -> Result<Markup, Failure> {
-    let counts = page.get(source.clone().without("severity").join("counts")).await?;
+    let counts =
+        page.get(source.clone().without("severity").with("nested", true).join("counts")).await?;
     Ok(html! {
         @if counts["total"].number() > 0 {
             div.row {
                 @for severity in parts::SEVERITIES {
                     @let count = counts["by_severity"][severity].number();
                     @let tone = if count > 0 { Tone::of(severity) } else { Tone::Neutral };
-                    a.badge.count.(tone) href=(page.here().with("severity", severity)) { b { (ui::number(count)) } " " (severity) }
+                    a.badge.count.(tone) href=(page.here().toggled("severity", severity)) aria-current=[page.here().has("severity", severity).then_some("true")] { b { (ui::number(count)) } " " (severity) }
                 }
                 @for (name, verb) in [("median_seconds_to_acknowledge", "acknowledge"), ("median_seconds_to_resolve", "resolve")] {
                     @if let Some(seconds) = counts[name].as_u64() { small { "Median time to " (verb) ": " (ui::duration(seconds)) } }
@@ -170,10 +173,7 @@ async fn severity_counts(page: &Page, source: &Link) -> Result<Markup, Failure> 
 
 fn empty_queue(page: &Page, is_filtered: bool) -> (&'static str, Markup) {
     if is_filtered {
-        (
-            "No finding matches",
-            html! { a href=(page.link("/findings")) { "Clear the filters" } ". " (coverage_link(page)) },
-        )
+        ("No finding matches", html! { a href=(page.link("/findings")) { "Clear the filters" } })
     } else if page.sites.items().iter().all(|site| site["last_event"].is_null()) {
         (
             "No traffic has arrived yet",
@@ -182,14 +182,9 @@ fn empty_queue(page: &Page, is_filtered: bool) -> (&'static str, Markup) {
     } else {
         (
             "Nothing to triage",
-            html! { (coverage_link(page)) " " a href=(page.here().with("status", "any")) { "Show closed findings" } },
+            html! { a href=(page.here().with("status", "any")) { "Show closed findings" } },
         )
     }
-}
-
-/// No finding is no proof that nothing happened.
-pub(super) fn coverage_link(page: &Page) -> Markup {
-    html! { "Only " a href=(page.link("/findings/coverage")) { "watched behaviours" } " raise findings." }
 }
 
 /// For a device that a finding's source only reached, whether it answered.
@@ -210,18 +205,17 @@ fn filters(page: &Page, guides: &Value) -> Markup {
     let field = |name, label, all| Field::new(name, label).value(page.query(name)).placeholder(all);
     let rules = guides.items().iter().map(|guide| guide["rule"].text()).chain([page.query("rule")]);
     let rules: BTreeSet<_> =
-        rules.filter(|rule| !rule.is_empty()).map(|rule| (rule_name(rule), rule)).collect();
+        rules.filter(|rule| !rule.is_empty()).map(|rule| (ui::rule_name(rule), rule)).collect();
     let rules = rules.into_iter().map(|(name, rule)| (rule, name));
     let (me, other) = (page.user["name"].text(), page.query("assignee"));
     let assignees = [(me, "Me"), ("none", "Nobody")]
         .into_iter()
         .chain((!["", me, "none"].contains(&other)).then_some((other, other)));
-    page.filters(&["status", "severity", "rule", "since", "sort", "device", "q", "assignee", "verdict"], html! {
+    page.filters(&["open", "status", "rule", "since", "sort", "device", "q", "assignee", "verdict"], html! {
         (field("q", "Search", "Host, address or text").input("search"))
         (field("assignee", "Assignee", "Anyone").select(assignees))
         @if matches!(page.query("status"), "resolved" | "any") || !page.query("verdict").is_empty() { (field("verdict", "Verdict", "Any verdict").keywords(&VERDICTS)) }
         (field("status", "Status", "Pending").select(STATUSES))
-        (field("severity", "Severity", "Any severity").keywords(&parts::SEVERITIES))
         (field("rule", "Rule", "Any rule").select(rules))
         (field("since", "Seen", "Any time").select(parts::PERIODS))
         (field("sort", "Order", "Most severe first").select([("newest", "Newest first")]))
@@ -231,34 +225,15 @@ fn filters(page: &Page, guides: &Value) -> Markup {
     })
 }
 
-/// A rule in the field's usual words.
-pub(super) fn rule_name(rule: &str) -> String {
-    ui::label(match rule {
-        "unlike-its-kind" => "peer-group_anomaly",
-        "certificate-ends" => "certificate_expiring",
-        "identity-concurrent" => "duplicate_identity",
-        "identity-moved" => "device_moved",
-        "sensor-forked" => "sensor_history_conflict",
-        "new-outside-peer" => "new_external_peer",
-        other => other,
-    })
-}
-
-/// The findings of a list, where a campaign or an incident stands for its parts.
-pub(crate) fn without_parts(list: &Value) -> impl Iterator<Item = &Value> {
-    let wholes = list.items().iter().filter(|one| has_parts(one));
-    let parts: Vec<_> = wholes.flat_map(|one| one["linked"].items()).collect();
-    list.items().iter().filter(move |one| has_parts(one) || !parts.contains(&&one["id"]))
-}
-
 /// A risk's reason or remedy, with its rule and class in words.
 pub(crate) fn in_words(text: &str) -> String {
     let words: Vec<_> = text.split(' ').collect();
     let worded = words.iter().enumerate().map(|(at, word)| {
         let is_keyword = word.chars().all(|c| c.is_ascii_lowercase() || c == '-');
-        match (at.checked_sub(1).map(|before| words[before]), words.get(at + 1).copied()) {
+        let before = at.checked_sub(1).map(|before| words[before].trim_start_matches('('));
+        match (before, words.get(at + 1).map(|next| next.trim_end_matches([')', ':']))) {
             (Some("open" | "Investigate"), Some("finding" | "findings")) if is_keyword => {
-                format!("“{}”", rule_name(word))
+                format!("“{}”", ui::rule_name(word))
             }
             (Some("class"), _) | (_, Some("device" | "devices")) if is_keyword => {
                 word.replace('-', " ")
@@ -266,61 +241,61 @@ pub(crate) fn in_words(text: &str) -> String {
             _ => (*word).to_owned(),
         }
     });
-    ui::sentence(&worded.collect::<Vec<_>>().join(" "))
+    ui::sentence(&wardmesh_common::wording::prose(&worded.collect::<Vec<_>>().join(" "), |_| None))
 }
 
-/// The title of a finding of the API, for people.
+/// The title of a finding of the API, for people. Older nodes send only `title`.
 pub fn title(finding: &Value) -> String {
-    if finding["rule"] == "campaign" {
-        super::campaigns::title(finding)
-    } else if let ("identity-concurrent" | "identity-moved", Some(name)) =
-        (finding["rule"].text(), finding["named_devices"][0]["name"].as_str())
-    {
-        // The API's title begins with the raw identifier.
-        let event = if finding["rule"] == "identity-moved" {
-            "moved between sites"
-        } else {
-            "was active at several sites at once"
-        };
-        format!("{name} {event}")
-    } else {
-        finding["title"].plain()
+    finding["display_title"].or(finding["title"].text()).to_owned()
+}
+
+pub(super) fn sites(page: &Page, finding: &Value) -> String {
+    match finding["sites"].items().len() {
+        ..3 => page.site_titles(&finding["sites"]),
+        count => ui::plural(count as u64, "site"),
+    }
+}
+
+/// The end of a line about a finding: how many medical devices its source reached.
+pub(super) fn reach(finding: &Value) -> String {
+    match finding["medical_reached_count"].number() {
+        0 => String::new(),
+        count => format!(" · reached {}", ui::plural(count, "medical device")),
     }
 }
 
 fn row(page: &Page, finding: &Value, may_triage: bool) -> Markup {
-    let id = finding["id"].text();
-    let title = &title(finding);
-    let reached = finding["medical_reached_count"].number();
-    let suppress = may_triage.then(|| suppressions::link(finding));
+    let (id, title) = (finding["id"].text(), &title(finding));
+    let (suppress, parts) =
+        (may_triage.then(|| suppressions::link(finding)), finding["parts"].items());
+    let open = |id: &str| page.back().with("open", id);
     html! {
         @if may_triage { @if finding["read_only"].flag() { td {} } @else { (ui::select_cell("id", id, title)) } }
         td { (ui::status(finding["severity"].text())) }
-        td {
-            a id=(id) href=(page.link("/findings").join(id)) data-suppress=[suppress] { (title) }
+        td.wide {
+            a id=(id) href=(open(id)) data-open data-suppress=[suppress] aria-current=[(page.query("open") == id).then_some("true")] { (title) }
             small {
-                (rule_name(finding["rule"].text()))
-                @if reached > 0 { " · reached " (ui::plural(reached, "medical device")) }
-                @if !has_parts(finding) && !finding["linked"].items().is_empty() { " · part of a campaign or incident" }
-                (involvement(finding))
+                (ui::rule_name(finding["rule"].text()))
+                @if !finding["sites"].items().is_empty() { " · " (sites(page, finding)) }
+                @if finding["count"].number() > 1 && parts.is_empty() { " · " (ui::plural(finding["count"].number(), "time")) }
+                (reach(finding)) (involvement(finding))
             }
-        }
-        td {
-            @match finding["sites"].items().len() {
-                ..3 => (ui::or_dash(page.site_titles(&finding["sites"]))),
-                count => (ui::plural(count as u64, "site")),
+            @if !parts.is_empty() {
+                details.parts {
+                    summary { (ui::plural(finding["linked"].items().len() as u64, "part")) }
+                    ul { @for part in parts { li.signal.(Tone::of(part["severity"].text())) { a href=(open(part["id"].text())) data-open { (part["display_title"].text()) } } } }
+                }
             }
         }
         td { (status(finding)) small { (owners::shown(finding, "assignee")) } small { (ui::label(finding["verdict"].text())) } }
         td { (ui::ago(page, &finding["last_seen"])) }
-        td.num { (ui::number(finding["count"].number())) }
     }
 }
 
 fn bulk_actions(choices: &Owners) -> Markup {
     html! {
         div.bulk {
-            small.whole { strong { "Patient safety: " } (SAFETY) }
+
             strong { span data-selected-count {} " selected" }
             (choices.field(Field::new("assignee", "Assign to").placeholder("No change"), ""))
             (Field::new("note", "Note").placeholder("No patient names").text())
@@ -328,7 +303,7 @@ fn bulk_actions(choices: &Owners) -> Markup {
             button { "Save" }
             @for (status, label) in TRANSITIONS { button.primary[status == "ack"] name="status" value=(status) { (label) } }
         }
-        p.row.muted.no-print {
+        p.row.muted.no-print.keys {
             @for (key, effect) in [("j", "next"), ("k", "previous"), ("Enter", "open"), ("x", "select"), ("a", "acknowledge"), ("r", "resolve"), ("s", "suppress")] {
                 small { kbd { (key) } " " (effect) }
             }

@@ -56,7 +56,7 @@ async fn show(page: Page, Path(rule): Path<String>) -> Reply {
         }
         div.no-print[!cards.is_empty()] { (ui::card("Full guide", html! { dl.facts {
             @for (member, title) in SECTIONS {
-                (ui::fact(title, html! { (full[member].text()) @for line in full[member].items() { p { (line.text()) } } }))
+                (ui::fact(title, html! { (ui::advice(full[member].text())) @for line in full[member].items() { p { (ui::advice(line.text())) } } }))
             }
         } })) }
     };
@@ -73,8 +73,8 @@ fn card(page: &Page, guide: &Value, card: &Value) -> Markup {
         section.card.staff-card {
             h2 { span { (ui::label(card["audience"].text())) " staff" } " " (guide["title"].text()) }
             p { (guide["summary"].text()) }
-            (ui::notice(Tone::Critical, card["do_not"].text(), html! { "Patient safety: " (guide["patient_safety"].text()) }))
-            ol.priorities { @for step in card["steps"].items() { li { span { (step.text()) } } } }
+            p.do-not.critical { strong { (card["do_not"].text()) } " " (guide["patient_safety"].text()) }
+            ol.priorities { @for step in card["steps"].items() { li { span { (ui::advice(step.text())) } } } }
             footer {
                 h3 { "Contacts" @if !site.is_empty() { " at " (page.site_title(site)) } }
                 @if !guide["contacts"].items().is_empty() {

@@ -34,8 +34,7 @@ async fn list(page: Page) -> Reply {
         });
     let heading =
         Heading::new("Hunts").lead("Search recorded and new traffic for indicators of compromise.");
-    page.render(heading, html! {
-        @if page.may("POST", "/hunts") { div.split { (table) (ui::card("New hunt", form(&page))) } } @else { (table) }
+    page.render(heading, html! { (parts::tabs(&page, "Hunts", &super::findings::VIEWS)) @if page.may("POST", "/hunts") { div.split { (table) (ui::card("New hunt", form(&page))) } } @else { (table) }
     })
 }
 
@@ -72,8 +71,10 @@ async fn start(page: Page, upload: Upload) -> Reply {
     // Only this answer carries the remarks.
     page.render(Heading::new("Hunt started").parent("Hunts", page.link("/hunts")), html! {
         p data-url=(results) { a.button.primary href=(results) { "See the results" } }
-        (parts::warnings(&format!("Not searched for: {}", ui::plural(skipped, "entry")), &remarks["skipped"]))
-        (parts::warnings(&format!("Matched more widely than written: {}", ui::plural(widened, "entry")), &remarks["widened"]))
+        (ui::notice(Tone::Medium, "Not every entry is searched as written", parts::sections(&[
+            (&format!("Not searched for: {}", ui::plural(skipped, "entry")), &remarks["skipped"]),
+            (&format!("Matched more widely than written: {}", ui::plural(widened, "entry")), &remarks["widened"]),
+        ])))
     })
 }
 
@@ -114,19 +115,20 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
 
 /// Every reason why the hits may be incomplete.
 fn gaps(hunt: &Value) -> Markup {
-    html! {
-        @if hunt["state"] == "running" { div data-reload { (ui::notice(Tone::Info, "Searching", "This page updates when the search ends.")) } }
-        @if hunt["state"] == "lost" { (ui::notice(Tone::High, "The search was interrupted", "Its node stopped. Start the hunt again.")) }
-        @if hunt["incomplete"].flag() { (ui::notice(Tone::High, "ClickHouse was unavailable or lacked events", "Start the hunt again when it has recovered.")) }
-        @if hunt["truncated"].flag() { (ui::notice(Tone::Medium, "There are more hits than a hunt can list", "Hunt for fewer indicators or sites.")) }
+    let reasons = html! {
+        @if hunt["state"] == "running" { li data-reload { "The search is still running. This page updates when it ends." } }
+        @if hunt["state"] == "lost" { li { "The search was interrupted, because its node stopped. Start the hunt again." } }
+        @if hunt["incomplete"].flag() { li { "ClickHouse was unavailable or lacked events. Start the hunt again when it has recovered." } }
+        @if hunt["truncated"].flag() { li { "There are more hits than a hunt can list. Hunt for fewer indicators or sites." } }
         @for period in hunt["unsearched"].items() {
-            (ui::notice(Tone::Medium, "Part of the period was not searched", html! {
+            li {
                 "No events were available "
                 @if period["from"].is_string() { "between " (ui::time(&period["from"])) " and " } @else { "before " }
                 (ui::time(&period["until"])) "."
-            }))
+            }
         }
-    }
+    };
+    html! { @if !reasons.0.is_empty() { (ui::notice(Tone::Medium, "The hits may be incomplete", html! { ul { (reasons) } })) } }
 }
 
 fn hits(page: &Page, hunt: &Value) -> Markup {

@@ -2,8 +2,10 @@
 
 mod account;
 mod activity;
+mod address;
 mod admin;
 mod campaigns;
+mod coverage;
 mod drills;
 mod findings;
 mod guides;
@@ -11,9 +13,11 @@ mod hunts;
 mod models;
 mod owners;
 mod parts;
+mod period;
 mod report;
 mod search;
 mod segmentation;
+mod setup;
 mod views;
 mod vulnerabilities;
 mod work;
@@ -32,23 +36,30 @@ mod overview;
 
 pub use devices::has_column as has_device_column;
 pub(crate) use devices::{csv as device_csv, total as device_count};
+pub(crate) use findings::in_words;
 pub use findings::title as finding_title;
-pub(crate) use findings::{in_words, without_parts};
-pub(crate) use overview::rates;
-pub(crate) use parts::has_advisories;
+pub(crate) use parts::{has_advisories, remedy_units};
 
 /// Addresses of released versions, each with the page that replaces it.
-const MOVED: [(&str, &str); 2] = [
-    ("/console/findings/expected", "/findings/exceptions"),
-    ("/console/vulnerabilities/remedies", "/vulnerabilities"),
+const MOVED: [(&str, &str); 5] = [
+    ("/console/campaigns", "/console/findings?rule=campaign&status=any"),
+    ("/console/findings/coverage", "/console/coverage/detection"),
+    ("/console/findings/expected", "/console/findings/exceptions"),
+    ("/console/segmentation/map", "/console/segmentation/traffic"),
+    ("/console/vulnerabilities/remedies", "/console/vulnerabilities"),
 ];
+const MOVED_CAMPAIGN: &str = "/console/campaigns/{id}";
 
 /// Every page under `/console`. Requests must carry a [`Visitor`](crate::Visitor) extension.
 pub fn pages() -> Router {
     let moved = MOVED.into_iter().fold(Router::new(), |router, (old, new)| {
-        router.route(old, get(async move |page: Page| page.redirect(new)))
+        router.route(old, get(async move |page: Page| page.redirect(Link::named(new))))
     });
+    let campaign = async |page: Page, Path(id): Path<String>| {
+        page.redirect(Link::console("/findings").join(id))
+    };
     let views = moved
+        .route(MOVED_CAMPAIGN, get(campaign))
         .merge(overview::routes())
         .merge(devices::routes())
         .route("/console/", get(async || Redirect::permanent("/console")))
@@ -58,7 +69,9 @@ pub fn pages() -> Router {
         .route("/console/export", get(export::download))
         .merge(account::routes())
         .merge(admin::routes())
-        .merge(campaigns::routes())
+        .merge(address::routes())
+        .merge(coverage::routes())
+        .merge(setup::routes())
         .merge(findings::routes())
         .merge(hunts::routes())
         .merge(models::routes())

@@ -65,12 +65,15 @@ async fn list(page: Page) -> Reply {
     let models = Table::new("Models")
         .empty("No model is known", "Models come from traffic, labels and CMMS exports.")
         .paged(&page, &counts);
-    page.render(Heading::new("Models").lead("Equipment is bought, recalled and updated by model."), html! {
-        (ui::card_with("Review any model", "Also one that you do not own yet", chooser(&page)))
-        (page.filters(&["q"], Field::new("q", "Search your models").value(page.query("q")).input("search")))
-        (table(&page, models, counts.items()))
-        p { a href=(page.link("/devices").with("model", "unknown")) { (ui::plural(unknown["data"][0]["count"].number(), "device")) } " without a known model" }
-    })
+    super::devices::section(
+        &page,
+        html! {
+            (page.filters(&["q"], Field::new("q", "Search your models").value(page.query("q")).input("search")))
+            (table(&page, models, counts.items()))
+            p { a href=(page.link("/devices").with("model", "unknown")) { (ui::plural(unknown["data"][0]["count"].number(), "device")) } " without a known model" }
+            (ui::card_with("Review any model", "Also one that you do not own yet", chooser(&page)))
+        },
+    )
 }
 
 fn version(firmware: &str) -> &str {
@@ -197,7 +200,7 @@ async fn records(page: &Page, review: &Value) -> Result<Markup, Failure> {
                     div { (ui::plural(one["component_count"].number(), "component")) ", firmware " (one["firmware"].or("of any version")) }
                 }
             }, "None is imported, so its components are not checked")))
-            (ui::fact("End of support", or(html! { @if let Some(day) = review["support_ends"].as_str() { div { "This model: " (day) small { (review["support_source"].text()) } } }
+            (ui::fact("End of support", or(html! { @if review["support_ends"].is_string() { div { "This model: " (ui::date(&review["support_ends"])) small { (review["support_source"].text()) } } }
             @for (os, day) in review["end_of_support"].members() { div { (os) ": " (day.text()) } } }, "None is known. Ask the manufacturer")))
             (ui::fact("Policies", or(html! {
                 @for one in policies.items() { div { a href=(Link::console("/policies").join(one["name"].text())) { (one["name"].text()) } } }
@@ -262,7 +265,7 @@ async fn show(page: Page) -> Reply {
                 (ui::card_with("What newer firmware adds", &sample, connections(&page, traffic, true)))
                 (ui::card_with("Usual peers", &sample, connections(&page, traffic, false)))
             }
-            Some(Err(failure)) => (ui::notice(Tone::Medium, "Its traffic could not be read", &failure.detail)),
+            Some(Err(failure)) => (ui::card("Its traffic could not be read", html! { p { (failure.detail) } })),
             None => {}
         }
         (ui::card("Check another firmware or model", chooser(&page)))

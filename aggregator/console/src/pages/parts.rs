@@ -3,8 +3,9 @@
 use crate::prelude::*;
 
 /// Values of the API's `since` parameter.
-pub(super) const PERIODS: [(&str, &str); 5] = [
+pub(super) const PERIODS: [(&str, &str); 6] = [
     ("-1h", "Last hour"),
+    ("-12h", "Last 12 hours"),
     ("-24h", "Last 24 hours"),
     ("-7d", "Last 7 days"),
     ("-14d", "Last 14 days"),
@@ -40,11 +41,15 @@ pub(super) fn any_site(page: &Page) -> Markup {
 
 /// Checkboxes named `sites`.
 pub(super) fn some_sites(page: &Page) -> Markup {
+    chosen_sites(page, |id| id == page.site())
+}
+
+pub(super) fn chosen_sites(page: &Page, is_chosen: impl Fn(&str) -> bool) -> Markup {
     html! {
         @if !page.sites.items().is_empty() {
             fieldset.choices {
                 legend { "Limit to sites " small { "Leave empty for all sites." } }
-                @for (id, title) in page.site_options() { (Field::new("sites", title).value(id).checkbox(id == page.site())) }
+                @for (id, title) in page.site_options() { (Field::new("sites", title).value(id).checkbox(is_chosen(id))) }
             }
         }
     }
@@ -100,7 +105,7 @@ pub(super) fn tabs(page: &Page, current: &str, views: &[(&str, &'static str)]) -
 }
 
 pub(super) fn bullets(texts: &Value) -> Markup {
-    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::sentence(text.text())) } } } } }
+    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::advice(&ui::sentence(text.text()))) } } } } }
 }
 
 /// A notice with a list. Nothing for an empty one.
@@ -108,9 +113,14 @@ pub(super) fn warnings(title: &str, texts: &Value) -> Markup {
     html! { @if !texts.items().is_empty() { (ui::notice(Tone::Medium, title, bullets(texts))) } }
 }
 
+/// Titled lists for one notice. Empty ones are left out.
+pub(super) fn sections(lists: &[(&str, &Value)]) -> Markup {
+    html! { @for (title, texts) in lists { @if !texts.items().is_empty() { h3 { (title) } (bullets(texts)) } } }
+}
+
 /// The coverage of a list of exposures.
 pub(super) async fn coverage(page: &Page, exposures: Link) -> Result<Markup, Failure> {
-    Ok(ui::coverage(&page.get(exposures.with("limit", 1)).await?["meta"]["coverage"]))
+    Ok(ui::coverage(page, &page.get(exposures.with("limit", 1)).await?["meta"]["coverage"]))
 }
 
 /// Whether an answer of `/feeds` counts any advisory or CVE record.
@@ -128,6 +138,23 @@ pub(super) fn patient_safety(advice: impl maud::Render) -> Markup {
 /// The devices that need a remedy of `/risks/actions`.
 pub(super) fn remedy_devices(page: &Page, remedy: &Value) -> Link {
     page.link("/devices").with("remedy", remedy["key"].text())
+}
+
+/// The key of a remedy in words.
+pub(super) fn remedy_name(key: &str) -> String {
+    match key.split_once(':') {
+        Some(("investigate", rule)) => format!("Investigate “{}”", ui::rule_name(rule)),
+        _ => ui::sentence(&key.replace([':', '_'], " ").replace('@', " to ")),
+    }
+}
+
+/// How many units need a remedy. Its list has those that were seen.
+pub(crate) fn remedy_units(remedy: &Value) -> String {
+    let listed = remedy["listed"].number();
+    match remedy["devices"].number().saturating_sub(listed) {
+        seen if listed == 0 => ui::plural(seen, "device"),
+        seen => format!("{} seen, {} listed", ui::number(seen), ui::number(listed)),
+    }
 }
 
 /// A link to the advisory or the whole software that a disposition is about.

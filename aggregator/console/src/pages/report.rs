@@ -43,14 +43,14 @@ mod tests {
 
     fn group() -> FakeApi {
         let list = |items: Value| json!({ "data": items });
-        let day = |date, high| json!({ "date": date, "levels": { "high": high, "critical": 1 } });
+        let figures = json!([{ "key": "medical_devices", "value": 3, "quarter_ago": 4 }, { "key": "unchecked", "share": true, "value": 2, "quarter_ago": 3 }]);
         let coverage = json!({ "summary": "1 of 3 devices checked", "checked": 1, "devices": 3 });
         let both = json!(["north", "south"]);
         FakeApi::new()
             .on("GET /sites", list(json!([{ "id": "north", "title": MARKUP, "health": "ok" }, { "id": "south", "health": "silent" }])))
             .on("GET /feeds", json!({ "feeds": [{ "feed": "csaf", "state": "stale", "entries": 1 }] }))
             .on("GET /risks", json!({ "data": [{ "name": MARKUP, "sites": both, "risk": { "score": 80 } }], "meta": { "coverage": coverage } }))
-            .on("GET /risks/trend", list(json!([day("2026-03-01", 8), day("2026-03-02", 3)])))
+            .on("GET /figures", list(figures))
             .on("GET /findings", list(json!([{ "rule": "campaign", "title": "From south", "sites": both }])))
             .on("GET /exposures/matrix", list(json!([{ "advisory": "south-1", "sites": { "south": { "likely": 2 } } }])))
             .on("GET /policies", list(json!([{ "name": "south-pumps", "sites": [{ "site": "south", "deployed_revision": 1 }] }])))
@@ -62,11 +62,11 @@ mod tests {
         let file = api.get("/console/report/download").await;
         file.assert_escaped();
         for text in [
-            "from 9 to <b>4</b>",
+            "3 (75%)",
             "missing from 1 of 2 sites",
             "advisories are out of date",
             "1 advisory with open",
-            "Vulnerabilities: 1 of 3 devices checked",
+            "Not fully checked for vulnerabilities: 2 of 3 medical devices",
             "deployed: 1 of 1",
             "does not establish compliance",
         ] {
@@ -89,7 +89,7 @@ mod tests {
     async fn missing_data_is_not_reported_as_safety() {
         let page = FakeApi::new().get("/console/report").await;
         page.assert_has("Vulnerabilities were not assessed");
-        page.assert_has("No earlier day has been measured");
+        page.assert_has("The lines begin after the first day");
         let api = group().failing("GET /sites/nroth/contacts", 404, "site 'nroth' not found.");
         assert_eq!(api.get("/console/report?site=nroth").await.status, 404);
     }

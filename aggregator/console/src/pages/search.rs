@@ -2,9 +2,12 @@
 
 use std::net::IpAddr;
 
+use axum::http::header::CONTENT_TYPE;
+use axum::response::IntoResponse;
 use ipnet::IpNet;
 
 use super::{findings, models, parts, segmentation, work};
+use crate::navigation;
 use crate::prelude::*;
 
 /// Results of each kind.
@@ -25,7 +28,7 @@ fn section(
         Ok(list) if list.items().is_empty() => Markup::default(),
         Ok(list) => ui::card_with(title, html! { a href=(all) { "Show all" } }, table(list)),
         Err(failure) => {
-            ui::notice(Tone::Medium, &format!("{title} were not searched"), &failure.detail)
+            ui::card(&format!("{title} were not searched"), html! { p { (failure.detail) } })
         }
     }
 }
@@ -59,8 +62,56 @@ async fn devices(
     (first, found)
 }
 
+/// The pages for a text: that of an address, and those with such a name.
+fn pages(page: &Page, text: &str) -> Vec<(String, Link)> {
+    let address = text
+        .parse::<IpAddr>()
+        .map(|ip| (format!("History of {ip}"), page.link("/addresses").join(ip)));
+    address
+        .into_iter()
+        .chain(
+            navigation::matching(page, text).into_iter().map(|(label, to)| (label.to_owned(), to)),
+        )
+        .collect()
+}
+
+/// What the search box offers while the visitor types. It reads only indexed lists.
+async fn suggest(page: &Page, text: &str) -> Reply {
+    let entry = |kind: &str, label: &str, note: &str, to: Link| json!({ "kind": kind, "label": label, "note": note, "href": to.to_string() });
+    let mut all: Vec<_> = pages(page, text)
+        .into_iter()
+        .take(3)
+        .map(|(label, to)| entry("Page", &label, "", to))
+        .collect();
+    let devices = Link::api("/devices")
+        .with("site", page.site())
+        .with("external", false)
+        .with("sort", "risk")
+        .with("q", text);
+    for one in page.take(devices, 5).await?.items() {
+        all.push(entry(
+            "Device",
+            ui::device_name(one),
+            &page.site_titles(&one["sites"]),
+            page.link("/devices").join(one["id"].text()),
+        ));
+    }
+    for one in page.take(Link::api("/advisories").with("q", text), 3).await?.items() {
+        all.push(entry(
+            "Advisory",
+            one["id"].text(),
+            one["title"].text(),
+            page.link("/vulnerabilities").join(one["id"].text()),
+        ));
+    }
+    Ok(([(CONTENT_TYPE, "application/json")], json!(all).to_string()).into_response())
+}
+
 async fn search(page: Page) -> Reply {
     let text = page.query("q");
+    if !page.query("suggest").is_empty() {
+        return suggest(&page, text).await;
+    }
     if text.is_empty() {
         return page.render(
             "Search",
@@ -110,7 +161,9 @@ async fn search(page: Page) -> Reply {
     } else {
         Markup::default()
     };
+    let pages = pages(&page, text);
     let results = html! {
+        @if !pages.is_empty() { p.row { @for (label, to) in pages { a.button href=(to) { (label) } } } }
         (section("Devices", page.link("/devices").with(filter, text), &devices, |list| Table::new("Devices").columns(&["Device", "Risk", "Class", "Address", "Site"]).rows(list.items(), |one| html! {
             td.name { (ui::device_link(one)) } td { (ui::risk(&one["risk"])) } td { (ui::label(one["class"].or("unidentified"))) small { (one["model"].text()) } }
             td.mono { (ui::or_dash(one["ips"][0].text())) } td { (page.site_titles(&one["sites"])) }
@@ -124,7 +177,7 @@ async fn search(page: Page) -> Reply {
         })))
         (section("Findings", page.link("/findings").with("q", text), &found, |list| findings::brief(&page, "Findings", "", list)))
         (section("Work items", page.link("/work-items/all").with("q", text).with("status", "any"), &items, |list| work::table(&page, Table::new("Work items"), list)))
-        (section("Networks", page.link("/admin/sites"), &networks, |list| Table::new("Networks").columns(&["Network", "Name", "Zone", "Site"]).rows(list.items(), |one| html! {
+        (section("Networks", page.link("/coverage/networks"), &networks, |list| Table::new("Networks").columns(&["Network", "Name", "Zone", "Site"]).rows(list.items(), |one| html! {
             td.mono { a href=(Link::console("/devices").with("site", one["site"].text()).with("subnet", one["prefix"].text())) { (one["prefix"].text()) } }
             td { (ui::or_dash(one["name"].text())) } td { (ui::or_dash(one["zone"].text())) } td { (page.site_title(one["site"].text())) }
         })))

@@ -4,7 +4,7 @@ mod export;
 mod groups;
 pub(super) mod hosts;
 mod levels;
-mod map;
+mod matrix;
 mod policy;
 mod remote_access;
 mod review;
@@ -18,20 +18,24 @@ use std::collections::BTreeMap;
 use super::parts;
 use crate::prelude::*;
 
-const VIEWS: [(&str, &str); 4] = [
-    ("Policies", "/segmentation"),
-    ("Traffic matrix", "/segmentation/traffic"),
-    ("Network map", "/segmentation/map"),
-    ("Device groups", "/segmentation/groups"),
+const VIEWS: [(&str, &str); 2] =
+    [("Policies", "/segmentation"), ("Device groups", "/segmentation/groups")];
+
+/// The tabs of the menu's entry Traffic.
+const TRAFFIC_VIEWS: [(&str, &str); 4] = [
+    ("Matrix", "/segmentation/traffic"),
+    ("Connections", "/segmentation/hosts"),
+    ("Remote access", "/segmentation/remote-access"),
+    ("Approved vendors", "/segmentation/remote-access/vendors"),
 ];
 
 pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/segmentation/hosts", get(hosts::show))
-        .route("/console/segmentation/map", get(map::show))
         .route("/console/segmentation", get(list).post(learn))
         .route("/console/segmentation/import", post(import))
         .route("/console/segmentation/traffic", get(traffic::show))
+        .route("/console/segmentation/traffic/download", get(traffic::download))
         .route("/console/policies/{name}", get(review::show))
         .route("/console/policies/{name}/edit/{change}", post(review::edit))
         .route("/console/policies/{name}/simulate", get(simulation::show).post(simulation::run))
@@ -69,7 +73,7 @@ async fn list(page: Page) -> Reply {
     } else {
         html! {}
     };
-    let heading = Heading::new("Segmentation").lead("Learn allow-lists, test them on recorded traffic and export them. Wardmesh itself blocks nothing.");
+    let heading = Heading::new("Segmentation").lead("Learn allow-lists and virtual patches, test them on recorded traffic and export them. Wardmesh itself blocks nothing.");
     page.render(heading, html! { (parts::tabs(&page, "Policies", &VIEWS)) (table) (forms) })
 }
 

@@ -2,6 +2,8 @@
 
 use super::parts;
 use crate::prelude::*;
+use data_encoding::HEXLOWER;
+use sha2::{Digest, Sha256};
 
 const EVERY: [(&str, &str); 8] = [
     ("day", "Every day"),
@@ -21,9 +23,31 @@ pub(super) fn routes() -> Router {
 }
 
 fn link(view: &Value) -> Link {
-    let root = Link::console("");
-    Link::parse_under(&format!("/console/{}?{}", view["list"].text(), view["query"].text()), &root)
-        .unwrap_or(root)
+    Link::named(&format!("/console/{}?{}", view["list"].text(), view["query"].text()))
+}
+
+/// A mail notification whose server can send to other recipients, if the visitor may copy one.
+async fn mail_server(page: &Page) -> Result<Option<String>, Failure> {
+    let sinks = if page.may("PATCH", "/sinks/{name}") {
+        page.all(Link::api("/sinks")).await?
+    } else {
+        Value::Null
+    };
+    let mails = sinks.items().iter().filter(|sink| sink["type"] == "email");
+    Ok(mails.min_by_key(|sink| sink["error"].is_string()).map(|sink| sink["name"].plain()))
+}
+
+/// Gives a view a notification of its own with these recipients, and returns its name.
+async fn address_to(page: &Page, view: &str, recipients: &str) -> Result<String, Failure> {
+    let server = mail_server(page)
+        .await?
+        .ok_or_else(|| Failure::invalid("Connect mail first, in the set-up checklist."))?;
+    let letters: String = view.chars().filter(char::is_ascii_alphanumeric).take(24).collect();
+    let name =
+        format!("view-{}-{}", letters.to_lowercase(), HEXLOWER.encode(&Sha256::digest(view)[..3]));
+    let copy = json!({ "save_as": name, "topics": ["views"], "sites": [], "to": parts::words(recipients) });
+    page.send("PATCH", Link::api("/sinks").join(server), &copy).await?;
+    Ok(name)
 }
 
 /// Opens a saved view of `list`, or saves this one.
@@ -48,16 +72,18 @@ pub(super) async fn menu(
             (sink["name"].text(), format!("{} ({})", sink["name"].text(), sink["type"].text()))
         })
         .collect();
+    let may_address = may_save && list != "findings" && mail_server(page).await?.is_some();
     let fields = html! {
         (ui::hidden("list", list))
         (Field::new("name", "Save this view as").required().text())
         (Field::new("shared", "Share it").checkbox(false))
-        @if !sinks.is_empty() {
-            (Field::new("sink", "Send to").placeholder("Nobody").select(sinks))
+        @if may_address || !sinks.is_empty() {
+            @if may_address { (Field::new("to", "Recipients").placeholder("board@example.org").text()) }
+            @if !sinks.is_empty() { (Field::new("sink", if may_address { "Or send to" } else { "Send to" }).placeholder("Nobody").select(sinks)) }
             (Field::new("every", "Schedule, at 07:00").placeholder("Never").select(EVERY))
             @if list == "devices" { (Field::new("notify", "Notify when a device enters it").checkbox(false)) }
         } @else if list != "findings" {
-            small { "To mail it, an administrator adds a notification with the topic Views." }
+            small { "To mail it, an administrator first " a href="/console/setup#mail" { "connects mail" } "." }
         }
         button { "Save view" }
     };
@@ -67,6 +93,7 @@ pub(super) async fn menu(
             div {
                 @for (label, to) in shortcuts { a href=(to) { (label) } }
                 @for view in saved.items().iter().filter(|view| view["list"] == list) { a href=(link(view)) { (view["name"].text()) } }
+                a href=(page.link("/work-items/views")) { "Manage saved views" }
                 @if may_save { (page.form(Link::console("/work-items/views"), fields)) }
             }
         }
@@ -76,17 +103,21 @@ pub(super) async fn menu(
 async fn save(page: Page, form: Form) -> Reply {
     let (name, shown) = (
         parts::name(&form)?,
-        form.origin()
-            .without("cursor")
-            .without("all")
-            .without("sites")
-            .without("rates")
-            .to_string(),
+        form.origin().without("cursor").without("all").without("open").to_string(),
     );
     let mut view = parts::filled(&form, &["list", "sink", "every"]);
     view["query"] = shown.split_once('?').unwrap_or_default().1.into();
     (view["shared"], view["notify"]) =
         (form.optional("shared").is_some().into(), form.optional("notify").is_some().into());
+    if let Some(recipients) = form.optional("to") {
+        if view["sink"].is_string() || form.optional("every").or(form.optional("notify")).is_none()
+        {
+            return Err(Failure::invalid(
+                "With recipients, choose a schedule and no other destination.",
+            ));
+        }
+        view["sink"] = address_to(&page, name, recipients).await?.into();
+    }
     if !page.zone().is_empty() && view["every"].is_string() {
         view["tz"] = page.zone().into();
     }
@@ -121,5 +152,5 @@ async fn list(page: Page) -> Reply {
             }
             td { @if view["editable"].flag() { (parts::action(&page, Link::console("/work-items/views").join(view["name"].text()).join("remove"), "Remove", "Remove this view and its deliveries?")) } }
         });
-    super::work::render(&page, "Saved views", table)
+    page.render(Heading::new("Saved views").lead("Filtered lists and scheduled reports."), table)
 }

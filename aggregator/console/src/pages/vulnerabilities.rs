@@ -169,14 +169,16 @@ async fn remedies(page: Page) -> Reply {
         .paged(&page, &remedies)
         .rows(remedies.items(), |remedy| html! {
             @let examples: BTreeSet<_> = remedy["examples"].items().iter().map(Json::text).collect();
-            td { a href=(parts::remedy_devices(&page, remedy)) { (super::in_words(remedy["action"].text())) } small { "For example " (Vec::from_iter(examples).join(", ")) }
+            td.wide {
+                a href=(parts::remedy_devices(&page, remedy)) { (super::in_words(remedy["title"].text())) } small { "For example " (Vec::from_iter(examples).join(", ")) }
                 @if remedy["kind"] == "replace" { small { a href=(page.link("/segmentation")) { "Isolate them with a policy" } } } }
             td { (ui::urgency(remedy)) }
             td { (ui::or_dash(html! { @for id in remedy["advisories"].items() { a.nowrap href=(page.link("/vulnerabilities").join(id.text())) { (id.text()) } " " } })) }
-            @for name in ["devices", "max_risk", "reduction"] { td.num { (ui::number(remedy[name].number())) } }
-            @if may_assign { td { a.button.small href=(page.link("/work-items/new").with("remedy", remedy["key"].text())) { "Create work" } } }
+            td.num { (parts::remedy_units(remedy)) }
+            @for name in ["max_risk", "reduction"] { td.num { (ui::number(remedy[name].number())) } }
+            @if may_assign { td { a.button.small href=(page.link("/work-items/new").with("remedy", remedy["key"].text())) { "Create work item" } } }
         });
-    let body = html! { (ui::coverage(&remedies["meta"]["coverage"])) (table) };
+    let body = html! { (ui::coverage(&page, &remedies["meta"]["coverage"])) (table) };
     render(
         &page,
         "Actions",
@@ -203,7 +205,7 @@ async fn library(page: Page) -> Reply {
             (advisory_cell(&page, advisory["id"].text(), advisory))
             td { (ui::or_dash(cvss(advisory))) }
             td { (advisory["publisher"].text()) }
-            td { (ui::time(&advisory["released_at"])) }
+            td { (ui::date(&advisory["released_at"])) }
             td.num { (advisory["cves"].items().len()) }
         });
     let search = Field::new("q", "Advisory, CVE or product").value(page.query("q")).input("search");

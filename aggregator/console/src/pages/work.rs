@@ -8,11 +8,10 @@ mod item;
 
 pub(super) use item::{offer, open};
 
-const VIEWS: [(&str, &str); 5] = [
+const VIEWS: [(&str, &str); 4] = [
     ("My work", "/work-items"),
     ("All work", "/work-items/all"),
     ("Accepted risks", "/work-items/acceptances"),
-    ("Saved views", "/work-items/views"),
     ("Activity", "/work-items/changes"),
 ];
 
@@ -48,7 +47,7 @@ pub(super) fn table(page: &Page, table: Table, items: &Value) -> Markup {
         td.wide { (link(page, item)) small { "Work " (item["id"].number()) " · " (parts::scope(page, &item["sites"])) @if let Some(ticket) = item["ticket"].as_str() { " · " (ticket) } } }
         td { (ui::status(item["severity"].text())) }
         td { @if item["owner"].is_string() { (owners::shown(item, "owner")) } @else { "Unassigned" } }
-        td.nowrap { (format!("{:.10}", item["due"].text())) @if item["status"] != "open" { small { (ui::status(item["status"].text())) } } }
+        td.nowrap { (ui::date(&item["due"])) @if item["status"] != "open" { small { (ui::status(item["status"].text())) } } }
         td.gauge { (progress(item)) }
     })
 }
@@ -118,7 +117,7 @@ async fn all(page: Page) -> Reply {
         "All work",
         html! {
             (filters) (table(&page, list, &items))
-            @if !is_announced { small { "Nobody is told of new or overdue work: no notification has the topic Assignments or Work." } }
+            @if !is_announced { p { (ui::gap(Link::console("/setup"), "Nobody is told of new or overdue work")) } }
         },
     )
 }
@@ -132,7 +131,7 @@ async fn acceptances(page: Page) -> Reply {
         .export(&source)
         .paged(&page, &rows)
         .rows(rows.items(), |row| html! {
-            td.nowrap { (format!("{:.10}", row["until"].or("Never"))) @if row["expired"].flag() { small { (ui::status("expired")) } } }
+            td.nowrap { @if row["until"].is_null() { "Never" } @else { (ui::date(&row["until"])) } @if row["expired"].flag() { small { (ui::status("expired")) } } }
             td { (parts::decided_about(&page, row["advisory"].text())) }
             td { (ui::device_link(row)) small { @if row["scope"] == "model" { "Every unit · " } (parts::scope(&page, &row["sites"])) } }
             td { (ui::label(row["state"].text())) small { (row["by"].text()) " · " (ui::ago(&page, &row["at"])) } }

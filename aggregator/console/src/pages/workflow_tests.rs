@@ -8,7 +8,8 @@ use crate::testing::{FakeApi, MARKUP};
 const VIEWS: &[(&str, &str)] = &[
     ("findings", "findings"), ("findings/x", "findings/x"), ("findings/x/evidence/e", "events/e"),
     ("findings/exceptions", "exceptions"), ("findings/suppressions?finding=x", "findings/x"),
-    ("campaigns", "findings"), ("hunts", "hunts"), ("hunts/1", "hunts/1"),
+    ("findings/x/record", "findings/x"), ("findings?open=x", "findings/x"), ("coverage/networks", "networks"),
+    ("addresses/10.0.0.1", "devices"), ("hunts", "hunts"), ("hunts/1", "hunts/1"),
     ("vulnerabilities/sites", "exposures/matrix"), ("vulnerabilities", "risks/actions"),
     ("vulnerabilities/library", "advisories"), ("vulnerabilities/x", "advisories/x"), ("vulnerabilities/x", "exposures"),
     ("vulnerabilities/recalls", "recalls"), ("recalls/x", "recalls/x/devices"),
@@ -22,8 +23,9 @@ const VIEWS: &[(&str, &str)] = &[
 
 /// An answer that reads as one resource or as a list, with markup in its texts.
 fn answering(resource: &str) -> FakeApi {
-    let texts =
-        ["id", "name", "title", "subject", "reason", "action", "by", "from", "to", "vendor"];
+    let texts = [
+        "id", "name", "title", "subject", "reason", "action", "by", "from", "to", "vendor", "site",
+    ];
     let mut one: Value = texts.into_iter().map(|name| (name, MARKUP)).collect();
     one["status"] = "open".into();
     one["data"] = json!([one]);
@@ -190,21 +192,86 @@ async fn only_web_addresses_in_an_advisory_become_links() {
 }
 
 #[tokio::test]
-async fn the_safety_warning_stands_above_the_actions() {
-    for (path, resource) in [
-        ("findings", "findings"),
-        ("findings/x", "findings/x"),
-        ("policies/x", "policies/x"),
-        ("vulnerabilities/x", "exposures"),
+async fn a_safety_warning_stands_only_at_an_action_that_can_harm() {
+    let site = json!({ "site": "north", "simulated_revision": 1, "simulated_warnings": ["Forecast: a", "Decide: b", "Boundary: c at north"] });
+    let api = FakeApi::new()
+        .on("GET /policies/x", json!({ "name": "x", "revision": 1, "sites": [site] }));
+    for (path, notices) in [
+        ("findings", 0),
+        ("findings/x", 1),
+        ("policies/x", 0),
+        ("policies/x/approve", 1),
+        ("policies/x/export?format=nftables", 0),
+        ("policies/x/export?format=nftables&enforce=true", 1),
+        ("vulnerabilities/x", 1),
     ] {
-        let body = answering(resource).get(&format!("/console/{path}")).await.body;
-        let (above, below) =
-            body.split_once("<main").unwrap().1.split_once("Patient safety").unwrap();
-        assert!(
-            !above.contains("primary") && below.contains("<button class=\"primary\""),
+        let body = api.get(&format!("/console/{path}")).await.body;
+        assert_eq!(
+            [body.matches("Patient safety").count(), body.matches("class=\"notice").count()],
+            [notices; 2],
             "{path}"
         );
     }
+    let body = api.get("/console/policies/x/approve").await.body;
+    assert!(
+        ["Patient safety", "C at North Hospital", ">Approve</button>"]
+            .map(|text| body.find(text).unwrap())
+            .is_sorted()
+    );
+}
+
+#[tokio::test]
+async fn released_addresses_lead_to_their_new_pages() {
+    for (old, new) in [
+        ("campaigns?site=north", "findings?rule=campaign&status=any&site=north"),
+        ("campaigns/x", "findings/x"),
+        ("findings/coverage", "coverage/detection"),
+        ("segmentation/map?by=zone", "segmentation/traffic?by=zone"),
+        ("devices?ip=10.0.0.1&at=-21d", "addresses/10.0.0.1?since=-21d&ip=10.0.0.1&at=-21d"),
+    ] {
+        assert_eq!(
+            FakeApi::new().get(&format!("/console/{old}")).await.location,
+            format!("/console/{new}")
+        );
+    }
+}
+
+#[tokio::test]
+async fn every_traffic_page_takes_the_same_period() {
+    for (path, list) in [
+        ("segmentation/traffic?", "flows/matrix"),
+        ("segmentation/hosts?", "flows/pairs"),
+        ("segmentation/remote-access?", "remote-access"),
+        ("addresses/10.0.0.1?", "flows/pairs"),
+        ("devices/x?tab=peers&", "flows"),
+        ("work-items/changes?", "activity"),
+    ] {
+        let api = FakeApi::new();
+        api.get(&format!("/console/{path}start=2026-03-01&end=2026-03-02"))
+            .await
+            .assert_has("value=\"2026-03-01\"");
+        let request = format!(
+            "GET /{list}?since=2026-03-01T00%3A00%3A00Z&until=2026-03-02T23%3A59%3A59.999Z"
+        );
+        assert_eq!(api.calls(&request).len(), 1, "{path}");
+    }
+}
+
+#[test]
+fn each_command_in_a_guide_has_a_link_unless_it_needs_a_host() {
+    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../guides")).unwrap();
+    let texts: Vec<_> = folder
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.is_file())
+        .map(|path| std::fs::read_to_string(path).unwrap())
+        .collect();
+    let lines = texts
+        .iter()
+        .flat_map(|text| text.lines())
+        .filter(|line| line.contains("wardmesh ") && !line.contains("wardmesh certs"));
+    let (linked, bare): (Vec<_>, Vec<_>) =
+        lines.partition(|line| ui::advice(line).0.contains("href=\"/console/"));
+    assert!(linked.len() > 30 && bare.is_empty(), "{bare:?}");
 }
 
 #[tokio::test]

@@ -1,12 +1,11 @@
 //! The API answers behind a report. Devices and findings are read as counts and short rankings, never in full.
 
 use super::ReportScope;
-use crate::pages::rates::Rates;
+use crate::figures::Figures;
 use crate::prelude::*;
 
 /// Rows of a ranking.
 pub(super) const TOP: usize = 10;
-pub(super) const TREND_DAYS: u64 = 90;
 const UNRESOLVED: [&str; 3] = ["open", "ack", "in_progress"];
 const UNENCRYPTED: [&str; 3] =
     ["cleartext-credentials", "clinical-data-in-clear", "legacy-protocol"];
@@ -22,20 +21,18 @@ pub(crate) struct Evidence {
     pub(super) unread_files: u64,
     pub(super) sites: Value,
     pub(super) contacts: Value,
-    pub(super) networks: Value,
     pub(super) feeds: Value,
     pub(super) inventory: Value,
     pub(super) medical: Value,
-    pub(super) at_high_risk: Value,
     lists: Value,
-    pub(super) trend: Value,
+    pub(super) figures: Figures,
     pub(super) risks: Value,
     pub(super) actions: Value,
     advisories: Value,
     pub(super) counts: FindingCounts,
     pub(super) findings: Value,
-    pub(super) rates: Rates,
-    pub(super) vital: Value,
+    pub(super) overdue: Value,
+    policies: Value,
     vendors: Value,
 }
 
@@ -46,7 +43,6 @@ pub(super) struct FindingCounts {
     pub(super) handled: Value,
     pub(super) suppressed: Value,
     pub(super) resolved: Value,
-    pub(super) campaigns: Value,
     pub(super) unencrypted: Value,
     remote_access: Value,
 }
@@ -54,11 +50,6 @@ pub(super) struct FindingCounts {
 impl FindingCounts {
     pub(super) fn unresolved(&self) -> u64 {
         sum([&self.open, &self.handled], "total")
-    }
-
-    pub(super) fn severe(&self) -> u64 {
-        let stages = [&self.open["by_severity"], &self.handled["by_severity"]];
-        sum(stages, "critical") + sum(stages, "high")
     }
 }
 
@@ -78,11 +69,6 @@ pub(super) fn sum<'a>(rows: impl IntoIterator<Item = &'a Value>, member: &str) -
     rows.into_iter().map(|row| row[member].number()).sum()
 }
 
-/// Devices at high or critical risk on a day of the trend.
-pub(super) fn high_risk(day: &Value) -> u64 {
-    day["levels"]["high"].number() + day["levels"]["critical"].number()
-}
-
 impl Evidence {
     pub(super) fn new(scope: ReportScope<'_>) -> Self {
         match scope {
@@ -99,41 +85,35 @@ impl Evidence {
         const ALL: Option<usize> = Some(usize::MAX);
         let here = |path| Link::api(path).with("site", &self.site);
         let facets = |names| any_of(here("/devices/facets"), "facet", names).with("limit", 1000);
-        let in_status = |statuses| any_of(here("/findings/counts"), "status", statuses);
+        let in_status =
+            |statuses| any_of(here("/findings/counts").with("nested", true), "status", statuses);
         let of_rules = |rules| any_of(in_status(&UNRESOLVED), "rule", rules);
         let unresolved = any_of(here("/findings"), "status", &UNRESOLVED);
         let mut sources = vec![
             (&mut self.sites, Link::api("/sites"), ALL),
-            (&mut self.networks, here("/networks").with("blind_spot", true), ALL),
             (&mut self.feeds, Link::api("/feeds"), None),
-            (&mut self.inventory, facets(&["category", "class"]), None),
+            (&mut self.inventory, facets(&["category", "class", "risk"]), None),
             (&mut self.medical, facets(&["class"]).with("category", "medical"), None),
-            (
-                &mut self.at_high_risk,
-                any_of(facets(&["site"]), "risk", &["high", "critical"]),
-                None,
-            ),
             (&mut self.lists, Link::api("/devices/lists"), ALL),
-            (&mut self.trend, here("/risks/trend").with("days", TREND_DAYS), ALL),
             (&mut self.risks, here("/risks"), Some(TOP)),
-            (&mut self.actions, here("/risks/actions"), Some(5)),
+            (&mut self.actions, here("/risks/actions").with("sort", "urgency"), Some(5)),
             (&mut self.advisories, Link::api("/exposures/matrix").with("group", "software"), ALL),
             (&mut self.counts.open, in_status(&["open"]), None),
             (&mut self.counts.handled, in_status(&["ack", "in_progress"]), None),
             (&mut self.counts.suppressed, in_status(&["suppressed"]), None),
             (&mut self.counts.resolved, in_status(&["resolved"]), None),
-            (&mut self.counts.campaigns, of_rules(&["campaign"]), None),
             (&mut self.counts.unencrypted, of_rules(&UNENCRYPTED), None),
             (&mut self.counts.remote_access, of_rules(&["unapproved-remote-access"]), None),
-            (&mut self.findings, unresolved.with("sort", "severity"), Some(TOP)),
             (
-                &mut self.vital,
-                here("/devices/counts").with("vital", true).with("by", "exposed"),
-                ALL,
+                &mut self.findings,
+                unresolved.with("nested", true).with("sort", "severity"),
+                Some(TOP),
             ),
+            (&mut self.overdue, here("/work-items").with("status", "overdue"), Some(3)),
+            (&mut self.policies, Link::api("/policies"), ALL),
             (&mut self.vendors, Link::api("/remote-access/vendors"), ALL),
         ];
-        sources.extend(self.rates.sources(&self.site));
+        sources.extend(self.figures.sources(&self.site).map(|(answer, link)| (answer, link, ALL)));
         if !self.site.is_empty() {
             // First, because it fails for an unknown site, whose empty report would look reassuring.
             sources.insert(
@@ -187,11 +167,7 @@ impl Evidence {
     }
 
     pub(super) fn devices(&self) -> u64 {
-        self.inventory["total"].number()
-    }
-
-    pub(super) fn today(&self) -> &Value {
-        self.trend.items().last().filter(|day| day["measured_at"].is_null()).unwrap_or(&Value::Null)
+        self.figures.value("devices")
     }
 
     pub(super) fn cmms(&self) -> String {
@@ -230,14 +206,14 @@ impl Evidence {
         let open = ui::plural(self.open_advisories().count() as u64, "advisory");
         let exploited =
             self.open_advisories().filter(|row| !row["known_exploited"].items().is_empty());
-        let coverage = self.coverage()["summary"].text();
+        let coverage = self.checked();
         if self.has_feed("kev") {
             format!(
-                "{open} with open exposures, {} known to be exploited. {coverage}.",
+                "{open} with open exposures, {} known to be exploited. {coverage}",
                 exploited.count()
             )
         } else {
-            format!("{open} with open exposures. Known exploitation was not assessed. {coverage}.")
+            format!("{open} with open exposures. Known exploitation was not assessed. {coverage}")
         }
     }
 
@@ -245,14 +221,25 @@ impl Evidence {
         crate::pages::has_advisories(&self.feeds)
     }
 
-    /// How far the covered devices were checked for vulnerabilities.
+    /// How far the medical devices were checked for vulnerabilities.
+    pub(super) fn checked(&self) -> String {
+        let (all, unchecked) =
+            (self.figures.value("medical_devices"), self.figures.value("unchecked"));
+        format!(
+            "Not fully checked for vulnerabilities: {} of {}.",
+            ui::number(unchecked),
+            ui::plural(all, "medical device")
+        )
+    }
+
+    /// How far all equipment was checked, medical or not, seen or only listed.
     pub(super) fn coverage(&self) -> &Value {
         &self.risks["meta"]["coverage"]
     }
 
     /// Each policy with its rollouts at the covered sites. One site's report omits policies that have none there.
     pub(super) fn rollouts(&self) -> Vec<(&Value, Vec<&Value>)> {
-        let all = self.rates.policies.items().iter().map(|policy| {
+        let all = self.policies.items().iter().map(|policy| {
             let covered =
                 policy["sites"].items().iter().filter(|one| self.covers(one["site"].text()));
             (policy, covered.collect::<Vec<_>>())

@@ -1,9 +1,9 @@
 //! Relates the report's evidence to US healthcare security guidance and regulation, without grading it.
 
-use super::evidence::{Evidence, high_risk};
+use super::evidence::Evidence;
 use crate::prelude::*;
 
-const SOURCES: [(&str, &str); 3] = [
+const SOURCES: [(&str, &str); 4] = [
     (
         "HHS 405(d), Health Industry Cybersecurity Practices (HICP), 2023 edition, Technical Volume 2, Practice 9: Network Connected Medical Devices. Voluntary.",
         "https://405d.hhs.gov/Documents/tech-vol2-508.pdf",
@@ -15,6 +15,10 @@ const SOURCES: [(&str, &str); 3] = [
     (
         "HIPAA Security Rule, 45 CFR Part 164, Subpart C, as amended in 2013.",
         "https://www.ecfr.gov/current/title-45/subtitle-A/subchapter-C/part-164/subpart-C",
+    ),
+    (
+        "HHS, proposed amendments to the HIPAA Security Rule, 90 FR 898, January 2025. A proposal, not law.",
+        "https://www.federalregister.gov/citation/90-FR-898",
     ),
 ];
 
@@ -44,7 +48,7 @@ const TOPICS: [Topic; 7] = [
             format!(
                 "{} {} at high risk.",
                 all.vulnerabilities(),
-                ui::plural(high_risk(all.today()), "device")
+                ui::plural(all.figures.value("high_risk"), "device")
             )
         },
         not_shown: "an organisation-wide risk analysis",
@@ -119,14 +123,17 @@ pub(super) fn mapping(evidence: &Evidence) -> Markup {
         "HIPAA, 45 CFR [3]",
     ]);
     html! {
-        (ui::notice(Tone::Info, "This report does not establish compliance",
-            "It lists network evidence that an assessor may find relevant. The mapping is Wardmesh's own, covers only part of each framework and is not legal advice."))
+        p {
+            strong { "This report does not establish compliance. " }
+            "It lists network evidence that an assessor may find relevant. The mapping is Wardmesh's own, covers only part of each framework and is not legal advice."
+        }
         (table.rows(&TOPICS, |topic| html! {
             td.subject { ((topic.evidence)(evidence)) small { "Not shown: " (topic.not_shown) "." } }
             td { (topic.hicp) }
             td { (topic.goal.0) small { (topic.goal.1) " goal" } }
             td { @for (paragraph, heading) in topic.hipaa { span.nowrap { "§ " (paragraph) } small { (heading) } } }
         }))
+        p { "The proposed rule [4] would require an asset inventory and a map of how ePHI moves. The console's Devices and Traffic pages download both, as far as sensors see them." }
         ol.sources { @for (citation, url) in SOURCES { li { (citation) " " a href=(url) rel="noreferrer" { (url) } } } }
     }
 }

@@ -13,7 +13,9 @@ fn ranking(title: &str, total: usize) -> Markup {
 }
 
 pub(super) fn coverage(evidence: &Evidence) -> Markup {
-    let blind_spots = evidence.networks.items();
+    let at = |key: &str, site: &Value| {
+        evidence.figures.get(key)["sites"][site["id"].text()]["value"].number()
+    };
     let table = Table::new("Sites")
         .columns(&[
             "Site",
@@ -31,14 +33,31 @@ pub(super) fn coverage(evidence: &Evidence) -> Markup {
             td { b { (evidence.site_names(&site["id"])) } }
             td { (ui::status(if evidence.is_capture { "capture" } else { site["health"].text() })) }
             td { (ui::time(&site["last_event"])) }
-            (count_cell(blind_spots.iter().filter(|network| network["site"] == site["id"]).count() as u64))
-            (count_cell(site["devices"].number()))
-            (count_cell(facet_count(&evidence.at_high_risk, "site", site["id"].text())))
+            (count_cell(at("blind_spots", site)))
+            (count_cell(at("devices", site)))
+            (count_cell(at("high_risk", site)))
         }))
         @if evidence.covered_sites().count() > 1 { p { small { "A device that was seen at several sites counts at each." } } }
         @if !evidence.contacts["contacts"].items().is_empty() {
             figure { h3 { "Contacts" } (ui::contacts(&evidence.contacts["contacts"])) }
         }
+    }
+}
+
+pub(super) fn sites(evidence: &Evidence) -> Markup {
+    let keys = [
+        "medical_devices",
+        "without_model",
+        "unlisted",
+        "vulnerable",
+        "unchecked",
+        "segmented",
+        "overdue_work",
+    ];
+    let sites = evidence.covered_sites().filter(|site| site["health"] != "retired").collect();
+    html! {
+        (evidence.figures.by_site(&keys, sites, usize::MAX, false))
+        p { small { "Rates are shares of the medical devices that sensors have seen. Segmented ones are under a deployed policy." } }
     }
 }
 
@@ -132,8 +151,8 @@ pub(super) fn findings(evidence: &Evidence) -> Markup {
                 td {
                     // The title of a shared finding may name other sites and their devices.
                     @if !evidence.site.is_empty() && row["sites"].items().len() > 1 {
-                        (ui::label(row["rule"].text())) ", shared with other sites"
-                    } @else { (row["title"].text()) }
+                        (ui::rule_name(row["rule"].text())) ", shared with other sites"
+                    } @else { (crate::pages::finding_title(row)) }
                     small { (evidence.site_names(&row["sites"])) }
                 }
                 td { (ui::time(&row["last_seen"])) }

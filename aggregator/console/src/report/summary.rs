@@ -1,35 +1,40 @@
 //! The first page of the report: headline numbers, their limits, priorities and the trend.
 
-use super::evidence::{Evidence, TREND_DAYS, high_risk};
+use super::evidence::{Evidence, facet_count};
 use crate::prelude::*;
 
 pub(super) fn summary(evidence: &Evidence) -> Markup {
-    let stat = |label, value: u64, note: &str, tone| {
-        ui::stat(label, ui::number(value), note, if value > 0 { tone } else { Tone::Neutral }, None)
+    let figures = &evidence.figures;
+    let stat = |key: &str, note: &str, tone| {
+        let value = figures.value(key);
+        ui::stat(
+            figures.get(key)["title"].text(),
+            ui::number(value),
+            note,
+            if value > 0 { tone } else { Tone::Neutral },
+            None,
+        )
     };
-    let severe = evidence.counts.severe();
-    let campaigns = evidence.counts.campaigns["total"].number();
     let (limits, actions) = (limits(evidence), evidence.actions.items());
     html! {
         div.stats {
-            (stat("Medical devices", evidence.medical["total"].number(), &format!("of {}", ui::plural(evidence.devices(), "device")), Tone::Neutral))
-            (stat("Devices at high risk", high_risk(evidence.today()), "score of 40 or more", Tone::High))
-            (stat("Severe findings", severe, &format!("of {} unresolved", ui::number(evidence.counts.unresolved())), Tone::Critical))
+            (stat("medical_devices", &format!("of {}", ui::plural(evidence.devices(), "device")), Tone::Neutral))
+            (stat("high_risk", "score of 40 or more", Tone::High))
+            (stat("severe_findings", &format!("of {} unresolved", ui::number(evidence.counts.unresolved())), Tone::Critical))
             @if evidence.has_advisories() {
-                (stat("Open advisories", evidence.open_advisories().count() as u64, "matching equipment", Tone::High))
+                (stat("vulnerable", &format!("{} not fully checked", ui::number(figures.value("unchecked"))), Tone::High))
             } @else {
-                (ui::stat("Open advisories", "–", "not assessed", Tone::Neutral, None))
+                (ui::stat("Vulnerable", "–", "not assessed", Tone::Neutral, None))
             }
-        }
-        @if campaigns > 0 {
-            (ui::notice(Tone::Critical, &ui::plural(campaigns, "unresolved campaign"), "The same hostile activity was seen at several sites. See Findings."))
         }
         (first_things(evidence))
         @if !actions.is_empty() {
-            h3 { "Actions that remove the most risk in total" }
-            ol.priorities { @for action in actions {
-                li { span { (crate::pages::in_words(action["action"].text())) } small { "Highest score " (action["max_risk"].number()) } }
-            } }
+            h3 { "What to do next" }
+            ol.priorities {
+                @for action in actions {
+                    li { span { (crate::pages::in_words(action["title"].text())) } small { (crate::pages::remedy_units(action)) } }
+                }
+            }
         }
         @if !limits.is_empty() {
             (ui::notice(Tone::Medium, "These figures may understate the risk", html! { ul { @for limit in limits { li { (limit) } } } }))
@@ -37,55 +42,48 @@ pub(super) fn summary(evidence: &Evidence) -> Markup {
     }
 }
 
-/// Life-support devices with a value of `exposed`.
-fn vital(evidence: &Evidence, exposed: &str) -> u64 {
-    evidence
-        .vital
-        .items()
-        .iter()
-        .find(|row| row["values"]["exposed"].text() == exposed)
-        .map_or(0, |row| row["count"].number())
-}
-
 /// What comes before routine work, in the overview's order.
 fn first_things(evidence: &Evidence) -> Markup {
-    let severe = crate::pages::without_parts(&evidence.findings)
+    let severe = evidence
+        .findings
+        .items()
+        .iter()
         .filter(|one| matches!(one["severity"].text(), "critical" | "high"));
     // The titles of findings and work may name other sites.
     let is_own = |sites: &Value| evidence.site.is_empty() || sites.items().len() == 1;
     let items = html! {
-        @for one in severe.filter(|one| is_own(&one["sites"])).take(3) { li { span { "Incident: " (crate::pages::finding_title(one)) } small { (ui::label(one["severity"].text())) } } }
-        @for one in evidence.rates.overdue.items().iter().take(3) {
+        @for one in severe.filter(|one| is_own(&one["sites"])).take(3) { li { span { (crate::pages::finding_title(one)) } small { (ui::label(one["severity"].text())) } } }
+        @for one in evidence.overdue.items() {
             li {
                 span { "Overdue: " @if is_own(&one["sites"]) { (one["title"].text()) } @else { "work item " (one["id"].number()) } }
-                small { "Due " (format!("{:.10}", one["due"].text())) }
+                small { "Due " (ui::date(&one["due"])) }
             }
         }
-        @if let count @ 1.. = vital(evidence, "yes") { li { span { (ui::plural(count, "life-support device")) " with known vulnerabilities" } } }
-        @if let count @ 1.. = evidence.networks.items().len() { li { span { "No traffic is seen from " (ui::plural(count as u64, "network")) } } }
+        @if let count @ 1.. = evidence.figures.value("vulnerable_life_support") { li { span { (ui::plural(count, "life-support device")) " with known vulnerabilities" } } }
+        @if let count @ 1.. = evidence.figures.value("blind_spots") { li { span { "No traffic is seen from " (ui::plural(count, "network")) } } }
     };
     html! { @if !items.0.is_empty() { h3 { "First" } ol.priorities { (items) } } }
 }
 
 /// The figures and limits that a mail states above the report.
 pub(crate) fn headlines(evidence: &Evidence) -> (Vec<(String, u64)>, String) {
-    let figures = [
-        ("Severe findings", evidence.counts.severe()),
-        ("Overdue work", evidence.rates.overdue.items().len() as u64),
-        ("Vulnerable life support", vital(evidence, "yes")),
-        ("Blind spots", evidence.networks.items().len() as u64),
-        ("Devices at high risk", high_risk(evidence.today())),
-        ("Medical devices", evidence.medical["total"].number()),
+    let keys = [
+        "severe_findings",
+        "overdue_work",
+        "vulnerable_life_support",
+        "blind_spots",
+        "high_risk",
+        "medical_devices",
+        "vulnerable",
     ];
-    (
-        figures.into_iter().map(|(name, count)| (name.to_owned(), count)).collect(),
-        limits(evidence).join(" "),
-    )
+    let figures =
+        keys.map(|key| (evidence.figures.get(key)["title"].plain(), evidence.figures.value(key)));
+    (figures.into(), limits(evidence).join(" "))
 }
 
 fn limits(evidence: &Evidence) -> Vec<String> {
     let (reporting, active) = evidence.reporting();
-    let blind_spots = evidence.networks.items().len() as u64;
+    let blind_spots = evidence.figures.value("blind_spots");
     let coverage = [
         (evidence.devices() == 0, "No device has been seen yet.".to_owned()),
         (evidence.is_capture, "Only the traffic in the capture files was analysed.".to_owned()),
@@ -102,8 +100,12 @@ fn limits(evidence: &Evidence) -> Vec<String> {
             "Listed equipment that no sensor has seen is ranked among the risks, but not counted as devices.".to_owned(),
         ),
         (
-            evidence.coverage()["checked"] != evidence.coverage()["devices"],
-            format!("Vulnerabilities: {}.", evidence.coverage()["summary"].text()),
+            evidence.figures.value("unchecked") > 0,
+            evidence.checked(),
+        ),
+        (
+            evidence.figures.value("unchecked") == 0 && evidence.coverage()["checked"] != evidence.coverage()["devices"],
+            "Some equipment that is not medical, or that no sensor has seen, was not fully checked.".to_owned(),
         ),
         (
             evidence.unread_files > 0,
@@ -143,32 +145,32 @@ fn limits(evidence: &Evidence) -> Vec<String> {
 }
 
 pub(super) fn trend(evidence: &Evidence) -> Markup {
-    let days = evidence.trend.items();
     let levels = ["critical", "high", "medium", "low", "none"].map(|level| {
-        (ui::label(level), evidence.today()["levels"][level].number(), Tone::of(level))
+        (ui::label(level), facet_count(&evidence.inventory, "risk", level), Tone::of(level))
     });
-    let series = |name, level: &str| {
-        (
-            name,
-            Tone::of(level),
-            days.iter().map(|day| day["levels"][level].number() as f64).collect(),
-        )
-    };
-    let dates: Vec<_> = days.iter().map(|day| ui::day(day["date"].text())).collect();
+    let keys = [
+        "severe_findings",
+        "overdue_work",
+        "vulnerable_life_support",
+        "high_risk",
+        "medical_devices",
+        "vulnerable",
+        "exploited",
+        "unchecked",
+        "segmented",
+        "days_to_remediate",
+    ];
     html! {
         figure { h3 { "Devices by risk level now" } (chart::shares(&levels)) }
-        @if let [first, .., last] = days {
-            p {
-                "Since " (first["date"].text()) ", devices at high or critical risk went from " (ui::number(high_risk(first)))
-                " to " b { (ui::number(high_risk(last))) } ", the mean score from " (first["mean_score"].plain())
-                " to " b { (last["mean_score"].plain()) } " and the inventory from " (ui::number(first["devices"].number()))
-                " to " (ui::plural(last["devices"].number(), "device")) ". " (days.len()) " of the last " (TREND_DAYS) " days were measured."
-            }
-            figure { (chart::lines("Devices at risk on each measured day", &dates, &[series("Critical", "critical"), series("High", "high")])) }
-        } @else if evidence.is_capture {
+        @if evidence.is_capture {
             p.muted { "Packet captures give one measurement. A trend needs continuous monitoring." }
         } @else {
-            p.muted { "No earlier day has been measured yet. The trend starts on the second day of monitoring." }
+            figure { (evidence.figures.chart()) }
+            figure { (evidence.figures.over_time(&keys)) }
+            p { small {
+                "Percentages are shares of the medical devices. Days to remediate run from the creation of work to the completion of a unit."
+                @if evidence.figures.has_imported_days() { " Some earlier days were imported, not measured here." }
+            } }
         }
     }
 }

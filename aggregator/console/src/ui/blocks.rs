@@ -69,10 +69,10 @@ pub(crate) fn risk(risk: &Value) -> Markup {
     html! {
         @match risk["assessment"].text() {
             "not_checked" => {
-                span.badge.neutral title=(reason) { "Not assessed" }
-                @if score > 0 { " " small { "at least " (score) } }
+                span.badge.neutral title=(reason) { "Not checked" }
+                @if score > 0 { " " small.inline { "at least " (score) } }
             }
-            "partly_checked" => { (rated) " " small title=(reason) { "Partly assessed" } }
+            "partly_checked" => { (rated) " " small.inline title=(reason) { "Partly checked" } }
             _ => (rated),
         }
     }

@@ -38,38 +38,51 @@ pub(crate) fn shares<L: Render>(parts: &[(L, u64, Tone)]) -> Markup {
     }
 }
 
-/// Lines over evenly spaced `labels`. A series has a name, a tone and one value for each label.
-pub(crate) fn lines(title: &str, labels: &[String], series: &[(&str, Tone, Vec<f64>)]) -> Markup {
-    let top = axis_top(series.iter().flat_map(|(.., values)| values).copied().fold(0.0, f64::max));
+/// Lines over evenly spaced `labels`. A series has a name, a tone and one value for each label, if it was measured.
+pub(crate) fn lines(
+    title: &str,
+    labels: &[String],
+    series: &[(&str, Tone, Vec<Option<u64>>)],
+) -> Markup {
+    let top = axis_top(
+        series.iter().flat_map(|(.., values)| values).flatten().copied().max().unwrap_or(0),
+    );
     let x = |index: usize| percent(index as f64 + 0.5, labels.len() as f64);
-    let y = |value: f64| (150.0 - 140.0 * value / top as f64).round();
+    let y = |value: u64| format!("{:.1}", 150.0 - 140.0 * value as f64 / top as f64);
+    let points = |values: &[Option<u64>]| {
+        Vec::from_iter(
+            values.iter().enumerate().filter_map(|(index, value)| Some((index, (*value)?))),
+        )
+    };
     let ranges = series.iter().filter_map(|(name, _, values)| {
-        Some(format!(" {name}: from {} to {}.", values.first()?, values.last()?))
+        let points = points(values);
+        Some(format!(" {name}: from {} to {}.", points.first()?.1, points.last()?.1))
     });
     html! {
         div.plot { svg height="174" role="img" aria-label={ (title) "." (ranges.collect::<String>()) } {
             @for tick in (0..=4).map(|step| top / 4 * step) {
-                line.gridline x2="100%" y1=(y(tick as f64)) y2=(y(tick as f64)) {}
-                text x="-8" y=(y(tick as f64)) dy="4" text-anchor="end" { (ui::number(tick)) }
+                line.gridline x2="100%" y1=(y(tick)) y2=(y(tick)) {}
+                text x="-8" y=(y(tick)) dy="4" text-anchor="end" { (ui::number(tick)) }
             }
-            @for (index, label) in labels.iter().enumerate().step_by(labels.len().div_ceil(5).max(1)) {
-                text x=(x(index)) y="170" text-anchor="middle" { (label) }
+            @for (index, label) in labels.iter().enumerate().rev().step_by((labels.len() / 3).max(1)) {
+                text x=(x(index)) y="170" text-anchor=(if index > 0 && index + 1 == labels.len() { "end" } else { "middle" }) { (label) }
             }
-            @for (name, tone, values) in series { g.series.(tone) {
-                @for (index, pair) in values.windows(2).enumerate() {
-                    line x1=(x(index)) y1=(y(pair[0])) x2=(x(index + 1)) y2=(y(pair[1])) {}
+            @for (name, tone, values) in series {
+                @let points = points(values);
+                g.series.(tone) {
+                    @for pair in points.windows(2) { line x1=(x(pair[0].0)) y1=(y(pair[0].1)) x2=(x(pair[1].0)) y2=(y(pair[1].1)) {} }
+                    @for (index, value) in &points {
+                        circle cx=(x(*index)) cy=(y(*value)) r="3.5" { title { (name) ", " (labels[*index]) ": " (value) } }
+                    }
                 }
-                @for (index, (value, label)) in values.iter().zip(labels).enumerate() {
-                    circle cx=(x(index)) cy=(y(*value)) r="3" { title { (name) ", " (label) ": " (value) } }
-                }
-            } }
+            }
         } }
         ul.legend { @for (name, tone, _) in series { li.signal.(tone) { (name) } } }
     }
 }
 
 /// The end of an axis with four round steps that reaches `max`.
-fn axis_top(max: f64) -> u64 {
-    let step = ((max / 4.0).ceil() as u64).max(1);
-    4 * step.next_multiple_of(10_u64.pow(step.ilog10()))
+fn axis_top(max: u64) -> u64 {
+    let step = max.div_ceil(4).max(1);
+    step.next_multiple_of(10_u64.pow(step.ilog10()).div_ceil(2)).saturating_mul(4)
 }

@@ -1,38 +1,50 @@
-//! Which devices an answer about vulnerabilities covers.
+//! Marks for what an answer could not cover, and the words of its urgency.
 
 use crate::prelude::*;
 
-/// The API's `coverage` object: a notice if anything is unchecked, or else a plain line.
-pub(crate) fn coverage(coverage: &Value) -> Markup {
-    let Some(summary) = coverage["summary"].as_str() else { return Markup::default() };
-    let (notes, warnings) = (coverage["notes"].items(), coverage["warnings"].items());
-    let remarks =
-        html! { @for text in notes.iter().chain(warnings) { " " (ui::sentence(text.text())) "." } };
-    let is_complete = coverage["checked"] == coverage["devices"];
-    if is_complete && warnings.is_empty() {
-        return html! { p { small { (summary) "." (remarks) } } };
-    }
-    let title =
-        if is_complete { "A feed is incomplete" } else { "Not every device could be checked" };
-    let body = html! {
-        (summary) "." (remarks)
-        @if !warnings.is_empty() { " " a href="/console/admin/feeds" { "See the feeds" } }
+/// A short mark beside a figure or a list that depends on a gap. It leads to the gap and its remedy.
+pub(crate) fn gap(to: Link, text: &str) -> Markup {
+    html! { a.gap href=(to) { (text) } }
+}
+
+/// The mark for the API's `coverage` object, and its notes on the advisory that was asked for.
+pub(crate) fn coverage(page: &Page, coverage: &Value) -> Markup {
+    let text = match coverage["checked"].number() {
+        0 if coverage["devices"].number() > 0 => Some("No device is fully checked"),
+        _ if coverage["checked"] != coverage["devices"] => {
+            Some("Some devices are not fully checked")
+        }
+        _ => (!coverage["warnings"].items().is_empty()).then_some("A feed is incomplete"),
     };
-    ui::notice(Tone::Medium, title, body)
+    let notes = coverage["notes"].items();
+    html! {
+        @if text.is_some() || !notes.is_empty() {
+            p {
+                @if let Some(text) = text { (gap(page.link("/coverage"), text)) }
+                @for note in notes { " " small { (ui::sentence(note.text())) "." } }
+            }
+        }
+    }
 }
 
 /// When to act on an exposure, an advisory or a remedy.
-pub(crate) fn urgency(row: &Value) -> Markup {
-    let word = row["urgency"].text();
+pub(crate) fn urgency_badge(row: &Value) -> Markup {
+    let word = row["urgency"].or("routine");
     let tone = match word {
         "now" => Tone::Critical,
         "soon" => Tone::Medium,
         _ => Tone::Neutral,
     };
-    ui::or_dash(html! { @if !word.is_empty() {
-        (ui::badge(tone, ui::label(word)))
-        small.nowrap { "Within " (ui::plural(row["act_within_days"].number(), "day")) }
-    } })
+    ui::badge(tone, ui::label(word))
+}
+
+/// The same with its deadline, or a dash if nothing is to be done.
+pub(crate) fn urgency(row: &Value) -> Markup {
+    ui::or_dash(html! {
+        @if row["urgency"].is_string() {
+            (urgency_badge(row)) small.nowrap { "Within " (ui::plural(row["act_within_days"].number(), "day")) }
+        }
+    })
 }
 
 /// The counts of a row that stands for all CVEs of one software.

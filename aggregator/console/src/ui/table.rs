@@ -53,12 +53,6 @@ impl Table {
         self
     }
 
-    /// A column of numbers that `link` sorts, the largest first.
-    pub(crate) fn ranking(mut self, label: &str, link: &Link, is_current: bool) -> Self {
-        self.headers.push(html! { th.num scope="col" aria-sort=[is_current.then_some("descending")] { a.sort href=(link) { (label) } } });
-        self
-    }
-
     /// What stands in place of a table without rows.
     pub(crate) fn empty(self, title: &str, advice: impl Render) -> Self {
         Self { empty: Some(ui::empty(title, advice)), ..self }

@@ -2,8 +2,8 @@
 
 use maud::Render;
 use wardmesh_common::time::Timestamp;
-pub(crate) use wardmesh_common::wording::bytes;
-pub(crate) use wardmesh_common::wording::{label, sentence};
+use wardmesh_common::wording;
+pub(crate) use wardmesh_common::wording::{bytes, label, rule_name, sentence};
 
 use crate::prelude::*;
 
@@ -37,14 +37,9 @@ pub(crate) fn duration(seconds: u64) -> String {
     }
 }
 
-/// A date such as `2026-03-01` as `1 Mar`.
-pub(crate) fn day(date: &str) -> String {
-    let mut parts = date.split('-').skip(1).map(|part| part.parse::<usize>().ok());
-    let mut months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(' ');
-    let month = parts.next().flatten().and_then(|month| months.nth(month.checked_sub(1)?));
-    month
-        .zip(parts.next().flatten())
-        .map_or_else(|| date.to_owned(), |(month, day)| format!("{day} {month}"))
+/// The day of a date or a time, such as `1 Mar 2026`.
+pub(crate) fn date(value: &Value) -> String {
+    wording::date(value.text()).unwrap_or_else(|| value.plain())
 }
 
 pub(crate) fn timestamp(value: &Value) -> Option<Timestamp> {
@@ -53,8 +48,8 @@ pub(crate) fn timestamp(value: &Value) -> Option<Timestamp> {
 
 /// An RFC 3339 time in UTC. `shell.js` converts it to the browser's time zone.
 pub(crate) fn time(value: &Value) -> Markup {
-    let Some(minute) = value.text().get(..16) else { return or_dash(value.text()) };
-    html! { time datetime=(value.text()) title=(value.text()) data-local { (minute.replace('T', " ")) " UTC" } }
+    let Some(minute) = wording::minute(value.text()) else { return or_dash(value.text()) };
+    html! { time datetime=(value.text()) title=(value.text()) data-local { (minute) } }
 }
 
 /// A time relative to that of the page's data, such as `5 min ago`.

@@ -23,8 +23,8 @@ pub(super) async fn list(page: Page) -> Reply {
                     small { (entry["credential"].text()) @if let Some(issuer) = entry["issuer"].as_str() { ", issued by " (issuer) } }
                 }
                 td.nowrap { (only("what")) }
-                td.name { (only("about")) }
-                td.anywhere { (entry["detail"].text()) @if let Some(reason) = entry["reason"].as_str() { small { "Reason: " (reason) } } }
+                td.name { a href=(page.here().with("about", entry["about"].text())) { (page.prose(entry["title"].or(page.site_title(entry["about"].text())))) } }
+                td.anywhere { code { (entry["detail"].text()) } @if let Some(reason) = entry["reason"].as_str() { small { "Reason: " (reason) } } }
             }
         });
     super::render(

@@ -94,10 +94,16 @@ fn membership(page: &Page) -> Markup {
     }
 }
 
+/// The tables that are more than half full.
 fn fill(capacity: &Value) -> Markup {
+    let is_filling = |table: &&Value| {
+        table["low"].flag() || table["used"].number() > table["limit"].number() / 2
+    };
+    let filling: Vec<_> = capacity["tables"].items().iter().filter(is_filling).collect();
     html! {
+        @if filling.is_empty() { p.muted { "Every table is at most half full." } }
         div.fields {
-            @for table in capacity["tables"].items() {
+            @for table in &filling {
                 @let (used, limit, is_low) = (table["used"].number(), table["limit"].number(), table["low"].flag());
                 div {
                     (ui::label(table["name"].text())) @if is_low { " " (ui::badge(Tone::Critical, "Nearly full")) }

@@ -65,7 +65,7 @@ pub(super) async fn show(page: Page) -> Reply {
             }
             @if page.may("POST", "/advisories/import") {
                 (ui::card("Keep the feeds current", html! {
-                    p { "Schedule this daily on a host with internet access and an operator token, or give wardmesh serve the flag --update-advisories." }
+                    p { "Turn on daily updates in the " a href="/console/setup#feeds" { "set-up checklist" } ". For a cluster, schedule this on a host with internet access:" }
                     (ui::code("wardmesh advisories update"))
                 }))
             }

@@ -21,13 +21,62 @@ const KINDS: [Kind; 5] = [
     Kind { name: "alertmanager", example: "http://alertmanager:9093", formats: &[], secret: Some("Bearer token file") },
 ];
 
+const TOPICS: [(&str, &str, &str); 7] = [
+    ("findings", "Findings", "New and escalated ones"),
+    ("exposures", "Exposures", "Newly vulnerable devices"),
+    ("work", "Work", "New and overdue items"),
+    ("assignments", "Assignments", "Mail to each owner"),
+    ("views", "Views and reports", "Scheduled ones"),
+    ("audit", "Audit log", "Every entry"),
+    ("heartbeat", "Heartbeat", "Shows that Wardmesh runs"),
+];
+
+fn topics(kind: &str, is_chosen: impl Fn(&str) -> bool) -> Markup {
+    html! {
+        fieldset.choices {
+            legend { "Topics" }
+            @for (topic, label, hint) in TOPICS.into_iter().filter(|(topic, ..)| *topic != "assignments" || kind == "email") {
+                (Field::new("topics", label).value(topic).hint(hint).checkbox(is_chosen(topic)))
+            }
+        }
+    }
+}
+
+fn chosen_topics(form: &Form) -> Result<Vec<&str>, Failure> {
+    Some(form.all("topics"))
+        .filter(|topics| !topics.is_empty())
+        .ok_or_else(|| Failure::invalid("Tick at least one topic."))
+}
+
+fn editor(page: &Page, sink: &Value) -> Markup {
+    let has = |list: &str, value: &str| sink[list].items().iter().any(|one| one == value);
+    page.form(Link::console("/admin/sinks").join(sink["name"].text()), html! {
+        div.fields {
+            @if sink["type"] == "email" { (Field::new("to", "Recipients").value(&sink["to"].plain()).text()) }
+            (Field::new("min_severity", "Lowest severity").value(sink["min_severity"].text()).keywords(&parts::SEVERITIES))
+        }
+        (topics(sink["type"].text(), |topic| has("topics", topic)))
+        (parts::chosen_sites(page, |id| has("sites", id)))
+        div.row { button.primary { "Save notification" } a.button href=(page.here().without("edit")) { "Cancel" } }
+    })
+}
+
+pub(super) async fn edit(page: Page, Path(name): Path<String>, form: Form) -> Reply {
+    let change = json!({
+        "topics": chosen_topics(&form)?, "min_severity": form.get("min_severity"),
+        "sites": form.all("sites"), "to": parts::words(form.get("to")),
+    });
+    page.send("PATCH", Link::api("/sinks").join(name), &change).await?;
+    page.done(page.back().without("edit"), "Notification saved.")
+}
+
 pub(super) async fn list(page: Page) -> Reply {
     let (sinks, may_edit) = (page.list(Link::api("/sinks")).await?, page.may("POST", "/sinks"));
-    let table = Table::new("Sinks")
-        .columns(&["Sink", "Destination", "Sends", "Status"])
+    let table = Table::new("Notifications")
+        .columns(&["Notification", "Destination", "Sends", "Status"])
         .numbers(&["Delivered", "Waiting"])
         .columns(if may_edit { &["Actions"] } else { &[] })
-        .empty("Nobody is notified yet", "Without a sink, findings are seen only by those who open Wardmesh.")
+        .empty("Nobody is notified yet", "Without one, findings are seen only by those who open Wardmesh.")
         .paged(&page, &sinks)
         .rows(sinks.items(), |sink| html! {
             @let link = Link::console("/admin/sinks").join(sink["name"].text());
@@ -41,8 +90,9 @@ pub(super) async fn list(page: Page) -> Reply {
             td.num { (ui::number(sink["delivered"].number())) @if sink["delivered_at"].is_string() { small { (ui::ago(&page, &sink["delivered_at"])) } } }
             td.num { (ui::number(sink["backlog"].number())) }
             @if may_edit { td { div.row {
-                (parts::action(&page, link.clone().join("test"), "Send test", ""))
-                (parts::action(&page, link.join("remove"), "Remove", "Remove this sink and drop its undelivered messages?"))
+                a.button.small href=(page.here().with("edit", sink["name"].text())) { "Edit" }
+                    (parts::action(&page, link.clone().join("test"), "Send test", ""))
+                (parts::action(&page, link.join("remove"), "Remove", "Remove this notification and drop its undelivered messages?"))
             } } }
         });
     let kind = KINDS.iter().find(|kind| kind.name == page.query("type")).unwrap_or(&KINDS[0]);
@@ -52,9 +102,11 @@ pub(super) async fn list(page: Page) -> Reply {
         "Send findings, new exposures and audit entries to email, chat or a SIEM.",
         html! {
             (table)
-            @if may_edit {
-                (ui::card("Add a sink", html! {
-                    (ui::tabs("Sink types", KINDS.map(|one| (ui::label(one.name), page.here().with("type", one.name), one.name == kind.name))))
+            @if let Some(sink) = sinks.items().iter().find(|sink| may_edit && sink["name"] == page.query("edit")) {
+                (ui::card(&format!("Edit {}", sink["name"].text()), editor(&page, sink)))
+            } @else if may_edit {
+                (ui::card("Add a notification", html! {
+                    (ui::tabs("Types", KINDS.map(|one| (ui::label(one.name), page.here().with("type", one.name), one.name == kind.name))))
                     (page.form(Link::console("/admin/sinks"), fields(&page, kind)))
                 }))
             }
@@ -81,31 +133,22 @@ fn fields(page: &Page, kind: &Kind) -> Markup {
             @if !kind.formats.is_empty() { (Field::new("format", "Format").keywords(kind.formats)) }
             (Field::new("min_severity", "Lowest severity").value("medium").keywords(&parts::SEVERITIES))
         }
-        fieldset.choices {
-            legend { "Topics" }
-            @for topic in ["findings", "exposures", "audit"] { (Field::new("topics", &ui::label(topic)).value(topic).checkbox(topic != "audit"))
-            }
-            @if kind.name == "email" {
-                (Field::new("topics", "Assignments").value("assignments").hint("Tells each owner of new and overdue work.").checkbox(true))
-            }
-        }
+        (topics(kind.name, |topic| matches!(topic, "findings" | "exposures" | "assignments")))
         (parts::some_sites(page))
         details {
             summary { "More options" }
             div.form {
                 (Field::new("ca", "The receiver's CA certificates (PEM)").textarea(3))
                 (Field::new("backfill", "Also send the retained past").checkbox(false))
-                (Field::new("replace", "Replace the sink of this name and keep its backlog").checkbox(false))
+                (Field::new("replace", "Replace the notification of this name and keep its backlog").checkbox(false))
             }
         }
-        button.primary { "Add sink" }
+        button.primary { "Add notification" }
     }
 }
 
 pub(super) async fn add(page: Page, form: Form) -> Reply {
-    if form.all("topics").is_empty() {
-        return Err(Failure::invalid("Tick at least one topic."));
-    }
+    chosen_topics(&form)?;
     let mut sink = parts::filled(
         &form,
         &[
@@ -129,7 +172,7 @@ pub(super) async fn add(page: Page, form: Form) -> Reply {
         sink[name] = form.optional(name).is_some().into();
     }
     page.send("POST", Link::api("/sinks"), &sink).await?;
-    page.done(page.back(), "Sink saved. Send a test to check it.")
+    page.done(page.back(), "Notification saved. Send a test to check it.")
 }
 
 pub(super) async fn test(page: Page, Path(name): Path<String>, _: Form) -> Reply {
@@ -139,5 +182,5 @@ pub(super) async fn test(page: Page, Path(name): Path<String>, _: Form) -> Reply
 
 pub(super) async fn remove(page: Page, Path(name): Path<String>, _: Form) -> Reply {
     page.send("DELETE", Link::api("/sinks").join(name), &Value::Null).await?;
-    page.done(page.back(), "Sink removed.")
+    page.done(page.back(), "Notification removed.")
 }

@@ -24,7 +24,7 @@ pub(super) async fn show(page: Page) -> Reply {
         .empty("No equipment list yet", advice)
         .rows(lists.items(), |list| {
             html! {
-                td { (list["name"].text()) }
+                td { @if list["name"].text().starts_with("site:") { "The site's list" } @else { (list["name"].text()) } }
                 td { (page.site_title(list["site"].or("All sites"))) }
                 td { (ui::ago(&page, &list["changed_at"])) }
                 td.num { (ui::number(list["entries"].number())) }

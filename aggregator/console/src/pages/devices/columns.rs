@@ -5,25 +5,26 @@ use futures::{Stream, StreamExt, stream};
 
 use super::list::source;
 use crate::api::Visitor;
+use crate::device_columns::pointer;
 use crate::export::{BATCH_ROWS, attachment, csv_lines};
 use crate::prelude::*;
 
-/// A column's name, as `wardmesh devices list --columns` has it; its place in a device's details; and its sort key.
-pub(super) type Column = (&'static str, &'static str, &'static str);
+/// A column's name, as `wardmesh devices list --columns` has it, and its sort key.
+pub(super) type Column = (&'static str, &'static str);
 
 #[rustfmt::skip]
 const ALL: [Column; 28] = [
-    ("name", "/display_name", "name"), ("risk", "/risk/score", "-risk"), ("class", "/class", "class"),
-    ("vendor", "/vendor", "vendor"), ("model", "/model", "model"), ("firmware", "/firmware", "firmware"),
-    ("os", "/os", "os"), ("serial", "/serial", "serial"), ("asset_tag", "/asset_tag", "asset_tag"),
-    ("ip", "/ips", "ip"), ("mac", "/macs", "mac"), ("hostname", "/hostnames", "hostname"),
-    ("vlan", "/vlans", "vlan"), ("zone", "/zone", "zone"), ("sites", "/sites", "site"),
-    ("location", "/location", "location"), ("care_area", "/care_area", "care_area"),
-    ("switch", "/attachment/switch", "switch"), ("port", "/attachment/port", "port"),
-    ("owner", "/owner", "owner"), ("criticality", "/criticality", "criticality"),
-    ("life_support", "/life_support", "life_support"), ("lifecycle", "/lifecycle", "lifecycle"),
-    ("tags", "/tags", "tag"), ("end_of_life", "/risk/end_of_life", ""), ("id", "/id", ""),
-    ("first_seen", "/first_seen", "-first_seen"), ("last_seen", "/last_seen", "-last_seen"),
+    ("name", "name"), ("risk", "-risk"), ("class", "class"),
+    ("vendor", "vendor"), ("model", "model"), ("firmware", "firmware"),
+    ("os", "os"), ("serial", "serial"), ("asset_tag", "asset_tag"),
+    ("ip", "ip"), ("mac", "mac"), ("hostname", "hostname"),
+    ("vlan", "vlan"), ("zone", "zone"), ("sites", "site"),
+    ("location", "location"), ("care_area", "care_area"),
+    ("switch", "switch"), ("port", "port"),
+    ("owner", "owner"), ("criticality", "criticality"),
+    ("life_support", "life_support"), ("lifecycle", "lifecycle"),
+    ("tags", "tag"), ("end_of_life", ""), ("id", ""),
+    ("first_seen", "-first_seen"), ("last_seen", "-last_seen"),
 ];
 
 const DEFAULT: [&str; 8] =
@@ -76,8 +77,10 @@ pub(super) fn chooser(page: &Page, shown: &[Column]) -> Markup {
     html! { details.menu.panel { summary.button { "Columns" } div { (page.filters(&["columns"], boxes)) } } }
 }
 
-fn text((name, pointer, _): Column, device: &Value, sites: &Value) -> String {
-    let value = device.pointer(pointer).unwrap_or(&Value::Null);
+fn text((name, _): Column, device: &Value, sites: &Value) -> String {
+    let value = device
+        .pointer(if name == "assessment" { "/risk/assessment" } else { pointer(name) })
+        .unwrap_or(&Value::Null);
     match name {
         "name" => ui::device_name(device).to_owned(),
         "class" => ui::label(value.or("unidentified")),
@@ -106,11 +109,12 @@ pub(super) fn cell(page: &Page, column: Column, device: &Value) -> Markup {
     let text = text(column, device, &page.sites);
     html! {
         @match column.0 {
-            "name" => td.name { a href=(page.link("/devices").join(device["id"].text())) { (text) } },
+            "name" => td.name { a.with-icon href=(page.link("/devices").join(device["id"].text())) { (ui::class_icon(device["class"].text())) (text) } },
             "risk" => td { (ui::risk(&device["risk"])) },
             "model" if !text.is_empty() => td { a href=(crate::pages::models::link(page, device)) { (text) } },
-            "ip" | "mac" => td.mono { (ui::or_dash(html! { @for one in device.pointer(column.1).unwrap_or(&Value::Null).items() { div { (one.text()) } } })) },
+            "ip" | "mac" => td.mono { (ui::or_dash(html! { @for one in device.pointer(pointer(column.0)).unwrap_or(&Value::Null).items() { div { (one.text()) } } })) },
             "sites" if device["sites"].items().len() > 1 => td title=(text) { (ui::plural(device["sites"].items().len() as u64, "site")) },
+            "sites" => td.site title=(text) { (text) },
             "first_seen" | "last_seen" => td { (ui::ago(page, &device[column.0])) },
             _ => td { (ui::or_dash(text)) },
         }
@@ -135,7 +139,7 @@ pub(crate) async fn csv(
     let (columns, source, sites, visitor) =
         (chosen(page)?, source(page)?, page.sites.clone(), Visitor::clone(page));
     // The screen marks a score that rests on an incomplete check, so the file does too.
-    let check = ("assessment", "/risk/assessment", "");
+    let check = ("assessment", "");
     let columns: Vec<_> = columns
         .into_iter()
         .flat_map(|one| [Some(one), (one.0 == "risk").then_some(check)])

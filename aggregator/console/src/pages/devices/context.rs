@@ -9,7 +9,7 @@ pub(super) async fn attachment(page: &Page, device: &Value) -> Result<Markup, Fa
     let place = &device["attachment"];
     if !place.is_object() {
         return Ok(ui::card(
-            "Attachment",
+            "Switch port",
             html! {
                 p.muted { "No source has reported its switch port or access point. " a href=(page.link("/devices/switches")) { "Add a source" } }
             },
@@ -20,7 +20,7 @@ pub(super) async fn attachment(page: &Page, device: &Value) -> Result<Markup, Fa
         .await?;
     let filtered = |name: &str| html! { @if let Some(value) = place[name].as_str() { a href=(page.link("/devices").with(name, value)) { (value) } } };
     Ok(ui::card(
-        "Attachment",
+        "Switch port",
         html! {
             dl.facts {
                 (ui::fact(if place["port"].is_string() { "Switch" } else { "Controller" }, filtered("switch")))

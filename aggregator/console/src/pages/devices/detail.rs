@@ -33,7 +33,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         "peers" => peers::tab(&page, &device).await,
         "use" => utilisation::tab(&page, id).await,
         "software" => software::tab(&page, id).await,
-        "exposures" => protection::exposures(&page, id).await,
+        "exposures" => protection::exposures(&page, &device).await,
         "policy" => protection::policies(&page, id).await,
         "labels" if may_label => labels::editor(&page, &device).await,
         _ => Err(Failure::not_found("This device has no such tab.")),

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 
-pub(in crate::pages) const RISK_LEVELS: [&str; 5] = ["critical", "high", "medium", "low", "none"];
+const RISK_LEVELS: [&str; 5] = ["critical", "high", "medium", "low", "none"];
 
 /// The query parameters that select devices, as in the API.
 pub(super) const FILTERS: &[&str] = &[
@@ -81,12 +81,6 @@ const EXPANDED: usize = 3;
 /// Values of a facet that are shown until the visitor asks for all.
 const SHOWN: usize = 7;
 
-/// One value of a `/devices/facets` answer, where `""` stands for devices without a value. Null if no device has it.
-pub(in crate::pages) fn facet_entry<'a>(counts: &'a Value, facet: &str, value: &str) -> &'a Value {
-    let mut entries = counts["facets"][facet]["values"].items().iter();
-    entries.find(|entry| entry["value"].text() == value).unwrap_or(&Value::Null)
-}
-
 pub(super) async fn read(page: &Page) -> Result<Value, Failure> {
     let limit = if page.query("all").is_empty() { 100 } else { 1000 };
     let link = page.forward(Link::api("/devices/facets"), FILTERS).with("limit", limit);
@@ -112,15 +106,14 @@ pub(super) fn caveats(page: &Page) -> Markup {
             has(&["support_ends_by"]),
             "Only systems and models with a known end of support are listed.",
         ),
-        (has(&["exposed"]), "Devices that were not fully checked may be vulnerable too."),
     ];
-    html! { @for (_, text) in all.iter().filter(|(applies, _)| *applies) { small { (text) } } }
+    html! { @if has(&["exposed"]) { p { (ui::gap(page.link("/coverage"), "Unchecked devices may be vulnerable too")) } } @for (_, text) in all.iter().filter(|(applies, _)| *applies) { small { (text) } } }
 }
 
 pub(super) fn rail(page: &Page, counts: &Value) -> Markup {
     html! {
         nav.facets aria-label="Filters" {
-            button.small.facets-switch type="button" aria-expanded="false" data-facets-switch { "Filters" }
+            button.small.toggle type="button" aria-expanded="false" data-toggle { "Filters" }
             @for (index, name) in FACETS.into_iter().enumerate() { (facet(page, name, &counts["facets"][name], index < EXPANDED)) }
         }
     }
@@ -135,7 +128,7 @@ fn facet(page: &Page, name: &str, facet: &Value, is_expanded: bool) -> Markup {
         "risk" => entries
             .sort_by_key(|entry| RISK_LEVELS.iter().position(|level| entry["value"] == *level)),
         // The API takes only its own keywords for these.
-        "category" | "criticality" | "site" | "vlan" | "internet" => {
+        "criticality" | "site" | "vlan" | "internet" => {
             entries.retain(|entry| !entry["value"].is_null())
         }
         _ => {}
@@ -190,7 +183,7 @@ fn title(name: &str) -> String {
 fn wording(page: &Page, name: &str, value: &str) -> String {
     match (name, value) {
         ("site", _) => page.site_title(value).into(),
-        ("remedy", _) => value.replace([':', '_'], " ").replace('@', " to "),
+        ("remedy", _) => crate::pages::parts::remedy_name(value),
         ("seen_since" | "not_seen_since" | "first_seen_since", _) if value.starts_with('-') => {
             format!("{} ago", &value[1..])
         }
@@ -199,7 +192,7 @@ fn wording(page: &Page, name: &str, value: &str) -> String {
         }
         ("end_of_life" | "listed" | "vital", _) => Value::Bool(value == "true").plain(),
         ("class", "unknown") => ui::label("unidentified"),
-        ("risk", _) | (_, "unknown") => ui::sentence(value),
+        ("risk", _) | (_, "unknown" | "known") => ui::sentence(value),
         (
             "class" | "category" | "criticality" | "lifecycle" | "assessment" | "internet"
             | "exposed",

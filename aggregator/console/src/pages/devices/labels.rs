@@ -42,7 +42,7 @@ pub(super) fn bulk_bar(total: u64, shown: usize, classes: Vec<(String, String)>)
             @for name in ["vendor", "model", "firmware"] { (control(name, &[], "", "Keep")) }
             button.primary { "Set labels" }
         (Field::new("title", "Or work to do").placeholder("Such as: change the Wi-Fi key").text())
-        button name="work" value="true" { "Create work" }
+        button name="work" value="true" { "Create work item" }
         }
     }
 }

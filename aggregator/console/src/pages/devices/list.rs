@@ -40,6 +40,11 @@ pub(super) fn source(page: &Page) -> Result<Link, Failure> {
 }
 
 pub(super) async fn show(page: Page) -> Reply {
+    if !page.query("ip").is_empty() && !page.query("at").is_empty() {
+        return Ok(page.redirect(
+            Link::console("/addresses").join(page.query("ip")).with("since", page.query("at")),
+        ));
+    }
     let (source, shown) = (source(&page)?, columns::chosen(&page)?);
     let devices = page.list(source.clone()).await?;
     let counts = facets::read(&page).await?;
@@ -48,7 +53,7 @@ pub(super) async fn show(page: Page) -> Reply {
         page.forward(Link::console("/devices/export"), &[FILTERS, &["sort", "columns"]].concat());
     let table =
         empty_table(&page).selectable(may_label).paged(&page, &devices).export_as(&source, &export);
-    let table = shown.iter().fold(table, |table, (name, _, key)| match *key {
+    let table = shown.iter().fold(table, |table, (name, key)| match *key {
         "" => table.columns(&[&columns::heading(name)]),
         key => table.sortable(&page, &columns::heading(name), key, order(&page)),
     });

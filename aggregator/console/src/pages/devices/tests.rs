@@ -137,13 +137,14 @@ async fn an_unrecognised_file_can_still_be_mapped() {
 #[tokio::test]
 async fn an_unchecked_device_is_not_shown_as_a_low_score() {
     let risk = json!({ "score": 0, "level": "none", "assessment": "not_checked", "assessment_reason": "product not identified" });
-    let coverage = json!({ "summary": "0 of 1 device checked", "checked": 0, "devices": 1 });
-    let api = FakeApi::new().on("GET /devices/dev_1", json!({ "id": "dev_1", "risk": risk })).on(
-        "GET /devices/dev_1/exposures",
-        json!({ "data": [], "meta": { "coverage": coverage } }),
-    );
+    let api = FakeApi::new().on("GET /devices/dev_1", json!({ "id": "dev_1", "risk": risk }));
     let summary = api.get("/console/devices/dev_1").await;
-    summary.assert_has(">Not assessed<");
-    summary.assert_has("Product not identified. The score may understate the risk.");
-    api.get("/console/devices/dev_1?tab=exposures").await.assert_has("0 of 1 device checked");
+    summary.assert_has(">Not checked<");
+    summary.assert_has("Not checked: product not identified");
+    let software = json!({ "data": [{ "name": "Linux", "not_checked": "no_version" }] });
+    let page = api
+        .on("GET /devices/dev_1/software", software)
+        .get("/console/devices/dev_1?tab=exposures")
+        .await;
+    page.assert_has("The Linux version is unknown, so it was not checked");
 }

@@ -80,13 +80,14 @@ pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
         .await?;
     let hours = |member: &str| format!("{} h", ui::number(usage[member].number().div_ceil(60)));
     let (dates, has_examinations) = (usage["days"].items(), usage["signal"] == "examinations");
-    let labels: Vec<_> = dates.iter().map(|day| ui::day(day["date"].text())).collect();
+    let labels: Vec<_> = dates.iter().map(|day| ui::date(&day["date"])).collect();
     let (title, member, unit) = if has_examinations {
         ("Examinations a day", "examinations", 1.0)
     } else {
         ("Hours in use a day", "minutes_in_use", 60.0)
     };
-    let values = dates.iter().map(|day| (day[member].number() as f64 / unit).ceil()).collect();
+    let values =
+        dates.iter().map(|day| Some((day[member].number() as f64 / unit).ceil() as u64)).collect();
     Ok(html! {
         (page.filters(&["days"], days(page)))
         div.stats {

@@ -32,7 +32,7 @@ pub(super) fn render(page: &Page, drill: &Value) -> Markup {
             ul { @for lesson in debrief["lessons"].items() { li { (lesson.text()) } } }
             p.row {
                 span.muted { "Guides:" }
-                @for rule in debrief["guides"].items() { a href=(page.link("/guides").join(rule.text())) { (ui::label(rule.text())) } }
+                @for rule in debrief["guides"].items() { a href=(page.link("/guides").join(rule.text())) { (ui::rule_name(rule.text())) } }
             }
         }))
         @for one in debrief["decisions"].items() { (decision(one)) }
@@ -51,7 +51,9 @@ fn decision(decision: &Value) -> Markup {
         &title,
         time,
         html! {
-            (ui::notice(tone(chosen), &verdict, html! { p { (chosen["outcome"].text()) } p { b { "Why: " } (chosen["explanation"].text()) } }))
+            h3.signal.(tone(chosen)) { (verdict) }
+            p { (chosen["outcome"].text()) }
+            p { b { "Why: " } (chosen["explanation"].text()) }
             @for one in best { (alternative(one)) }
             details.no-print { summary.muted { "Other choices" } ul.list { @for one in others { li { (alternative(one)) } } } }
         },

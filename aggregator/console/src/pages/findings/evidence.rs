@@ -2,20 +2,29 @@
 
 use crate::prelude::*;
 
-pub(super) fn links(finding: &Value, current: &str) -> Markup {
-    let (events, root) = (
-        finding["evidence"].items(),
-        Link::console("/findings").join(finding["id"].text()).join("evidence"),
-    );
-    html! {
-        @if !events.is_empty() {
-            div.row {
-                @for (index, event) in events.iter().enumerate() {
-                    a.button.small.primary[event == current] href=(root.clone().join(event.text())) { "Event " (index + 1) }
-                }
-            }
-        }
+/// Events that the table lists. A finding keeps about as many.
+const EVENTS_MAX: usize = 32;
+
+fn event_link(finding: &Value, event: &Value) -> Link {
+    Link::console("/findings").join(finding["id"].text()).join("evidence").join(event.text())
+}
+
+pub(super) fn link(finding: &Value) -> Markup {
+    let events = finding["evidence"].items();
+    html! { @if let Some(first) = events.first() { a href=(event_link(finding, first)) { (ui::plural(events.len() as u64, "event")) } } }
+}
+
+async fn events(page: &Page, finding: &Value, current: &str) -> Markup {
+    let (ids, mut rows) = (finding["evidence"].items(), Vec::new());
+    for id in ids.iter().take(EVENTS_MAX) {
+        rows.push((id, page.get(Link::api("/events").join(id.text())).await.unwrap_or_default()));
     }
+    let table = Table::new("Events").columns(&["Event", "Observed", "Site"]).rows(rows, |(id, event)| html! {
+        td.name { a href=(event_link(finding, id)) aria-current=[(id == current).then_some("true")] { (ui::label(event["kind"].or("not held on this node"))) } }
+        td { (ui::time(&event["observed_at"])) }
+        td { (page.site_title(event["site"].text())) }
+    });
+    html! { (table) @if ids.len() > EVENTS_MAX { p.muted { "These are the first " (EVENTS_MAX) " of " (ids.len()) " events." } } }
 }
 
 pub(super) async fn show(page: Page, Path((id, event_id)): Path<(String, String)>) -> Reply {
@@ -28,15 +37,15 @@ pub(super) async fn show(page: Page, Path((id, event_id)): Path<(String, String)
     };
     let heading = Heading::new("Evidence")
         .parent("Finding", page.link("/findings").join(id))
-        .lead(finding["title"].text());
-    page.render(heading, html! { (links(&finding, &event_id)) (body) })
+        .lead(super::title(&finding));
+    page.render(heading, html! { (events(&page, &finding, &event_id).await) (body) })
 }
 
 fn describe(page: &Page, event: &Value) -> Markup {
     let pairs = |value: &Value| {
         html! {
-            @for (name, value) in value.members().filter(|(_, value)| !value.is_null()) {
-                div { span.muted { (ui::label(name)) } " " (value.plain()) }
+            @for (name, value) in value.members().filter(|(name, value)| !value.is_null() && *name != "id") {
+                div { span.muted { (ui::label(name)) } " " @if name.contains("bytes") { (ui::bytes(value.number())) } @else { (value.plain()) } }
             }
         }
     };
@@ -44,16 +53,16 @@ fn describe(page: &Page, event: &Value) -> Markup {
         div.grid {
             (ui::card(&ui::label(event["kind"].or("event")), html! {
                 dl.facts {
-                    (ui::fact("Observed", html! { (ui::time(&event["observed_at"])) br; small { (event["observed_at"].text()) } }))
+                    (ui::fact("Observed", ui::time(&event["observed_at"])))
                     dt { "Site" }
                     dd { (page.site_title(event["site"].text())) " · " a href=(Link::console("/admin/sensors").join(event["sensor"].text())) { "Sensor" } }
                     @for name in ["device", "peer", "service", "counters"] { (ui::fact(&ui::label(name), pairs(&event[name]))) }
-                    (ui::fact("Event ID", event["id"].text()))
+                    (ui::fact("Raw record", html! { a href=(Link::api("/events").join(event["id"].text())) { "JSON" } }))
                 }
             }))
             @if event["attributes"].members().next().is_some() {
                 (ui::card("Protocol fields", html! {
-                    dl.facts { @for (name, value) in event["attributes"].members() { (ui::fact(name, value.plain())) } }
+                    dl.facts { @for (name, value) in event["attributes"].members() { (ui::fact(name, html! { code { (value.plain()) } })) } }
                 }))
             }
         }

@@ -20,7 +20,7 @@ pub(super) async fn list(page: Page) -> Reply {
         .paged(&page, &list)
         .rows(list.items(), |one| html! {
             td { (all_or(&one["who"], "Any host")) }
-            td { (ui::label(one["what"].or("any rule"))) small { (ui::label(one["kind"].text())) " · " (all_or(&one["targets"], "any target")) } }
+            td { (ui::rule_name(one["what"].or("any rule"))) small { (ui::label(one["kind"].text())) " · " (all_or(&one["targets"], "any target")) } }
             td { (parts::scope(&page, &one["site"])) }
             td {
                 @if one["from"].is_string() { "From " (ui::time(&one["from"])) }

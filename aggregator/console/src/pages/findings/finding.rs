@@ -1,11 +1,12 @@
 //! One finding or campaign: its facts and devices beside the response.
 
 use axum::body::Bytes;
+use wardmesh_common::wording;
 
 use super::{evidence, response};
 use crate::export;
+use crate::pages::campaigns;
 use crate::pages::owners::{self, Owners};
-use crate::pages::{campaigns, parts};
 use crate::prelude::*;
 
 const DEVICES_PER_PAGE: usize = 12;
@@ -15,21 +16,17 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
     let finding = page.get(source.clone()).await?;
     let guide = page.optional(Link::api("/guides").join(finding["rule"].text())).await?;
     let devices = devices(&page, &finding, source.join("devices")).await?;
-    let (heading, spread) = if finding["rule"] == "campaign" {
-        let heading =
-            Heading::new(campaigns::title(&finding)).parent("Campaigns", page.link("/campaigns"));
-        (heading, campaigns::spread(&page, &finding).await?)
+    let heading = Heading::new(super::title(&finding)).parent("Findings", page.link("/findings"));
+    let spread = if finding["rule"] == "campaign" {
+        campaigns::spread(&page, &finding).await?
     } else {
-        (
-            Heading::new(finding["title"].text()).parent("Findings", page.link("/findings")),
-            timeline(&page, &finding),
-        )
+        timeline(&page, &finding)
     };
     let contacts = response::contacts(&page, &finding).await?;
     let work = crate::pages::work::offer(&page, "finding", &id).await?;
     let choices = Owners::read(&page).await?;
     let stix = Link::console("/findings").join(&id).join("stix");
-    let heading = heading.actions(work).lead(html! {
+    let heading = heading.actions(html! { (work) a.button href=(page.link("/findings").join(&id).join("record")) { "Printable record" } }).lead(html! {
         (ui::status(finding["severity"].text())) " " (super::status(&finding)) " " span { (guide["what"].text()) }
     });
     let share = html! {
@@ -37,16 +34,45 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         p.row {
             a.button href=(stix) { "STIX 2.1" }
             a.button href=(stix.clone().with("redact", true)) { "Redacted STIX" }
-            button type="button" data-print { "Print" }
+
         }
     };
     page.render(heading, html! {
-        (parts::patient_safety(html! { p { (guide["patient_safety"].or(super::SAFETY)) } (parts::bullets(&guide["do_not"])) }))
+
         (spread)
         div.split {
             div.stack { (ui::card("Facts", facts(&page, &finding))) (response::guide(&finding, &guide)) (devices) (connections(&finding)) }
             div.stack { (response::actions(&page, &finding, &choices)) (contacts) div.no-print { (ui::card("Share", share)) } }
         }
+    })
+}
+
+/// The finding that the queue's `open` names, for the space beside the list.
+pub(super) async fn panel(page: &Page) -> Result<Markup, Failure> {
+    let id = page.query("open");
+    let finding = if id.is_empty() {
+        Value::Null
+    } else {
+        page.optional(Link::api("/findings").join(id)).await?
+    };
+    if finding.is_null() {
+        return Ok(Markup::default());
+    }
+    let guide = page.optional(Link::api("/guides").join(finding["rule"].text())).await?;
+    let choices = Owners::read(page).await?;
+    Ok(html! {
+        section.card {
+            div.card-head {
+                div.row { (ui::status(finding["severity"].text())) (super::status(&finding)) }
+                div.row { a href=(page.link("/findings").join(id)) { "Open the full page" } a.button.small href=(page.back().without("open")) data-open { "Close" } }
+            }
+            h2 { (super::title(&finding)) }
+            p.muted { (guide["what"].text()) }
+            dl.facts { (main_facts(page, &finding)) }
+        }
+        (timeline(page, &finding))
+        (response::triage(page, &finding, &choices))
+        @if guide.is_object() { (ui::card("First steps", response::first_steps(&guide))) }
     })
 }
 
@@ -62,28 +88,35 @@ pub(in crate::pages) fn host(host: &Value) -> Markup {
     let addresses = [host["ip"].text(), host["mac"].text()].into_iter();
     let addresses: Vec<_> =
         addresses.filter(|one| !one.is_empty() && *one != ui::device_name(host)).collect();
-    html! { @if host.is_object() { (ui::device_link(host)) " " small { (addresses.join(" · ")) } @if let Some(place) = host["attachment"].as_str() { div { small { "On " (place) } } } } }
+    html! { @if host.is_object() { (ui::device_link(host)) " " small { (addresses.join(" · ")) } @if let Some(place) = host["attachment"].as_str() { div { small { "On " (wording::prose(place, |_| None)) } } } } }
 }
 
-fn facts(page: &Page, finding: &Value) -> Markup {
+/// Who, where and when.
+pub(super) fn main_facts(page: &Page, finding: &Value) -> Markup {
     let service = ["protocol", "transport", "ports"]
         .map(|name| finding[name].plain().to_uppercase())
         .join(" ");
+    html! {
+        (ui::fact("Sites", page.site_titles(&finding["sites"])))
+        (ui::fact("Assigned to", owners::shown(finding, "assignee")))
+        (ui::fact("Source", host(&finding["source"])))
+        (ui::fact("Peer", host(&finding["peer"])))
+        (ui::fact("Service", service.trim()))
+        @if finding["reached_count"].number() > 0 {
+            dt { "Reached" }
+            dd { (ui::plural(finding["reached_count"].number(), "device")) ", " (ui::number(finding["medical_reached_count"].number())) " of them medical" }
+        }
+        (ui::fact("First seen", ui::time(&finding["first_seen"])))
+        (ui::fact("Last seen", ui::time(&finding["last_seen"])))
+    }
+}
+
+fn facts(page: &Page, finding: &Value) -> Markup {
     let rule = finding["rule"].text();
     html! {
         dl.facts {
-            (ui::fact("Rule", html! { a href=(page.link("/findings").with("rule", rule)) { (ui::label(rule)) } }))
-            (ui::fact("Sites", page.site_titles(&finding["sites"])))
-            (ui::fact("Assigned to", owners::shown(finding, "assignee")))
-            (ui::fact("Source", host(&finding["source"])))
-            (ui::fact("Peer", host(&finding["peer"])))
-            (ui::fact("Service", service.trim()))
-            @if finding["reached_count"].number() > 0 {
-                dt { "Reached" }
-                dd { (ui::plural(finding["reached_count"].number(), "device")) ", " (ui::number(finding["medical_reached_count"].number())) " of them medical" }
-            }
-            (ui::fact("First seen", ui::time(&finding["first_seen"])))
-            (ui::fact("Last seen", ui::time(&finding["last_seen"])))
+            (ui::fact("Rule", html! { a href=(page.link("/findings").with("rule", rule)) { (ui::rule_name(rule)) } }))
+            (main_facts(page, finding))
             (ui::fact("Occurrences", ui::number(finding["count"].number())))
             (ui::fact("MITRE ATT&CK", html! {
                 @for technique in finding["techniques"].items() {
@@ -93,29 +126,28 @@ fn facts(page: &Page, finding: &Value) -> Markup {
             @if !super::has_parts(finding) {
                 @for (name, value) in finding["detail"].members() { (detail(page, name, value.text())) }
                 @for campaign in finding["linked"].items() {
-                    dt { "Part of" } dd { a href=(page.link("/campaigns").join(campaign.text())) { "A campaign or incident" } }
+                    dt { "Part of" } dd { a href=(page.link("/findings").join(campaign.text())) { "A campaign or incident" } }
                 }
             }
-            (ui::fact("Events", evidence::links(finding, "")))
+            (ui::fact("Evidence", evidence::link(finding)))
             @if let Some(link) = finding["packet_link"].as_str() { dt { "Packets" } dd { a href=(link) rel="noreferrer" { "Open in the packet store" } } }
         }
         @if finding["truncated"].flag() { p.muted { "This finding reached its size limit, so some ports or devices are not listed." } }
     }
 }
 
-fn timeline(page: &Page, incident: &Value) -> Markup {
-    let steps = incident["timeline"].items();
+/// The parts of a campaign or an incident, in the order of time.
+pub(super) fn timeline(page: &Page, whole: &Value) -> Markup {
+    let (parts, total) = (whole["parts"].items(), whole["linked"].items().len());
     html! {
-        @if !steps.is_empty() {
-            (ui::card("Timeline", html! {
-                ol.timeline {
-                    @for step in steps {
-                        li {
-                            p { (ui::status(step["severity"].text())) " " a href=(page.link("/findings").join(step["finding"].text())) { (step["title"].text()) } }
-                            small { (ui::time(&step["at"])) " · " (page.site_title(step["site"].text())) }
-                        }
+        @if !parts.is_empty() {
+            (ui::card_with("Timeline", html! { @if parts.len() < total { (parts.len()) " of " (total) " parts" } }, html! {
+                ol.timeline { @for part in parts {
+                    li.(Tone::of(part["severity"].text())) {
+                        p { a href=(page.link("/findings").join(part["id"].text())) { (part["display_title"].text()) } }
+                        small { (ui::time(&part["at"])) " · " (ui::label(part["severity"].text())) }
                     }
-                }
+                } }
             }))
         }
     }
@@ -139,7 +171,7 @@ fn connections(finding: &Value) -> Markup {
 /// A rule's own fact. `at.SITE` holds a time or an interval.
 fn detail(page: &Page, name: &str, value: &str) -> Markup {
     let Some(site) = name.strip_prefix("at.") else {
-        return ui::fact(&ui::label(&name.replace('.', "_")), value);
+        return ui::fact(&ui::label(&name.replace('.', "_")), ui::advice(&page.prose(value)));
     };
     let times: Vec<Value> = value.split('/').map(Value::from).collect();
     ui::fact(
@@ -157,9 +189,15 @@ async fn devices(page: &Page, finding: &Value, source: Link) -> Result<Markup, F
     if list.items().is_empty() {
         return Ok(html! {});
     }
-    let table = Table::new("Devices").columns(&["Device", "Class", "Involvement", "Last seen"]);
-    Ok(ui::card("Devices", table.export(&source).paged(page, &list).rows(list.items(), |device| html! {
-        td { (host(device)) }
+    Ok(ui::card(
+        "Devices",
+        device_rows(page, finding, Table::new("Devices").export(&source).paged(page, &list), &list),
+    ))
+}
+
+pub(super) fn device_rows(page: &Page, finding: &Value, table: Table, list: &Value) -> Markup {
+    table.columns(&["Device", "Class", "Involvement", "Last seen"]).rows(list.items(), |device| html! {
+        td.name { (host(device)) }
         td { (ui::or_dash(ui::label(device["class"].text()))) @if device["medical"].flag() { small { "Medical device" } } }
         td {
             @if device["role"] == "reached" {
@@ -167,8 +205,8 @@ async fn devices(page: &Page, finding: &Value, source: Link) -> Result<Markup, F
             } @else if finding["rule"] == "campaign" || device["device"] == finding["source"]["device"] {
                 (ui::badge(Tone::Critical, "Source"))
             } @else { (ui::badge(Tone::High, "Affected")) }
-            small { (device["detail"].text()) }
+            small { (page.prose(device["detail"].text())) }
         }
-        td { (ui::ago(page, &device["last_seen"])) }
-    })))
+        td { (ui::time(&device["last_seen"])) }
+    })
 }

@@ -15,18 +15,26 @@ pub(super) fn guide(finding: &Value, guide: &Value) -> Markup {
         "What to do",
         html! { a href=(cards) { "Cards for staff" } },
         html! {
+            (first_steps(guide))
             dl.facts {
                 (ui::fact("Why it matters", guide["why"].text()))
-                dt { "First steps" } dd { ol { @for step in guide["first"].items() { li { (step.text()) } } } }
                 (ui::fact("Who to call", parts::bullets(&guide["call"])))
-                (ui::fact("Contain", guide["containment"].text()))
-                (ui::fact("Undo", guide["way_back"].text()))
-                (ui::fact("Verify", guide["verify"].text()))
+                (ui::fact("Contain", ui::advice(guide["containment"].text())))
+                (ui::fact("Undo", ui::advice(guide["way_back"].text())))
+                (ui::fact("Verify", ui::advice(guide["verify"].text())))
                 (ui::fact("Harmless causes", parts::bullets(&guide["false_positives"])))
                 (ui::fact("References", html! { @for one in guide["references"].items() { p { (parts::external(one.text())) } } }))
             }
         },
     )
+}
+
+/// A guide's first steps, under the warning against those that could harm a patient.
+pub(super) fn first_steps(guide: &Value) -> Markup {
+    html! {
+        (parts::patient_safety(html! { p { (guide["patient_safety"].text()) } (parts::bullets(&guide["do_not"])) }))
+        ol.priorities { @for step in guide["first"].items() { li { span { (ui::advice(step.text())) } } } }
+    }
 }
 
 pub(super) async fn contacts(page: &Page, finding: &Value) -> Result<Markup, Failure> {
@@ -41,14 +49,10 @@ pub(super) async fn contacts(page: &Page, finding: &Value) -> Result<Markup, Fai
     )
 }
 
-pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup {
-    let here = Link::console("/findings").join(finding["id"].text());
-    let has_peer = finding["source"].is_object()
-        || finding["peer"].is_object()
-        || finding["rule"] == "incident";
-    let is_blocked = matches!(finding["rule"].text(), "policy-interruption" | "policy-violated");
-    html! {
-        (ui::card("Triage", html! {
+pub(super) fn triage(page: &Page, finding: &Value, choices: &Owners) -> Markup {
+    ui::card(
+        "Triage",
+        html! {
             @if finding["acknowledged_at"].is_string() {
                 dl.facts {
                     (ui::fact("Acknowledged", ui::time(&finding["acknowledged_at"])))
@@ -59,7 +63,7 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup 
             @if finding["read_only"].flag() {
                 p.muted { "You see your part of this finding. Triage needs access to all of its sites." }
             } @else if page.may("PATCH", "/findings/{id}") {
-                (page.form(here.clone(), triage_fields(finding, choices)))
+                (page.form(Link::console("/findings").join(finding["id"].text()), triage_fields(finding, choices)))
             } @else {
                 p { "Your role can read findings but not triage them." }
             }
@@ -68,7 +72,18 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup 
             } @else if page.may("POST", "/suppressions") {
                 p.no-print { a href=(suppressions::link(finding)) { "Suppress findings like this" } }
             }
-        }))
+        },
+    )
+}
+
+pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup {
+    let here = Link::console("/findings").join(finding["id"].text());
+    let has_peer = finding["source"].is_object()
+        || finding["peer"].is_object()
+        || finding["rule"] == "incident";
+    let is_blocked = matches!(finding["rule"].text(), "policy-interruption" | "policy-violated");
+    html! {
+        (triage(page, finding, choices))
         @if !finding["notes"].items().is_empty() {
             (ui::card("Notes", html! {
                 ol.timeline {

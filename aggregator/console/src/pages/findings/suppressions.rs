@@ -14,7 +14,7 @@ pub(super) fn link(finding: &Value) -> Link {
 
 pub(super) async fn show(page: Page) -> Reply {
     match page.query("finding").is_empty() || !page.may("POST", "/suppressions") {
-        true => Ok(page.redirect(super::exceptions::PATH)),
+        true => Ok(page.redirect(Link::console(super::exceptions::PATH))),
         false => new(&page).await,
     }
 }
@@ -27,7 +27,7 @@ pub(super) fn warning() -> Markup {
 
 async fn new(page: &Page) -> Reply {
     let finding = page.get(Link::api("/findings").join(page.query("finding"))).await?;
-    let every = format!("Every “{}” finding", ui::label(finding["rule"].text()));
+    let every = format!("Every “{}” finding", ui::rule_name(finding["rule"].text()));
     let form = page.form(Link::console(PATH), html! {
         (ui::hidden("rule", finding["rule"].text()))
         div.fields {
@@ -40,7 +40,7 @@ async fn new(page: &Page) -> Reply {
     });
     let heading = Heading::new("Suppress findings")
         .parent("Findings", page.link("/findings"))
-        .lead(finding["title"].text());
+        .lead(super::title(&finding));
     page.render(heading, html! { (warning()) div.card { (form) } })
 }
 

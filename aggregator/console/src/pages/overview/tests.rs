@@ -1,38 +1,106 @@
-//! Tests of the overview.
+//! Tests of the overview, the set-up checklist and the coverage page.
 
 use crate::prelude::*;
 use crate::testing::{FakeApi, MARKUP};
 
-#[tokio::test]
-async fn a_system_without_devices_shows_the_next_step() {
-    let step = |title| format!("aria-current=\"step\"><div><strong>{title}");
-    FakeApi::new().get("/console").await.assert_has(&step("Enrol a sensor"));
-    let empty = FakeApi::new().on("GET /sites", json!({ "data": [] }));
-    empty.get("/console").await.assert_has(&step("Add a site"));
+fn with_devices(health: &str) -> FakeApi {
+    let site = json!({ "id": "north", "title": MARKUP, "devices": 9, "health": health });
+    FakeApi::new()
+        .on("GET /sites", json!({ "data": [site], "meta": { "as_of": "2026-03-02T12:00:00Z" } }))
 }
 
 #[tokio::test]
-async fn every_blind_spot_is_listed_and_names_stay_text() {
-    let site = |n| json!({ "id": format!("s{n}"), "title": MARKUP, "devices": 1, "health": if n < 10 { "ok" } else { "blind" } });
-    let sites = json!({ "data": (0..20).map(site).collect::<Value>(), "meta": { "partial_sites": ["s19"] } });
+async fn the_traffic_step_is_done_only_when_traffic_arrives() {
+    let serve = |capturing: Value| json!({ "machine": { "capturing": capturing } });
+    for (api, next) in [
+        (FakeApi::new().on("GET /sensors", json!({ "data": [{ "state": "online" }] })), "traffic"),
+        (with_devices("blind"), "traffic"),
+        (with_devices("ok").on("GET /setup", serve(json!([]))), "traffic"),
+        (with_devices("ok").on("GET /setup", serve(json!(["eth1"]))), "networks"),
+        (with_devices("ok").on("GET /setup", json!({ "skipped": ["networks"] })), "equipment"),
+    ] {
+        api.get("/console/setup").await.assert_has(&format!("id=\"{next}\" aria-current=\"step\""));
+    }
+    FakeApi::new().get("/console").await.assert_has("Welcome to Wardmesh");
+}
+
+#[tokio::test]
+async fn a_mail_server_that_refuses_the_test_is_not_kept_and_its_password_is_not_shown() {
     let api = FakeApi::new()
-        .on("GET /sites", sites)
-        .on("GET /risks/actions", json!({ "data": [{ "action": MARKUP, "examples": [MARKUP], "kind": "investigate", "subject": "host-scan" }] }))
-        .on(
-            "GET /risks/trend",
-            json!({ "data": [{ "date": "2026-03-01", "mean_score": 9.5 }, { "mean_score": 7 }] }),
+        .on("POST /setup/machine", json!({}))
+        .on("POST /sinks", json!({}))
+        .failing("POST /sinks/mail/test", 502, "Wrong password.")
+        .on("DELETE /sinks/mail", json!({}));
+    let answer = api
+        .post(
+            "/console/setup/mail",
+            &[("url", "smtp://a"), ("to", "b@c"), ("password", " hunter2")],
         )
-        .on("GET /findings", json!({ "data": [{ "id": "fnd_1", "title": MARKUP }] }));
+        .await;
+    answer.assert_has("Wrong password.");
+    assert!(
+        !answer.body.contains("hunter2")
+            && !api.sent("POST /sinks").to_string().contains("hunter2")
+    );
+    assert_eq!(
+        (api.sent("POST /setup/machine")["value"].text(), api.calls("DELETE /sinks/mail").len()),
+        (" hunter2", 1)
+    );
+}
+
+#[tokio::test]
+async fn no_vulnerable_device_is_not_shown_without_the_unchecked_ones() {
+    let figures = json!({ "data": [{ "key": "unchecked", "value": 7 }, { "key": "blind_spots", "value": 2 }] });
+    let api = with_devices("silent")
+        .on("GET /figures", figures)
+        .on(
+            "GET /risks/actions",
+            json!({ "data": [{ "title": MARKUP, "devices": 12, "listed": 3 }] }),
+        )
+        .on(
+            "GET /detection/coverage",
+            json!({ "data": [{ "behaviour": "a", "state": "learning" }, { "behaviour": "b" }] }),
+        );
     let answer = api.get("/console").await;
     answer.assert_escaped();
-    assert_eq!(answer.body.matches("No sensor sees traffic").count(), 10);
+    assert_eq!(
+        answer.body.matches("7 not fully checked").count(),
+        2,
+        "beside both counts of vulnerable devices"
+    );
     for text in [
-        "Show all 20 sites",
-        "missing from 1 of 20 sites",
-        "from 9.5 to 7",
-        "1 Mar",
-        "findings?rule=host-scan",
+        "2 blind spots",
+        "1 of 2 detections are still learning",
+        "9 seen, 3 listed",
+        "Data is missing",
     ] {
+        answer.assert_has(text);
+    }
+}
+
+#[tokio::test]
+async fn the_chart_keeps_a_day_without_a_record_on_its_axis() {
+    let day = |date, count| json!({ "date": date, "values": { "vulnerable": count } });
+    let figures = json!({ "data": [{ "key": "vulnerable", "title": "Vulnerable", "value": 4 }], "meta": { "as_of": "2026-03-10T12:00:00Z" } });
+    let api = with_devices("ok").on("GET /figures", figures).on(
+        "GET /figures/history",
+        json!({ "data": [day("2026-03-01", 9), day("2026-03-09", 5)] }),
+    );
+    let answer = api.get("/console").await;
+    for text in
+        ["Vulnerable: from 9 to 4.", "cx=\"5.00%\"", "cx=\"85.00%\"", "Vulnerable, 9 Mar 2026: 5"]
+    {
+        answer.assert_has(text);
+    }
+}
+
+#[tokio::test]
+async fn coverage_names_the_step_that_closes_the_largest_gap() {
+    let risks =
+        json!({ "meta": { "coverage": { "reasons": { "no_version": 30, "no_source": 4 } } } });
+    let answer = with_devices("unwatched").on("GET /risks", risks).get("/console/coverage").await;
+    answer.assert_escaped();
+    for text in ["Import the missing versions", "Enrol a sensor at", "List the subnets of"] {
         answer.assert_has(text);
     }
 }

@@ -1,7 +1,8 @@
-//! The pairs of hosts behind a cell of the matrix or a line of the map.
+//! The pairs of hosts behind a cell of the matrix.
 
-use super::traffic::{group, period};
+use super::traffic::group;
 use crate::pages::parts;
+use crate::pages::{address, period};
 use crate::prelude::*;
 
 pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Markup {
@@ -9,7 +10,7 @@ pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Marku
         @for host in [&pair["client"], &pair["server"]] {
             td.name {
                 @if let Some(id) = host["id"].as_str() { a href=(page.link("/devices").join(id).with("tab", "peers")) { (host["name"].text()) } } @else { (host["name"].text()) }
-                small { (host["ip"].text()) " · " @if host["external"].flag() { "External" } @else { (ui::label(host["class"].or("unidentified"))) } }
+                small { (address::link(page, host["ip"].text())) " · " @if host["external"].flag() { "External" } @else { (ui::label(host["class"].or("unidentified"))) } }
             }
         }
         td { (pair["services"].plain().to_uppercase()) @if !pair["answered"].flag() { " " (ui::badge(Tone::Medium, "No reply")) } }
@@ -20,31 +21,28 @@ pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Marku
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let (since, start) = period(&page);
-    let source = page
-        .forward(Link::api("/flows/pairs"), &["site", "by", "from", "to", "group", "peer", "port"])
-        .with("since", start);
+    let names = ["site", "by", "from", "to", "group", "peer", "port"];
+    let source = period::apply(&page, page.forward(Link::api("/flows/pairs"), &names), "-24h");
     let pairs = page.list(source.clone().with("max_age", "1h")).await?;
     let title = match ["from", "to", "group"].map(|name| group(&page, page.query(name))) {
         [from, to, _] if !from.is_empty() && !to.is_empty() => format!("{from} to {to}"),
         [.., either] if !either.is_empty() => format!("Connections of {either}"),
         _ => "Connections".to_owned(),
     };
-    let filters = page.filters(&["since", "peer", "port"], html! {
-        (Field::new("peer", "Address or external name").value(page.query("peer")).text())
-        (Field::new("port", "Port").value(page.query("port")).input("number"))
-        (Field::new("since", "Period").value(since).select(parts::PERIODS.into_iter().chain([("all", "All recorded traffic")])))
-    });
+    let filters = page.filters(
+        &["since", "start", "end", "peer", "port"],
+        html! {
+            (Field::new("peer", "Address or external name").value(page.query("peer")).text())
+            (Field::new("port", "Port").value(page.query("port")).input("number"))
+            (period::fields(&page, "Last 24 hours"))
+        },
+    );
     let list = Table::new("Pairs of hosts")
         .empty("No sensor saw such traffic in this period", "")
         .export(&source)
         .paged(&page, &pairs);
-    let heading = Heading::new(title).parent(
-        "Traffic matrix",
-        page.forward(Link::console("/segmentation/traffic"), &["site", "by", "since"]),
-    );
-    page.render(
-        heading.lead("A device's name leads to its flows."),
-        html! { (filters) (parts::computed(&page, &pairs)) (table(&page, list, &pairs)) },
-    )
+    let heading = Heading::new(title)
+        .lead("Pairs of hosts, the busiest first.")
+        .actions(parts::computed(&page, &pairs));
+    page.render(heading, html! { (parts::tabs(&page, "Connections", &super::TRAFFIC_VIEWS)) (filters) (table(&page, list, &pairs)) })
 }

@@ -43,7 +43,7 @@ pub(super) fn comparison(page: &Page, policy: &Value, result: &Value) -> Markup 
     });
     let needs = Table::new("Needs").columns(&["Site", "Need", "Status"]).rows(rows(result, "needs"), |(site, one)| html! {
         td { (page.site_title(site["site"].text())) }
-        td { (one["question"].text()) small { (one["source"].text()) } }
+        td { (page.prose(one["question"].text())) small { (one["source"].text()) } }
         td {
             (ui::badge(if one["status"] == "open" { Tone::Medium } else { Tone::Good }, ui::label(one["status"].text())))
             @if !one["hosts"].items().is_empty() { small { "Served for others by " (one["hosts"].plain()) } }
@@ -66,9 +66,9 @@ pub(super) fn open_needs<'a>(sites: impl Iterator<Item = &'a Value>) -> Markup {
 }
 
 /// A field for each need that the simulation left open at a site.
-pub(super) fn questions(site: &Value) -> Markup {
+pub(super) fn questions(page: &Page, site: &Value) -> Markup {
     html! { @for one in site["needs"].items() {
-        (Field::new(&format!("{FIELD}{}", one["need"].text()), one["question"].text()).value(one["answer"].text()).select(ANSWERS))
+        (Field::new(&format!("{FIELD}{}", one["need"].text()), &page.prose(one["question"].text())).value(one["answer"].text()).select(ANSWERS))
     } }
 }
 

@@ -5,6 +5,9 @@ use crate::prelude::*;
 
 const STEPS: [&str; 5] = ["review", "simulate", "approve", "export", "deploy"];
 
+/// Shown where a step can lead to blocking: at approval, and with rules that enforce.
+pub(super) const SAFETY: &str = "A wrong rule can cut off alarms, orders or drug library updates. Start in monitor mode, and tell the ward before you enforce.";
+
 pub(super) fn api(name: &str) -> Link {
     Link::api("/policies").join(name)
 }
@@ -85,7 +88,7 @@ pub(super) fn render(page: &Page, policy: &Value, step: &str, body: Markup) -> R
     let next = STEPS.iter().skip_while(|one| **one != step).nth(1);
     page.render(heading, html! {
         div.policy-steps { (ui::tabs("Steps", STEPS.map(|one| (ui::label(one), link(page, policy, one), one == step)))) }
-        (parts::patient_safety("A wrong rule can cut off alarms, orders or drug library updates. Start in monitor mode, and tell the ward before you enforce."))
+
         (body)
         @if let Some(next) = next { p { a.button href=(link(page, policy, next)) { "Next step" } } }
     })

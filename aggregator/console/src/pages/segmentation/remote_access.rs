@@ -1,6 +1,7 @@
 //! Remote sessions with medical devices, and the vendors that are approved for them.
 
 use crate::pages::parts;
+use crate::pages::period;
 use crate::prelude::*;
 
 const VENDORS: &str = "/segmentation/remote-access/vendors";
@@ -22,13 +23,9 @@ pub(super) fn routes() -> Router {
 }
 
 fn render(page: &Page, view: &str, body: Markup) -> Reply {
-    let tabs = parts::tabs(
-        page,
-        view,
-        &[("Sessions", "/segmentation/remote-access"), ("Approved vendors", VENDORS)],
-    );
+    let tabs = parts::tabs(page, view, &super::TRAFFIC_VIEWS);
     page.render(
-        Heading::new("Remote access").lead(
+        Heading::new(view).lead(
             "Remote sessions with medical devices, checked against what each vendor is allowed.",
         ),
         html! { (tabs) (body) },
@@ -40,8 +37,8 @@ fn tool(name: &Value) -> &str {
 }
 
 async fn sessions(page: Page) -> Reply {
-    let source =
-        page.forward(Link::api("/remote-access"), &["site", "status", "tool", "since", "device"]);
+    let source = page.forward(Link::api("/remote-access"), &["site", "status", "tool", "device"]);
+    let source = period::apply(&page, source, "");
     let sessions = page.list(source.clone().with("max_age", "5m")).await?;
     let table = Table::new("Remote sessions")
         .columns(&["Status", "Device", "Remote end", "Tool", "Started"])
@@ -66,12 +63,12 @@ async fn sessions(page: Page) -> Reply {
             }
         });
     let field = |name, label, all| Field::new(name, label).value(page.query(name)).placeholder(all);
-    let filters = page.filters(&["status", "tool", "since"], html! {
+    let filters = page.filters(&["status", "tool", "since", "start", "end"], html! {
         (field("status", "Status", "Any status").keywords(&["unapproved", "outside-window", "unreviewed", "approved"]))
         (field("tool", "Tool", "Any tool").select(TOOLS))
-        (field("since", "Period", "Any time").select(parts::PERIODS))
+        (period::fields(&page, "All recorded"))
     });
-    render(&page, "Sessions", html! { (filters) (table) (parts::computed(&page, &sessions)) })
+    render(&page, "Remote access", html! { (filters) (table) (parts::computed(&page, &sessions)) })
 }
 
 async fn vendors(page: Page) -> Reply {

@@ -18,18 +18,18 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
                 "Revision " (site["simulated_revision"].number()) " "
                 (ui::badge(tone, format!("{} of {} blocked", ui::number(blocked), ui::plural(flows, "flow"))))
                 " " (levels::open_needs([site].into_iter()))
-                (warnings(&site["simulated_warnings"]))
+                (warnings(&page.all_prose(&site["simulated_warnings"])))
             }
             td { (ui::or_dash(html! { @if let Some(revision) = site["approved_revision"].as_u64() {
                 "Revision " (revision) " by " (site["approvals"].items().iter().map(approver_name).collect::<Vec<_>>().join(", "))
                 @for approval in site["approvals"].items() { (credential(site, approval)) }
                 small { (ui::plural(site["approved_blocked"].number(), "flow")) " blocked in its simulation" }
-                (warnings(&site["approved_warnings"]))
+                (warnings(&page.all_prose(&site["approved_warnings"])))
             } })) }
             td { (ui::or_dash(html! { @if let Some(revision) = site["deployed_revision"].as_u64() {
                 "Revision " (revision) " protects " (ui::plural(site["protected_devices"].number(), "device"))
                 small { (site["confirmed_by"].text()) " · " (ui::ago(page, &site["confirmed_at"])) " " (site["deployed_format"].text()) }
-                (parts::warnings("Not mitigated", &site["not_mitigated"]))
+                (parts::sections(&[("Not mitigated", &site["not_mitigated"])]))
             } })) }
         })
 }
@@ -83,14 +83,14 @@ pub(super) async fn approvals(page: Page, Path(name): Path<String>) -> Reply {
         &policy,
         "approve",
         html! {
-            @for site in &simulated { (cautions(site)) }
             (ui::card("Approval for enforcement", html! {
                 p.muted { "Approval unlocks blocking rules for one site. Life-support devices need two approvers, one of them a clinical engineer or an administrator." }
                 @if !page.may("POST", "/policies/{name}/approve") {
                     p { "Ask a clinical or network engineer to approve this revision." }
                 } @else if let Some((choice, shown)) = choice.zip(shown) {
                     (policy::form(&page, &policy, policy::link(&page, &policy, "approve"), html! {
-                        (levels::questions(shown))
+                        (cautions(&page, &simulated))
+                        (levels::questions(&page, shown))
                         div.filters { (choice) (parts::reason().placeholder("Change ticket").text()) button.primary { "Approve" } }
                     }))
                 } @else { p { "Simulate this revision first." } }
@@ -100,20 +100,24 @@ pub(super) async fn approvals(page: Page, Path(name): Path<String>) -> Reply {
     )
 }
 
-/// The warnings of a site's simulation that bear on its approval.
-fn cautions(site: &Value) -> Markup {
+/// One notice with the warnings of the simulations that bear on an approval.
+fn cautions(page: &Page, sites: &[&Value]) -> Markup {
     let marked = |mark: &str| -> Value {
-        site["simulated_warnings"]
-            .items()
-            .iter()
-            .filter_map(|one| one.text().strip_prefix(mark))
-            .collect()
+        let all = sites.iter().flat_map(|site| site["simulated_warnings"].items());
+        let (texts, mut seen) = (
+            all.filter_map(|one| one.text().strip_prefix(mark)),
+            std::collections::BTreeSet::new(),
+        );
+        texts.filter(|text| seen.insert(*text)).map(|text| page.prose(text)).collect()
     };
-    html! {
-        (parts::warnings(simulation::FORECAST, &marked("Forecast: ")))
-        (parts::warnings("Hosts to decide on", &marked("Decide: ")))
-        (parts::warnings("What this level lets in", &marked("Boundary: ")))
-    }
+    let (forecast, hosts, boundary) =
+        (marked("Forecast: "), marked("Decide: "), marked("Boundary: "));
+    let lists = [
+        (simulation::FORECAST, &forecast),
+        ("Hosts to decide on", &hosts),
+        ("What this level lets in", &boundary),
+    ];
+    parts::patient_safety(html! { p { (policy::SAFETY) } (parts::sections(&lists)) })
 }
 
 pub(super) async fn approve(page: Page, Path(name): Path<String>, form: Form) -> Reply {

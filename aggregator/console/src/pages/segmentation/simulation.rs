@@ -45,9 +45,9 @@ pub(super) async fn run(page: Page, Path(name): Path<String>, form: Form) -> Rep
         &policy,
         "simulate",
         html! {
-            @let (forecast, limits) = split(&result["warnings"]);
-            div role="status" data-url=(page.back()) { (parts::warnings(FORECAST, &forecast)) (verdict(&result)) }
-            (parts::warnings("Limits of this simulation", &limits))
+            @let (forecast, limits) = split(&page.all_prose(&result["warnings"]));
+            div role="status" data-url=(page.back()) { (verdict(&result, &forecast)) }
+            @if !limits.items().is_empty() { (ui::card("Limits of this simulation", parts::bullets(&limits))) }
             (ui::card("Result by site", totals(&page, &result)))
             (super::levels::comparison(&page, &policy, &result))
             @if !result["blocked"].items().is_empty() { (ui::card("Connections that would have been blocked", blocked(&page, &result))) }
@@ -65,7 +65,15 @@ pub(super) fn split(warnings: &Value) -> (Value, Value) {
     )
 }
 
-fn verdict(result: &Value) -> Markup {
+fn verdict(result: &Value, forecast: &Value) -> Markup {
+    let notice = |tone, title: &str, text: &str| {
+        let tone = if matches!(tone, Tone::Good | Tone::Info) && !forecast.items().is_empty() {
+            Tone::Medium
+        } else {
+            tone
+        };
+        ui::notice(tone, title, html! { p { (text) } (parts::sections(&[(FORECAST, forecast)])) })
+    };
     let sum =
         |name: &str| result["sites"].items().iter().map(|site| site[name].number()).sum::<u64>();
     let title = format!(
@@ -74,19 +82,19 @@ fn verdict(result: &Value) -> Markup {
         ui::plural(sum("flows"), "flow")
     );
     if sum("flows") == 0 {
-        ui::notice(
+        notice(
             Tone::Medium,
             "No traffic to test",
             "These devices have no recorded traffic in the period, so the rules cannot be approved.",
         )
     } else if result["blocked"].items().iter().any(|flow| flow["answered"].flag()) {
-        ui::notice(
+        notice(
             Tone::Critical,
             &title,
             "Some were working connections. Check each with biomedical engineering before approval.",
         )
     } else if result["next_offset"].is_number() {
-        ui::notice(
+        notice(
             Tone::High,
             &title,
             "The list is incomplete and may hide working connections. Simulate one site at a time.",
@@ -96,7 +104,7 @@ fn verdict(result: &Value) -> Markup {
             .items()
             .iter()
             .any(|site| !site["forecast"]["risks"].items().is_empty());
-        ui::notice(
+        notice(
             if has_risks { Tone::Info } else { Tone::Good },
             &title,
             if has_risks {

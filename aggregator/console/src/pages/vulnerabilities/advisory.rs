@@ -48,7 +48,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             } }
         }
         h2 { "Devices" }
-        (ui::coverage(&exposures["meta"]["coverage"]))
+        (ui::coverage(&page, &exposures["meta"]["coverage"]))
         @if is_matched {
             (page.filters(&["state"], Field::new("state", "Status").value(page.query("state")).placeholder("Any status").keywords(&STATES)))
         }
@@ -69,7 +69,7 @@ fn impact(advisory: &Value) -> Markup {
     let worst = advisory["vulnerabilities"][0]["description"]
         .or("The publisher does not describe the impact.");
     html! {
-        @if advisory["withdrawn"].flag() { (ui::notice(Tone::Info, "Withdrawn", "Its publisher has rejected or withdrawn this record.")) }
+        @if advisory["withdrawn"].flag() { p { (ui::badge(Tone::Info, "Withdrawn")) " Its publisher has rejected or withdrawn this record." } }
         @for paragraph in parts::lines(advisory["summary"].or(worst)) { p { (paragraph) } }
     }
 }

@@ -107,7 +107,7 @@ pub(super) async fn patch_form(page: Page, Path(id): Path<String>) -> Reply {
     let heading = Heading::new(format!("Virtual patch for {id}")).parent("Advisory", advisory)
         .lead("Network rules that let only known peers connect to the exposed devices. An existing patch gets a new revision.");
     page.render(heading, html! {
-        (parts::patient_safety("Proposing a patch blocks nothing. You simulate and approve it before anyone loads the rules."))
+        p.muted { "Proposing a patch blocks nothing. You simulate and approve it before anyone loads the rules." }
         div.card { (form) }
     })
 }

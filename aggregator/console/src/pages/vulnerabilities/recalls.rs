@@ -31,7 +31,7 @@ pub(super) async fn list(page: Page) -> Reply {
             td.nowrap { a href=(page.link("/recalls").join(recall["id"].text())) { (recall["id"].text()) } }
             td { (recall["product"].text()) small { (recall["firm"].text()) } }
             td { (badges(recall)) }
-            td.nowrap { (recall["initiated_on"].text()) }
+            td.nowrap { (ui::date(&recall["initiated_on"])) }
             td.num { (ui::number(recall["devices"].number())) }
         });
     let filters = page.filters(&["show", "open"], html! {
@@ -42,7 +42,7 @@ pub(super) async fn list(page: Page) -> Reply {
         &page,
         "Recalls",
         "FDA recalls of equipment at any of your sites.",
-        html! { (filters) (ui::coverage(&recalls["meta"]["coverage"])) (table) },
+        html! { (filters) (ui::coverage(&page, &recalls["meta"]["coverage"])) (table) },
     )
 }
 
@@ -71,7 +71,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         .lead(badges(&recall));
     page.render(heading, html! {
         (parts::patient_safety("Equipment is matched by model, not by lot or serial number. Check each unit before taking it out of service."))
-        div.card { dl.facts { @for (name, label) in facts { (ui::fact(label, recall[name].text())) } } }
+        div.card { dl.facts { @for (name, label) in facts { (ui::fact(label, page.prose(recall[name].text()))) } } }
         (ui::card("Equipment to check at all your sites", table))
     })
 }

@@ -20,7 +20,7 @@ pub(in crate::pages) async fn offer(
         @for item in open.items().iter().take(3) {
             a.button href=(page.link("/work-items").join(item["id"].number())) { "Work " (item["id"].number()) ": " (item["done"].number()) " of " (item["total"].number()) " done" }
         }
-        @if page.may("POST", "/work-items") { a.button href=(page.link("/work-items/new").with(kind, subject)) { "Create work" } }
+        @if page.may("POST", "/work-items") { a.button href=(page.link("/work-items/new").with(kind, subject)) { "Create work item" } }
     })
 }
 
@@ -45,6 +45,17 @@ fn fields(item: &Value, choices: &Owners) -> Markup {
     }
 }
 
+/// The subject of new work, in words.
+async fn about(page: &Page, kind: &str, subject: &str) -> Result<String, Failure> {
+    Ok(match kind {
+        "finding" => {
+            crate::pages::finding_title(&page.get(Link::api("/findings").join(subject)).await?)
+        }
+        "remedy" => parts::remedy_name(subject),
+        _ => format!("For the {kind} {subject}"),
+    })
+}
+
 pub(super) async fn choose(page: Page) -> Reply {
     let kind = KINDS.into_iter().find(|kind| !page.query(kind).is_empty());
     let kind = kind.ok_or_else(|| {
@@ -57,11 +68,11 @@ pub(super) async fn choose(page: Page) -> Reply {
         (fields(&Value::Null, &choices))
         @if kind == "recall" { (Field::new("fixed_version", "Fixed firmware").hint("If an update ends the recall, units that report it close themselves.").text()) }
         @if kind != "finding" { (parts::some_sites(&page)) }
-        button.primary { "Create work" }
+        button.primary { "Create work item" }
     });
-    let heading = Heading::new("New work")
+    let heading = Heading::new("New work item")
         .parent("Work", page.link("/work-items/all"))
-        .lead(format!("For the {kind} {}", page.query(kind)));
+        .lead(about(&page, kind, page.query(kind)).await?);
     page.render(heading, html! { div.card { (form) } })
 }
 
@@ -79,10 +90,10 @@ pub(super) async fn create(page: Page, form: Form) -> Reply {
 pub(in crate::pages) async fn open(page: &Page, new: &Value) -> Reply {
     let item = page.send("POST", Link::api("/work-items"), new).await?;
     let message = format!(
-        "Created work {} with {}, due {:.10}.",
+        "Created work {} with {}, due {}.",
         item["id"].number(),
         ui::plural(item["total"].number(), "unit"),
-        item["due"].text()
+        ui::date(&item["due"])
     );
     page.done(Link::console("/work-items").join(item["id"].number()), &message)
 }
@@ -143,7 +154,7 @@ fn units(page: &Page, list: &Value, source: &Link, may_mark: bool) -> Markup {
         }
         td { (ui::status(unit["state"].text())) small { (unit["reason"].text()) @if let Some(by) = unit["by"].as_str() { "By " (by) } } }
         td { (ui::or_dash(unit["firmware"].text())) }
-        td { (page.site_title(unit["site"].or("No site"))) small { (unit["location"].text()) } small { (unit["attachment"].text()) } }
+        td.wide { (unit["location"].text()) small { (page.site_title(unit["site"].or("No site"))) } small { (page.prose(unit["attachment"].text())) } }
         td { @if unit["state"] == "open" { @if unit["idle"].items().is_empty() { span.muted { "None known" } } @else { (unit["idle"].plain()) } } }
     });
     html! {
@@ -175,7 +186,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             (ui::fact("Fixed firmware", item["fixed_version"].text()))
             (ui::fact("Sites", parts::scope(&page, &item["sites"])))
             (ui::fact("Owner", html! { @if item["owner"].is_string() { (owners::shown(&item, "owner")) } @else { "Unassigned" } }))
-            (ui::fact("Due", ui::time(&item["due"])))
+            (ui::fact("Due", ui::date(&item["due"])))
             (ui::fact("Ticket", html! {
                 @if let Some(url) = item["ticket_url"].as_str().filter(|url| url.starts_with("http")) { a.anywhere href=(url) rel="noreferrer" { (item["ticket"].or(url)) } }
                 @else { (item["ticket"].text()) }

@@ -35,12 +35,31 @@ pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
 pub(super) async fn timeline(page: &Page, id: &str) -> Result<Markup, Failure> {
     let source = Link::api("/devices").join(id).join("history");
     let history = page.list(source.clone()).await?;
+    let mut titles = std::collections::BTreeMap::new();
+    for id in history
+        .items()
+        .iter()
+        .filter(|change| change["what"] == "finding")
+        .map(|change| change["source"].text())
+    {
+        let finding = page.optional(Link::api("/findings").join(id)).await?;
+        titles.extend(finding.is_object().then(|| (id, crate::pages::finding_title(&finding))));
+    }
+    // The API puts a device's involvement before the title.
+    let finding = |change: &Value| {
+        let (text, title) = (change["value"].text(), titles.get(change["source"].text()));
+        let involvement = text
+            .split_once(": ")
+            .map(|(first, _)| first)
+            .filter(|first| first.starts_with("Reached"));
+        html! { (title.map_or(text, String::as_str)) small { (involvement.unwrap_or_default()) } }
+    };
     let table = Table::new("Timeline").columns(&["Time", "Change", "Value", "Source"]);
     Ok(table.paged(page, &history).export(&source).rows(history.items(), |change| html! {
         td { (ui::time(&change["at"])) }
         @if change["what"] == "finding" {
             td { (ui::badge(Tone::High, "Finding")) }
-            td { a href=(page.link("/findings").join(change["source"].text())) { (change["value"].text()) } }
+            td { a href=(page.link("/findings").join(change["source"].text())) { (finding(change)) } }
             td { "Detection rule" }
         } @else {
             td { (ui::badge(if change["by"].is_null() { Tone::Neutral } else { Tone::Info }, attribute(&change["what"]))) }
@@ -67,7 +86,7 @@ fn value(page: &Page, field: &Value, value: &Value) -> String {
 
 /// An observation key as words: `dhcp.vendor_class` becomes `DHCP vendor class`.
 fn origin(key: &Value) -> String {
-    ui::label(&key.or("traffic").replace('.', "_"))
+    super::software::source_name(key.or("traffic"))
 }
 
 fn per_mille(value: &Value) -> Markup {

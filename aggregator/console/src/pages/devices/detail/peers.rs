@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::service_name;
+use crate::pages::{address, period};
 use crate::prelude::*;
 
 const DAYS: u64 = 7;
@@ -60,29 +61,27 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> 
         .unwrap_or_default()
         .minus(Duration::from_secs(DAYS * 86_400));
     let date = format!("{:.10}", start.to_rfc3339_millis());
-    let source = Link::api("/flows")
-        .with("device", device["id"].text())
-        .with("since", format!("{date}T00:00:00Z"))
-        .with("sort", "bytes");
+    let source = Link::api("/flows").with("device", device["id"].text()).with("sort", "bytes");
+    let source = period::apply(page, source, &format!("{date}T00:00:00Z"));
     let flows = page.get(source.clone()).await?;
     let peers = peers(flows.items());
-    let period = format!("Since {}", ui::day(&date));
     let table = Table::new("Peers")
         .columns(&["Peer", "Class", "Direction", "Services"])
         .numbers(&["Traffic"])
-        .empty("No connections recorded", &period)
+        .empty("No sensor saw a connection in this period", "")
         .export(&source)
         .rows(peers.iter().take(ROWS_MAX), |peer| html! {
-            td.name { (ui::device_link(peer.host)) @if peer.host["ip"] != ui::device_name(peer.host) { small { (peer.host["ip"].text()) } } }
+            td.name { (ui::device_link(peer.host)) @if peer.host["ip"] != ui::device_name(peer.host) { small { (address::link(page, peer.host["ip"].text())) } } }
             td { (peer.kind()) }
             td { @if peer.is_inbound { "Inbound" } @else { "Outbound" } @if !peer.is_answered { small { "Never answered" } } }
             td { (peer.services()) }
             td.num { (ui::bytes(peer.bytes)) }
         });
     Ok(html! {
-        @if !peers.is_empty() { (ui::card_with("Busiest peers", &period, graph(device, &peers))) }
+        (page.filters(&period::NAMES, period::fields(page, "Its latest week")))
+        @if !peers.is_empty() { (ui::card("Busiest peers", graph(device, &peers))) }
         @if peers.len() > ROWS_MAX || !flows["page"]["next"].is_null() {
-            (ui::notice(Tone::Info, "Only the busiest connections are listed", "The export has all of them."))
+            p.muted { "Only the busiest connections are listed. The export has all of them." }
         }
         (table)
     })

@@ -3,7 +3,8 @@
 use crate::pages::vulnerabilities::software_cell;
 use crate::prelude::*;
 
-pub(super) async fn exposures(page: &Page, id: &str) -> Result<Markup, Failure> {
+pub(super) async fn exposures(page: &Page, device: &Value) -> Result<Markup, Failure> {
+    let id = device["id"].text();
     let exposures = page
         .get(Link::api("/devices").join(id).join("exposures").with("group", "software"))
         .await?;
@@ -28,12 +29,12 @@ pub(super) async fn exposures(page: &Page, id: &str) -> Result<Markup, Failure> 
             td.num title=(ui::sentence(one["priority"]["exploitation"]["because"].text())) { (ui::urgency(one)) }
         });
     Ok(html! {
-        @for recall in recalls.items() {
+        @if !recalls.items().is_empty() {
             (ui::notice(Tone::High, "A recall names this model", html! {
-                a href=(page.link("/recalls").join(recall["id"].text())) { (recall["id"].text()) } " " (recall["reason"].text())
+                @for recall in recalls.items() { p { a href=(page.link("/recalls").join(recall["id"].text())) { (recall["id"].text()) } " " (recall["reason"].text()) } }
             }))
         }
-        (ui::coverage(&exposures["meta"]["coverage"]))
+        (super::software::gap(page, device).await?)
         (table)
     })
 }

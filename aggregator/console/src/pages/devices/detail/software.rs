@@ -17,7 +17,24 @@ pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
             td { (source_name(one["source"].text())) }
             td { (ui::badge(if one["not_checked"].is_null() { Tone::Good } else { Tone::Medium }, ui::sentence(one["coverage"].text()))) }
         });
-    Ok(html! { (ui::coverage(&software["meta"]["coverage"])) (table) })
+    Ok(table)
+}
+
+/// A mark that says why a device is not fully checked. Nothing if it is.
+pub(super) async fn gap(page: &Page, device: &Value) -> Result<Markup, Failure> {
+    let (Some(reason), id) = (device["risk"]["assessment_reason"].as_str(), device["id"].text())
+    else {
+        return Ok(Markup::default());
+    };
+    let software = page.all(Link::api("/devices").join(id).join("software")).await?;
+    let text = match software.items().iter().find(|one| !one["not_checked"].is_null()) {
+        Some(one) if one["not_checked"] == "no_version" => {
+            format!("The {} version is unknown, so it was not checked", one["name"].text())
+        }
+        Some(one) => format!("{} was not checked: {}", one["name"].text(), one["coverage"].text()),
+        None => format!("Not checked: {reason}"),
+    };
+    Ok(html! { p { (ui::gap(page.link("/devices").join(id).with("tab", "software"), &text)) } })
 }
 
 fn title(software: &Value) -> String {
@@ -34,10 +51,10 @@ pub(in crate::pages) fn version(software: &Value, unknown: &str) -> Markup {
     }
 }
 
-fn source_name(source: &str) -> String {
+pub(super) fn source_name(source: &str) -> String {
     match source {
         "people.inventory" => "CMMS".to_owned(),
-        "people.said" => "Label".to_owned(),
+        "people.said" => "Manual label".to_owned(),
         other => ui::label(&other.replace('.', "_")),
     }
 }

@@ -11,47 +11,41 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> 
     let findings = page.take(Link::api("/findings").with("device", id), FINDINGS_SHOWN).await?;
     let findings = Table::new("Findings")
         .columns(&["Severity", "Finding", "Status"])
-        .empty("No findings", crate::pages::findings::coverage_link(page))
+        .empty("No findings", crate::pages::coverage::detection_gap(page).await?)
         .rows(findings.items(), |finding| html! {
             td { (ui::status(finding["severity"].text())) }
-            td {
+            td.wide {
                 a href=(page.link("/findings").join(finding["id"].text())) { (crate::pages::findings::title(finding)) }
                 small { (ui::ago(page, &finding["last_seen"])) (crate::pages::findings::involvement(finding)) }
             }
-            td { (ui::label(finding["status"].text())) }
+            td { (crate::pages::findings::status(finding)) }
         });
     let remedies = remedies(page, device).await?;
     let (attachment, records) =
         (context::attachment(page, device).await?, context::records(page, device).await?);
     let all = html! { a href=(Link::console("/findings").with("device", id)) { "Open in the triage queue" } };
     Ok(html! {
-        @if device["category"] == "medical" || device["life_support"].flag() {
-            (ui::notice(Tone::Info, "Patient care may depend on this device", "Do not scan, restart or disconnect it without biomedical engineering and the clinical team."))
-        }
-        @if !device["risk"]["conflicts"].items().is_empty() {
-            (ui::notice(Tone::Medium, "Sources disagree on a version", html! { @for text in device["risk"]["conflicts"].items() { (ui::sentence(text.text())) ". " } }))
-        }
         (conflicts(page, device))
         div.split {
-            div.stack { (risk(&device["risk"])) (remedies) (ui::card_with("Latest findings", all, findings)) (services(page, device)) }
+            div.stack { (risk(&device["risk"], super::software::gap(page, device).await?)) (remedies) (ui::card_with("Latest findings", all, findings)) (services(page, device)) }
             div.stack { (identity(page, device)) (attachment) (network(page, device)) (records) }
         }
     })
 }
 
-/// Claims that contradict the record and have not lasted.
+/// Versions that differ, and claims that contradict the record and have not lasted.
 fn conflicts(page: &Page, device: &Value) -> Markup {
-    let claims = device["conflicts"].items();
+    let (claims, versions) = (device["conflicts"].items(), device["risk"]["conflicts"].items());
     let list = html! {
-        ul { @for claim in claims {
+        ul { @for text in versions { li { (ui::sentence(text.text())) } } @for claim in claims {
             li {
                 @if claim["field"] == "mac" { "Another system used its address" } @else { (ui::label(claim["field"].text())) ": " (claim["value"].text()) }
                 ", " (ui::ago(page, &claim["last_seen"]))
             }
         } }
-        "The record changes if a claim lasts for 12 hours. A label settles it now."
+        @if !claims.is_empty() { "The record changes if a claim lasts for 12 hours. A label settles it now." }
     };
-    html! { @if !claims.is_empty() { (ui::notice(Tone::Medium, "Traffic contradicts this record", list)) } }
+    html! { @if !claims.is_empty() || !versions.is_empty() { (ui::notice(Tone::Medium, "Sources disagree on this device", list)) } }
 }
 
 /// The device's remedies, recalls and open work, each with a link.
@@ -85,7 +79,7 @@ async fn remedies(page: &Page, device: &Value) -> Result<Markup, Failure> {
     )
 }
 
-fn risk(risk: &Value) -> Markup {
+fn risk(risk: &Value, gap: Markup) -> Markup {
     let factor = |name| match name {
         "exposures" => "Known vulnerabilities".to_owned(),
         "findings" => "Open findings".to_owned(),
@@ -99,7 +93,7 @@ fn risk(risk: &Value) -> Markup {
         .numbers(&["Points"])
         .empty("No known risk factors", "");
     let reasons = reasons.rows(risk["reasons"].items(), |reason| html! {
-        td { (factor(reason["factor"].text())) small { (crate::pages::in_words(reason["detail"].text())) } }
+        td.wide { (factor(reason["factor"].text())) small { (crate::pages::in_words(reason["detail"].text())) } }
         td.num {
             @let points = format!("{:+}", reason["points"].as_i64().unwrap_or_default());
             @if let Some(multiplier) = reason["multiplier"].as_str() { b { "×" (multiplier) } small { (points) } } @else { b { (points) } }
@@ -110,10 +104,7 @@ fn risk(risk: &Value) -> Markup {
         html! {
             p.score { strong { (risk["score"].number()) } span.muted { "of 100" } }
             (chart::meter(risk["score"].number(), 100, if risk["assessment"] == "not_checked" { Tone::Neutral } else { Tone::of(risk["level"].text()) }))
-            @if let Some(reason) = risk["assessment_reason"].as_str() {
-                @let title = if risk["assessment"] == "not_checked" { "Vulnerabilities were not assessed" } else { "Vulnerabilities were partly assessed" };
-                (ui::notice(Tone::Medium, title, html! { (ui::sentence(reason)) ". The score may understate the risk." }))
-            }
+            (gap)
             (reasons)
         },
     )
@@ -156,7 +147,7 @@ fn identity(page: &Page, device: &Value) -> Markup {
         html! {
             dl.facts {
                 @for name in texts { (ui::fact(&ui::label(name), device[name].text())) }
-                (ui::fact("OS support ended", device["risk"]["end_of_life"].text()))
+                (ui::fact("OS support ended", ui::date(&device["risk"]["end_of_life"])))
                 @for name in keywords { (ui::fact(&ui::label(name), ui::label(&device[name].plain()))) }
             }
         },
@@ -175,7 +166,7 @@ fn network(page: &Page, device: &Value) -> Markup {
         "Network",
         html! {
             dl.facts {
-                @for (label, name) in lists { (ui::fact(label, html! { @for one in device[name].items() { div { (one.plain()) } } })) }
+                @for (label, name) in lists { (ui::fact(label, html! { @for one in device[name].items() { div { (crate::pages::address::link(page, &one.plain())) } } })) }
                 (ui::fact("Network", device["network_name"].or(device["network"].text())))
                 (ui::fact("Zone", device["zone"].text()))
                 (ui::fact("First seen", ui::time(&device["first_seen"])))

@@ -1,0 +1,155 @@
+//! The headline figures of `/figures`, as the overview, the report and its mail show them.
+
+use std::time::Duration;
+
+use crate::prelude::*;
+
+/// The days that the chart shows.
+pub(crate) const TREND_DAYS: u64 = 90;
+
+const TREND: [(&str, Tone); 4] = [
+    ("high_risk", Tone::Critical),
+    ("vulnerable", Tone::High),
+    ("unchecked", Tone::Neutral),
+    ("segmented", Tone::Good),
+];
+
+#[derive(Default)]
+pub(crate) struct Figures {
+    list: Value,
+    history: Value,
+}
+
+impl Figures {
+    /// Each answer with its URL.
+    pub(crate) fn sources(&mut self, site: &str) -> [(&mut Value, Link); 2] {
+        [
+            (&mut self.list, Link::api("/figures").with("site", site)),
+            (
+                &mut self.history,
+                Link::api("/figures/history").with("site", site).with("days", TREND_DAYS),
+            ),
+        ]
+    }
+
+    pub(crate) async fn read(page: &Page) -> Result<Self, Failure> {
+        let mut figures = Self::default();
+        for (answer, link) in figures.sources(page.site()) {
+            *answer = page.all(link).await?;
+        }
+        Ok(figures)
+    }
+
+    pub(crate) fn get(&self, key: &str) -> &Value {
+        self.list.items().iter().find(|figure| figure["key"] == key).unwrap_or(&Value::Null)
+    }
+
+    pub(crate) fn value(&self, key: &str) -> u64 {
+        self.get(key)["value"].number()
+    }
+
+    /// The list of what a figure counts at a site, or at all.
+    pub(crate) fn link(&self, key: &str, site: &str) -> Link {
+        Link::named(self.get(key)["list"].text()).with("site", site)
+    }
+
+    /// The change in 30 days, or nothing if that day was not measured.
+    pub(crate) fn change(&self, key: &str) -> String {
+        let (now, before) = (self.value(key), self.get(key)["month_ago"].as_u64());
+        before.map_or_else(String::new, |before| match now.cmp(&before) {
+            std::cmp::Ordering::Less => format!("{} fewer in 30 days", ui::number(before - now)),
+            std::cmp::Ordering::Equal => "As 30 days ago".to_owned(),
+            std::cmp::Ordering::Greater => format!("{} more in 30 days", ui::number(now - before)),
+        })
+    }
+
+    /// The recorded days and today. A day without a record keeps its place on the axis.
+    pub(crate) fn chart(&self) -> Markup {
+        let now = ui::timestamp(&self.list["meta"]["as_of"]).unwrap_or_default();
+        let dates = (0..=TREND_DAYS).rev().map(|age| {
+            format!("{:.10}", now.minus(Duration::from_hours(24 * age)).to_rfc3339_millis())
+        });
+        let days =
+            dates.map(|date| (self.history.items().iter().find(|day| day["date"] == date), date));
+        let mut days: Vec<_> = days.collect();
+        let first = days.iter().position(|(day, _)| day.is_some());
+        // A new installation gets the axis of one week.
+        days.drain(..first.unwrap_or(usize::MAX).min(days.len() - 7));
+        let labels: Vec<_> = days.iter().map(|(_, date)| ui::date(&json!(date))).collect();
+        let series = TREND.map(|(key, tone)| {
+            let earlier = days[..days.len() - 1]
+                .iter()
+                .map(|(day, _)| day.and_then(|day| day["values"][key].as_u64()));
+            (self.get(key)["title"].text(), tone, earlier.chain([Some(self.value(key))]).collect())
+        });
+        html! {
+            (chart::lines("Devices on each day", &labels, &series))
+            @if first.is_none() { p { small { "The lines begin after the first day." } } }
+        }
+    }
+
+    /// Whether the chart has days that were measured elsewhere.
+    pub(crate) fn has_imported_days(&self) -> bool {
+        self.history.items().iter().any(|day| day["imported"].flag())
+    }
+
+    /// Some figures at the first `most` sites, the most vulnerable first. `is_linked` is false on paper.
+    pub(crate) fn by_site(
+        &self,
+        keys: &[&str],
+        mut sites: Vec<&Value>,
+        most: usize,
+        is_linked: bool,
+    ) -> Markup {
+        let count =
+            |key: &str, site: &Value| self.get(key)["sites"][site["id"].text()]["value"].number();
+        sites.sort_by_cached_key(|site| {
+            std::cmp::Reverse(
+                count("vulnerable", site) * 10_000 / count("medical_devices", site).max(1),
+            )
+        });
+        let titles: Vec<_> = keys.iter().map(|key| self.get(key)["title"].text()).collect();
+        let table = Table::new("Sites compared")
+            .columns(&["Site"])
+            .numbers(&titles)
+            .empty("No site is monitored", "");
+        table.rows(sites.into_iter().take(most), |site| html! {
+            @let id = site["id"].text();
+            td.name {
+                (site["title"].or(id))
+                @if is_linked && site["health"] != "ok" { " " (ui::gap(Link::console("/coverage").with("site", id), "Data is missing")) }
+            }
+            @for key in keys {
+                @let value = count(key, site);
+                @let text = if self.get(key)["share"].flag() { percent(value, count("medical_devices", site)) } else { ui::number(value) };
+                td.num { @if is_linked { a href=(self.link(key, id)) { (text) } } @else { (text) } }
+            }
+        })
+    }
+
+    /// Some figures now, a month ago and a quarter ago.
+    pub(crate) fn over_time(&self, keys: &[&str]) -> Markup {
+        let table = Table::new("Figures over time").columns(&["Figure"]).numbers(&[
+            "Now",
+            "30 days ago",
+            "A quarter ago",
+        ]);
+        table.rows(keys.iter().map(|key| self.get(key)), |figure| html! {
+            td.name { (figure["title"].text()) }
+            @for when in ["value", "month_ago", "quarter_ago"] {
+                td.num {
+                    (figure[when].as_u64().map_or_else(|| "Not measured".to_owned(), ui::number))
+                    @if let (true, Some(part), Some(all)) = (figure["share"].flag(), figure[when].as_u64(), self.get("medical_devices")[when].as_u64()) {
+                        " (" (percent(part, all)) ")"
+                    }
+                }
+            }
+        })
+    }
+}
+
+/// Rounding must not hide one device, or claim all of them.
+pub(crate) fn percent(part: u64, total: u64) -> String {
+    let share = part.saturating_mul(100).checked_div(total);
+    share.map_or_else(|| "–".to_owned(), |share| format!("{}%", share.clamp(part.min(1), 100)))
+}

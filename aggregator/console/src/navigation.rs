@@ -1,0 +1,64 @@
+//! The menu, and the pages that the search box suggests.
+
+use crate::prelude::*;
+
+/// An entry of the menu.
+pub(crate) struct Entry {
+    pub(crate) label: &'static str,
+    /// Paths under `/console`: its own first, then others that belong to it.
+    pub(crate) paths: &'static [&'static str],
+    /// An SVG path.
+    pub(crate) icon: &'static str,
+}
+
+#[rustfmt::skip]
+pub(crate) const MENU: [Entry; 10] = [
+    Entry { label: "Overview", paths: &[""], icon: "M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z" },
+    Entry { label: "Findings", paths: &["/findings", "/hunts", "/guides", "/drills"], icon: "M12 4l9 16H3zM12 10v4M12 17v.1" },
+    Entry { label: "Devices", paths: &["/devices", "/models"], icon: "M3 4h18v13H3zM8 21h8M6 11h3l2-3 2 5 2-2h3" },
+    Entry { label: "Vulnerabilities", paths: &["/vulnerabilities", "/recalls"], icon: "M12 3l8 3v6q0 6-8 9-8-3-8-9V6zM13 8l-3 4h4l-3 4" },
+    Entry { label: "Work", paths: &["/work-items"], icon: "M9 4h6v3H9zM7 5H5v16h14V5h-2M9 14l2 2 4-5" },
+    Entry { label: "Traffic", paths: &["/segmentation/traffic", "/segmentation/hosts", "/segmentation/remote-access", "/addresses"], icon: "M4 8h15M15 4l4 4-4 4M20 16H5M9 12l-4 4 4 4" },
+    Entry { label: "Segmentation", paths: &["/segmentation", "/policies"], icon: "M3 5h18v14H3zM3 12h18M9 5v7M15 12v7" },
+    Entry { label: "Coverage", paths: &["/coverage"], icon: "M2 12q10-13 20 0-10 13-20 0M12 9a3 3 0 1 0 .01 0" },
+    Entry { label: "Report", paths: &["/report"], icon: "M5 3h10l4 4v14H5zM9 17v-3M12 17v-7M15 17v-5" },
+    Entry { label: "Administration", paths: &["/admin", "/setup"], icon: "M4 7h16M4 17h16M9 4v6M15 14v6" },
+];
+
+/// Pages beside the menu's, each with the API route that it reads.
+#[rustfmt::skip]
+const PAGES: [(&str, &str, &str); 23] = [
+    ("Exceptions and maintenance windows", "/findings/exceptions", "/exceptions"), ("Hunts", "/hunts", "/hunts"),
+    ("Response guides", "/guides", "/guides"), ("Drills", "/drills", "/guides"), ("Models", "/models", "/devices"),
+    ("Utilisation", "/devices/utilisation", "/devices"), ("CMMS comparison", "/devices/cmms", "/devices"),
+    ("Switches", "/devices/switches", "/devices"), ("Recalls", "/vulnerabilities/recalls", "/recalls"),
+    ("Accepted risks", "/work-items/acceptances", "/acceptances"), ("Activity", "/work-items/changes", "/activity"),
+    ("Saved views", "/work-items/views", "/views"), ("Remote access", "/segmentation/remote-access", "/remote-access"),
+    ("Device groups", "/segmentation/groups", "/groups"), ("Networks", "/coverage/networks", "/networks"),
+    ("Set-up checklist", "/setup", "/setup"), ("Health", "/admin/health", "/cluster"), ("Sensors", "/admin/sensors", "/sensors"),
+    ("Notifications", "/admin/sinks", "/sinks"), ("Feeds", "/admin/feeds", "/feeds"), ("People", "/admin/people", "/people"),
+    ("Tokens", "/admin/tokens", "/credentials"), ("Audit log", "/admin/audit", "/audit"),
+];
+
+/// The entry with the longest path above a page.
+pub(crate) fn current(here: &Link) -> Option<&'static Entry> {
+    let paths = MENU.iter().flat_map(|entry| entry.paths.iter().map(move |path| (entry, *path)));
+    let above = paths.filter(|(_, path)| match *path {
+        "" => here.path() == "/console",
+        path => here.is_under(&Link::console(path)),
+    });
+    above.max_by_key(|(_, path)| path.len()).map(|(entry, _)| entry)
+}
+
+/// The pages that the visitor may open, and whose name contains a text.
+pub(crate) fn matching(page: &Page, text: &str) -> Vec<(&'static str, Link)> {
+    let others = PAGES
+        .into_iter()
+        .filter(|(.., route)| page.may("GET", route))
+        .map(|(label, path, _)| (label, path));
+    let (all, text) =
+        (MENU.iter().map(|entry| (entry.label, entry.paths[0])).chain(others), text.to_lowercase());
+    all.filter(|(label, _)| label.to_lowercase().contains(&text))
+        .map(|(label, path)| (label, page.link(path)))
+        .collect()
+}

@@ -1,0 +1,93 @@
+//! One IP address: who held it, and what it did.
+
+use std::net::IpAddr;
+
+use super::{findings, period, segmentation};
+use crate::prelude::*;
+
+const HOLDERS_MAX: usize = 100;
+
+pub(super) fn routes() -> Router {
+    Router::new().route("/console/addresses/{ip}", get(show))
+}
+
+pub(super) fn link(page: &Page, ip: &str) -> Markup {
+    html! { @if ip.parse::<IpAddr>().is_ok() { a href=(period::keep(page, Link::console("/addresses").join(ip))) { (ip) } } @else { (ip) } }
+}
+
+/// The devices that have the address now, or had it at either end of the period or in its traffic.
+async fn holders(
+    page: &Page,
+    ip: &str,
+    period: &Link,
+    pairs: &Value,
+) -> Result<Vec<Value>, Failure> {
+    let (list, mut holders) = (
+        Link::api("/devices").with("ip", ip).with("site", page.site()).with("expand", "detail"),
+        Vec::<Value>::new(),
+    );
+    let mut times = vec!["", period.value("until"), period.value("since")];
+    times.dedup();
+    for at in times {
+        holders
+            .extend_from_slice(page.take(list.clone().with("at", at), HOLDERS_MAX).await?.items());
+    }
+    let hosts = pairs
+        .items()
+        .iter()
+        .flat_map(|pair| [&pair["client"], &pair["server"]])
+        .filter(|host| host["ip"] == ip);
+    for id in hosts.filter_map(|host| host["id"].as_str()) {
+        if holders.iter().all(|known| known["id"] != id) {
+            holders.extend(
+                Some(page.optional(Link::api("/devices").join(id)).await?).filter(Value::is_object),
+            );
+        }
+    }
+    let mut seen = std::collections::BTreeSet::new();
+    holders.retain(|device| seen.insert(device["id"].plain()));
+    Ok(holders)
+}
+
+async fn show(page: Page, Path(ip): Path<String>) -> Reply {
+    let ip = ip
+        .parse::<IpAddr>()
+        .map_err(|_| Failure::not_found("That is not an IP address."))?
+        .to_string();
+    let source = period::apply(
+        &page,
+        Link::api("/flows/pairs").with("site", page.site()).with("peer", &ip),
+        "-30d",
+    );
+    let pairs = page.list(source.clone().with("max_age", "5m")).await?;
+    let holders = holders(&page, &ip, &source, &pairs).await?;
+    let held = |device: &Value| {
+        device["addresses"].items().iter().find(|one| one["ip"] == ip).cloned().unwrap_or_default()
+    };
+    let mut rows: Vec<_> = holders.iter().map(|device| (device, held(device))).collect();
+    rows.sort_by_cached_key(|(_, held)| std::cmp::Reverse(ui::timestamp(&held["last_seen"])));
+    let table = Table::new("Holders")
+        .columns(&["Device", "Site", "MAC address", "From", "Until"])
+        .empty("No sensor saw a device with this address", "");
+    let table = table.rows(rows, |(device, held)| html! {
+        td.name { (ui::device_link(device)) small { (ui::label(device["class"].or("unidentified"))) } }
+        td { (page.site_titles(&device["sites"])) }
+        td.mono { (ui::or_dash(device["macs"].plain())) }
+        td { (ui::time(&held["first_seen"])) }
+        td { (ui::time(&held["last_seen"])) }
+    });
+    let found =
+        page.take(Link::api("/findings").with("site", page.site()).with("q", &ip), 10).await?;
+    let connections = Table::new("Connections")
+        .empty("No sensor saw its traffic in this period", "")
+        .export(&source)
+        .paged(&page, &pairs);
+    page.render(Heading::new(&ip).lead("The devices that have used this address, and its traffic."), html! {
+        (page.filters(&period::NAMES, period::fields(&page, "Last 30 days")))
+        (ui::card("Holders", table))
+        @if !found.items().is_empty() {
+            (ui::card_with("Findings", html! { a href=(page.link("/findings").with("q", &ip)) { "Show all" } }, findings::brief(&page, "Findings", "", &found)))
+        }
+        (ui::card("Connections", segmentation::hosts::table(&page, connections, &pairs)))
+    })
+}

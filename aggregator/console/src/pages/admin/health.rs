@@ -1,0 +1,113 @@
+//! The checks of `wardmesh doctor` on one page.
+
+use axum::body::{Bytes, to_bytes};
+use tokio::runtime::Handle;
+use wardmesh_common::doctor::{Finding, Verdict};
+
+use crate::api::Visitor;
+use crate::doctor::{self, Unanswered};
+use crate::prelude::*;
+
+fn unanswered(failure: Failure) -> Unanswered {
+    (failure.status.as_u16(), failure.detail)
+}
+
+fn link(path: &str) -> Result<Link, Unanswered> {
+    path.parse().map(|uri| Link::of(&uri)).map_err(|_| (0, format!("{path} is not a path")))
+}
+
+async fn metrics(visitor: &Visitor) -> Result<String, Unanswered> {
+    let body = visitor
+        .call("GET", &link("/metrics")?, &[], Bytes::new())
+        .await
+        .map_err(unanswered)?
+        .into_body();
+    let bytes = to_bytes(body, usize::MAX).await.map_err(|error| (0, error.to_string()))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Runs the checks, the worst result first. They read synchronously, so this needs a thread that may block.
+fn examine(visitor: &Visitor, cluster: &Value, runtime: &Handle) -> Vec<Finding> {
+    let read = |path: &str, is_list: bool| {
+        let link = link(path)?;
+        runtime
+            .block_on(async {
+                if is_list { visitor.all(link).await } else { visitor.get(link).await }
+            })
+            .map_err(unanswered)
+    };
+    let own_node = |member: &Value, say: &mut dyn FnMut(Finding)| {
+        if member["id"] == cluster["node_id"] {
+            doctor::check_node(
+                member["name"].text(),
+                &read,
+                runtime.block_on(metrics(visitor)),
+                say,
+            );
+        }
+    };
+    let mut findings = Vec::new();
+    doctor::check_cluster(&read, cluster, &own_node, &mut |finding| findings.push(finding));
+    findings.sort_by_key(|finding| {
+        (finding.verdict != Verdict::Bad, finding.verdict != Verdict::Doubtful)
+    });
+    findings
+}
+
+fn checks(page: &Page, name: &str, findings: &[Finding]) -> Markup {
+    Table::new(name).columns(&["Result", "Check", "Detail"]).empty("Every check passed", "").rows(findings, |finding| html! {
+        td { @match finding.verdict {
+            Verdict::Bad => (ui::badge(Tone::Critical, "Failed")),
+            Verdict::Doubtful => (ui::badge(Tone::Medium, "Warning")),
+            Verdict::Good => (ui::badge(Tone::Good, "Passed")),
+        } }
+        td.name {
+            (ui::label(if finding.check == "sinks" { "notifications" } else { finding.check })) " "
+            small.inline { @match finding.of.split_once('/') {
+                Some((site, sensor)) => { (sensor) " at " (page.site_title(site)) }
+                None => (finding.of),
+            } }
+        }
+        td { (ui::sentence(&page.prose(&finding.says))) small { (ui::advice(&ui::sentence(&finding.fix))) } }
+    })
+}
+
+fn sensors(page: &Page, sensors: &Value) -> Markup {
+    let table = Table::new("Sensors")
+        .columns(&["Sensor", "Status", "Last contact", "Certificate expires"])
+        .numbers(&["Events lost from its spool"]);
+    table.empty("No sensor is enrolled", "").rows(sensors.items().iter().filter(|one| one["state"] != "revoked"), |one| html! {
+        td.name { a href=(page.link("/admin/sensors").join(one["id"].text())) { (one["name"].text()) } " " small.inline { (page.site_title(one["site"].text())) } }
+        td { (ui::status(one["state"].text())) }
+        td { (ui::ago(page, &one["last_received"])) }
+        td { (ui::ago(page, &one["certificate_until"])) }
+        td.num { (ui::number(one["lost_events"].number())) }
+    })
+}
+
+pub(super) async fn show(page: Page) -> Reply {
+    let (cluster, visitor, runtime) =
+        (page.get(Link::api("/cluster")).await?, Visitor::clone(&page), Handle::current());
+    let has_others = cluster["members"].items().len() > 1;
+    let mut findings = tokio::task::spawn_blocking(move || examine(&visitor, &cluster, &runtime))
+        .await
+        .map_err(Failure::internal)?;
+    let feeds = page.get(Link::api("/feeds")).await?;
+    let stale = feeds["warnings"]
+        .items()
+        .iter()
+        .map(|text| Finding::doubtful("feeds", text.text(), "run 'wardmesh advisories update'"));
+    let passed = findings.split_off(findings.partition_point(|one| one.verdict != Verdict::Good));
+    findings.extend(stale);
+    let list = page.all(page.forward(Link::api("/sensors"), &["site"])).await?;
+    super::render(
+        &page,
+        "Health",
+        "The cluster, its disks, backups and certificates, and what it exchanges data with.",
+        html! {
+            (ui::card("Needs attention", checks(&page, "Checks that need attention", &findings)))
+            (ui::card("Sensors", sensors(&page, &list)))
+            (ui::card_with("Passed", if has_others { "Disk and certificates are those of the node that serves this page" } else { "" }, checks(&page, "Passed checks", &passed)))
+        },
+    )
+}

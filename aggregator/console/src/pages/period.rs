@@ -1,0 +1,44 @@
+//! The period picker of the traffic pages and the activity list: a span until now, or days in UTC.
+
+use super::parts;
+use crate::prelude::*;
+
+/// Its query parameters.
+pub(super) const NAMES: [&str; 3] = ["since", "start", "end"];
+
+/// Sets `since` and `until` of an API list. `default` applies if nothing is chosen.
+pub(super) fn apply(page: &Page, list: Link, default: &str) -> Link {
+    let since = match (page.query("start"), page.query("end"), page.query("since")) {
+        ("", "", "") => default.to_owned(),
+        ("", "", since) if since != "all" => since.to_owned(),
+        ("", ..) => EARLIEST.to_owned(),
+        (start, ..) => format!("{start}T00:00:00Z"),
+    };
+    let until = Some(page.query("end"))
+        .filter(|end| !end.is_empty())
+        .map(|end| format!("{end}T23:59:59.999Z"));
+    list.with("since", since).with("until", until.unwrap_or_default())
+}
+
+/// Some lists default to one day, so "all" needs a start too.
+const EARLIEST: &str = "1970-01-01T00:00:00Z";
+
+/// The fields for [`Page::filters`]. `default` names the period that applies if nothing is chosen.
+pub(super) fn fields(page: &Page, default: &str) -> Markup {
+    let has_days = !page.query("start").is_empty() || !page.query("end").is_empty();
+    let span = match has_days {
+        true => Field::new("since", "Period").placeholder("These days"),
+        false => Field::new("since", "Period").placeholder(default).value(page.query("since")),
+    };
+    let spans = parts::PERIODS.into_iter().chain([("all", "All recorded")]);
+    html! {
+        (span.select(spans.filter(|(_, label)| has_days || *label != default)))
+        (Field::new("start", "Or from (UTC)").value(page.query("start")).input("date"))
+        (Field::new("end", "To (UTC)").value(page.query("end")).input("date"))
+    }
+}
+
+/// Carries the chosen site and period to another page.
+pub(super) fn keep(page: &Page, to: Link) -> Link {
+    page.forward(page.forward(to, &["site"]), &NAMES)
+}

@@ -1,0 +1,200 @@
+//! The forms of the set-up steps. Those about the machine exist only under `serve`.
+
+use crate::pages::parts;
+use crate::prelude::*;
+
+/// The notification that the mail step creates, and the file with its password.
+const MAIL: &str = "mail";
+const MAIL_PASSWORD: &str = "mail-password";
+
+fn form(page: &Page, step: &str, body: Markup) -> Markup {
+    page.form(Link::console("/setup").join(step), body)
+}
+
+/// A form about the machine, unless a flag of `serve` has settled its choice.
+fn unless_flag(machine: &Value, flag: &str, form: Markup) -> Markup {
+    match machine["flags"].items().iter().any(|one| one == flag) {
+        true => {
+            html! { p.muted { "The flag " code { (flag) } " of the running program sets this." } }
+        }
+        false => form,
+    }
+}
+
+pub(super) fn skip(page: &Page, step: &str, is_skipped: bool) -> Markup {
+    form(
+        page,
+        "skip",
+        html! { button.small.quiet name="step" value=(step) { @if is_skipped { "Do not skip" } @else { "Skip this step" } } },
+    )
+}
+
+pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Markup {
+    let link = |path, label: &str| html! { p { a.button href=(Link::console(path)) { (label) } } };
+    let is_serve = machine.is_object();
+    html! {
+        @match step {
+            "traffic" => {
+                @if is_serve { (unless_flag(machine, "--interface", capture(page, machine))) }
+                @if page.sites.items().is_empty() { (link("/admin", "Add a site")) } @else { (link("/admin/sensors", "Enrol a sensor on another host")) }
+            }
+            "networks" => p.row { @for (id, title) in page.site_options() { a.button href=(Link::console("/admin/sites").join(id)) { "Networks of " (title) } } },
+            "feeds" => {
+                @if is_serve { (feeds(page, machine)) }
+                (link("/admin/feeds", if is_serve { "Import files instead" } else { "Open the feeds" }))
+            }
+            "equipment" => (link("/devices/import", "Upload a CMMS export")),
+            "scanners" => @if page.may("POST", "/detection/hosts") {
+                (form(page, step, html! { div.filters {
+                    (Field::new("address", "Scanner's address").required().text()) (parts::any_site(page)) button.primary { "Add scanner" }
+                } }))
+            },
+            "mail" => @if page.may("POST", "/sinks") { (mail(page, is_serve)) },
+            "people" => (link("/admin/people", "Invite people")),
+            "backups" => @if is_serve { (unless_flag(machine, "--backup-dir", backups(page, machine))) }
+                @else { p { "Turn on the chart's backup job, or run " code { "wardmesh snapshot save FILE" } " daily." } },
+            _ => (link("/admin/people", "See the recommended settings")),
+        }
+    }
+}
+
+fn capture(page: &Page, machine: &Value) -> Markup {
+    form(
+        page,
+        "traffic",
+        html! {
+            @if let Some(error) = machine["capture_error"].as_str() { p { strong { (ui::sentence(error)) "." } } }
+            fieldset.choices {
+                legend { "Interfaces that receive the mirror" }
+                @for name in machine["interfaces"].items() {
+                    (Field::new("interface", name.text()).value(name.text()).checkbox(machine["capturing"].items().contains(name)))
+                }
+            }
+            button.primary { "Capture" }
+        },
+    )
+}
+
+fn feeds(page: &Page, machine: &Value) -> Markup {
+    form(
+        page,
+        "feeds",
+        html! {
+            (unless_flag(machine, "--update-advisories", Field::new("daily", "Also update them every day").checkbox(true)))
+            p.muted { "This machine downloads them from CISA, NVD, FIRST, OSV and the FDA." }
+            button.primary { "Update now" }
+        },
+    )
+}
+
+fn mail(page: &Page, is_serve: bool) -> Markup {
+    form(
+        page,
+        "mail",
+        html! {
+            div.fields {
+                (Field::new("url", "Mail server").placeholder("smtp://mail.example.org").required().text())
+                (Field::new("to", "Send findings to").placeholder("security@example.org").required().text())
+                (Field::new("from", "Sender (optional)").text())
+                (Field::new("username", "SMTP user (optional)").autocomplete("off").text())
+                @if is_serve { (Field::new("password", "SMTP password").autocomplete("new-password").hint("Kept in a file on this machine.").input("password")) }
+                @else { (Field::new("secret_file", "Password file").hint("Its name in every node's secrets directory.").text()) }
+            }
+            button.primary { "Save and send a test" }
+        },
+    )
+}
+
+fn backups(page: &Page, machine: &Value) -> Markup {
+    form(
+        page,
+        "backups",
+        html! {
+            (Field::new("dir", "Folder").value(machine["backup_dir"].text()).hint("An absolute path, best on another disk or a share.").required().text())
+            (Field::new("recipient", "Encrypt to this age public key (optional)").value(machine["backup_recipients"][0].text()).placeholder("age1…").text())
+            button.primary { "Back up now and daily" }
+        },
+    )
+}
+
+async fn change_machine(page: &Page, change: Value) -> Result<Value, Failure> {
+    page.send("POST", Link::api("/setup/machine"), &change).await
+}
+
+/// Saves the notification and tests it. A new one that fails its test is removed again.
+async fn connect_mail(page: &Page, form: &Form) -> Result<(), Failure> {
+    let mut sink = parts::filled(form, &["url", "from", "username", "secret_file"]);
+    if let Some((_, password)) =
+        form.pairs().find(|(name, value)| *name == "password" && !value.is_empty())
+    {
+        change_machine(
+            page,
+            json!({ "change": "secret", "name": MAIL_PASSWORD, "value": password }),
+        )
+        .await?;
+        sink["secret_file"] = MAIL_PASSWORD.into();
+    }
+    (sink["name"], sink["type"], sink["replace"]) = (MAIL.into(), "email".into(), true.into());
+    (sink["to"], sink["topics"]) =
+        (json!(parts::words(form.get("to"))), json!(["findings", "exposures", "assignments"]));
+    let is_new = page.all(Link::api("/sinks")).await?.items().iter().all(|one| one["name"] != MAIL);
+    page.send("POST", Link::api("/sinks"), &sink).await?;
+    let test = page.send("POST", Link::api("/sinks").join(MAIL).join("test"), &Value::Null).await;
+    if test.is_err() && is_new {
+        page.send("DELETE", Link::api("/sinks").join(MAIL), &Value::Null).await?;
+    }
+    test.map(drop)
+}
+
+pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> Reply {
+    let message = match step.as_str() {
+        "traffic" => {
+            change_machine(
+                &page,
+                json!({ "change": "capture", "interfaces": form.all("interface") }),
+            )
+            .await?;
+            if form.all("interface").is_empty() {
+                "Nothing is captured."
+            } else {
+                "Capturing. The first devices appear within a minute."
+            }
+        }
+        "feeds" => {
+            let status = change_machine(&page, json!({ "change": "update_feeds" })).await?;
+            let (is_daily, is_settled) = (
+                form.optional("daily").is_some(),
+                status["flags"].items().contains(&json!("--update-advisories")),
+            );
+            if !is_settled && status["daily_feeds"] != is_daily {
+                change_machine(&page, json!({ "change": "daily_feeds", "enabled": is_daily }))
+                    .await?;
+            }
+            "The update has started."
+        }
+        "scanners" => {
+            let mut host = parts::filled(&form, &["address", "site"]);
+            (host["role"], host["reason"]) = ("scanner".into(), "Our own scanner".into());
+            page.send("POST", Link::api("/detection/hosts"), &host).await?;
+            "Scanner added."
+        }
+        "mail" => {
+            connect_mail(&page, &form).await?;
+            "The mail server accepted a test message."
+        }
+        "backups" => {
+            change_machine(&page, json!({ "change": "backups", "dir": form.get("dir"), "recipient": form.optional("recipient") })).await?;
+            "The first backup has started."
+        }
+        "skip" => {
+            let (state, step) = (page.get(Link::api("/setup")).await?, json!(form.get("step")));
+            let (same, mut skipped): (Vec<_>, Vec<_>) =
+                state["skipped"].items().iter().partition(|one| **one == step);
+            skipped.extend(same.is_empty().then_some(&step));
+            page.send("PUT", Link::api("/setup"), &json!({ "skipped": skipped })).await?;
+            "Checklist saved."
+        }
+        _ => return Err(Failure::not_found("There is no such step.")),
+    };
+    page.done(Link::console("/setup"), message)
+}

@@ -1,0 +1,109 @@
+// Everyday tasks of an analyst, an engineer, a CISO and an SRE, performed in the demo.
+import assert from "node:assert/strict";
+
+import { DESKTOP, PHONE, follow } from "./browser.js";
+
+/** Registers the scenarios. `tab` returns the signed-in page. */
+export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
+  const task = (name, run) => scenario(name, () => run(tab()));
+  const unfold = (page, name) => page.locator("main summary", { hasText: name }).click();
+  const showsAll = async (page, ...texts) => {
+    for (const text of texts) await shows(page, text);
+  };
+  const day = (offset) => new Date(Date.now() + offset * 86_400_000).toISOString().slice(0, 10);
+
+  task("the report is mailed on Mondays, and a notification is edited", async (page) => {
+    await demo.api("POST", "/sinks", { name: "desk", type: "email", url: "smtp://127.0.0.1:9", to: ["desk@example.org"], min_severity: "critical" });
+    await page.goto("/console/report");
+    await unfold(page, "Schedule");
+    await page.getByLabel("Save this view as").fill("Weekly");
+    await page.getByLabel("Recipients").fill("board@example.org");
+    await page.getByLabel("Schedule, at 07:00").selectOption("monday");
+    await follow(page, "button", "Save view");
+    await shows(page, "It is sent Mon 07:00");
+    await page.goto("/console/admin/sinks?edit=desk");
+    await page.getByRole("checkbox", { name: /^Work/ }).check();
+    await follow(page, "button", "Save notification");
+    const { sink } = await demo.api("GET", "/views/Weekly");
+    const mails = (await demo.list("/sinks")).filter((one) => one.type === "email").map((one) => [one.name, one.to, one.topics]);
+    assert.deepEqual(mails.sort(), [["desk", ["desk@example.org"], ["findings", "exposures", "work"]], [sink, ["board@example.org"], ["views"]]]);
+  });
+
+  task("a hand-over lists twelve hours of changes with titles, people and notes", async (page) => {
+    await page.goto("/console/work-items/changes?by=oidc:engineer@example.org");
+    await Promise.all([page.waitForNavigation(), page.getByRole("combobox", { name: "Period" }).selectOption("-12h")]);
+    await showsAll(page, "engineer@example.org", "Change the Wi-Fi key", "scanned TCP port 445");
+  });
+
+  task("search suggests an address, whose page has its holder of three weeks ago", async (page) => {
+    await page.goto("/console?site=st-adalbert");
+    await page.locator("#search").fill("CVE-2099");
+    await page.getByRole("option", { name: /CVE-2099-0001/ }).waitFor();
+    await page.locator("#search").fill("10.20.1.5");
+    await page.getByRole("option", { name: /History of 10.20.1.5/ }).waitFor();
+    await inspect(page);
+    await page.keyboard.press("ArrowDown");
+    await Promise.all([page.waitForNavigation(), page.keyboard.press("Enter")]);
+    for (const [name, age] of [["start", 25], ["end", 20]]) {
+      await Promise.all([page.waitForNavigation(), page.locator(`main [name=${name}]`).fill(day(-age))]);
+    }
+    assert.match(await page.getByRole("group", { name: "Holders" }).innerText(), /Patient monitor/);
+    assert.match(await page.getByRole("group", { name: "Connections" }).innerText(), /2\d days ago/);
+  });
+
+  task("a campaign's record has every device, note and decision", async (page) => {
+    const [campaign] = await demo.list("/findings?rule=campaign");
+    await page.goto(`/console/findings/${campaign.id}`);
+    await follow(page, "link", "Printable record");
+    await page.emulateMedia({ media: "print" });
+    const devices = await demo.list(`/findings/${campaign.id}/devices`);
+    assert.ok(devices.length > 28);
+    assert.equal(await page.getByRole("group", { name: "Devices" }).locator("tbody tr").count(), devices.length);
+    await showsAll(page, "Timeline", "Note: Wards informed", "Acknowledged", "engineer@example.org");
+    assert.equal(await page.locator("main form").count(), 0);
+    await page.emulateMedia({ media: "screen" });
+  });
+
+  task("a server lists the policies that name it", async (page) => {
+    const [server] = await demo.list("/devices?ip=10.20.0.7&site=st-adalbert");
+    await page.goto(`/console/devices/${server.id}?tab=policy`);
+    assert.match(await page.getByRole("group", { name: "Policies that name it" }).innerText(), /pumps.*Deployed/s);
+  });
+
+  task("the report has an insurer's four figures with last quarter's", async (page) => {
+    await page.goto("/console/report");
+    const table = await page.getByRole("group", { name: "Figures over time" }).innerText();
+    for (const figure of ["Vulnerable", "With a known exploited flaw", "Segmented", "Median days to remediate"]) {
+      assert.match(table, new RegExp(`^${figure}(\\t\\d+( \\(\\d+%\\))?){3}$`, "m"));
+    }
+  });
+
+  task("one page has the health of nodes, disks, backups, spools and certificates", async (page) => {
+    await follow(page, "link", "Administration");
+    await follow(page, "link", "Health");
+    await showsAll(page, "Quorum", "It is not heard", "MiB are free", "Backup", "Certificate", "spool", "Notifications desk");
+  });
+
+  task("a site is silenced for tonight's maintenance", async (page) => {
+    await page.goto("/console/findings/exceptions?site=harbour");
+    await unfold(page, "maintenance window");
+    await page.getByLabel("From (UTC)").fill(`${day(1)}T22:00`);
+    await page.getByLabel("Until (UTC)").fill(`${day(2)}T02:00`);
+    await page.getByLabel("Reason").fill("Switch upgrade");
+    await follow(page, "button", "Add exception");
+    assert.match(await page.locator("tr", { hasText: "Switch upgrade" }).innerText(), /Harbour.*22:00.*02:00/s);
+  });
+
+  task("on a phone, a finding, a device and a unit's location are on the first screen", async (page) => {
+    await page.setViewportSize(PHONE);
+    const [device] = await demo.list("/devices?class=ventilator");
+    for (const [path, selector] of [["findings", "#queue td.wide"], [`devices/${device.id}`, ".score"], ["work-items/2", "td.name + td + td + td"]]) {
+      await page.goto(`/console/${path}`);
+      const { y, width } = await page.locator(selector).first().boundingBox();
+      assert.ok(y < PHONE.height - 60 && width > 250, `${path}: at ${y}, ${width} wide`);
+    }
+    await page.getByRole("button", { name: "Menu" }).click();
+    await follow(page, "link", "Coverage");
+    await page.setViewportSize(DESKTOP);
+  });
+}
