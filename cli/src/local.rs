@@ -102,9 +102,13 @@ impl Node {
     /// A client of this node's API.
     #[must_use]
     pub fn client(&self) -> Client {
+        self.client_with(self.token.clone())
+    }
+
+    pub(crate) fn client_with(&self, token: Option<String>) -> Client {
         let server = Server::local(&self.http_address);
         // All that is local, if maybe in another network namespace.
-        Client::new(vec![server], self.token.clone(), None, EXCHANGE).with_plain_token()
+        Client::new(vec![server], token, None, EXCHANGE).with_plain_token()
     }
 
     /// The process, while it runs.

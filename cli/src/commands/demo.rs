@@ -11,15 +11,19 @@ use std::time::{Duration, Instant};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::{clock, shutdown, telemetry};
 
+use crate::api::Client;
 use crate::commands::prelude::*;
 use crate::local::{Child, Mesh, Plan, SensorFiles, ensure_running};
 use crate::simulate;
 
 mod contacts;
+mod feeds;
+mod people;
 mod protection;
 mod records;
 mod report;
 mod sign_in;
+mod trend;
 
 use report::Report;
 
@@ -43,6 +47,8 @@ const SEED: u64 = 1;
 /// The history of the demo that stays.
 const HISTORY_DAYS: u32 = 30;
 
+/// The end of that history, which comes after the learning period and has the intrusion.
+const AFTER_LEARNING: Duration = Duration::from_hours(4);
 /// The length of each capture that the running demo replays in real time.
 const LIVE_MINUTES: u32 = 30;
 
@@ -109,8 +115,9 @@ fn show(args: &Args, folder: &Path, stopped: &Arc<AtomicBool>) -> anyhow::Result
     if let Some(path) = &args.oidc {
         sign_in::configure(&mut mesh, path)?;
     }
+    sign_in::enable_accounts(&mesh)?;
     note("making the traffic of three sites, their certificates and configurations");
-    let captures = captures(folder, if args.once { 0 } else { HISTORY_DAYS }, stopped)?;
+    let [history, recent] = captures(folder, if args.once { 0 } else { HISTORY_DAYS }, stopped)?;
     note("starting three aggregator nodes and initialising the cluster");
     mesh.found()?;
     if !args.once {
@@ -119,14 +126,26 @@ fn show(args: &Args, folder: &Path, stopped: &Arc<AtomicBool>) -> anyhow::Result
     let advisory = serde_json::from_str(ADVISORY)?;
     mesh.nodes()[0].client().post("/api/v1/advisories/import", &advisory)?;
     note("starting one sensor for each site; they replay their captures");
-    let (files, replays) = start_sensors(&mesh, &captures)?;
-    let mut report = finish(&mesh, replays, stopped)?;
+    let files = add_sensors(&mesh)?;
+    let mut emitted = replay(&mesh, &files, &history, stopped)?;
+    if !args.once {
+        let learned = serde_json::json!({"period": "0s", "reason": "The history has been learned"});
+        mesh.send_anywhere(|client| client.put("/api/v1/detection/learning-period", &learned))?;
+    }
+    emitted += replay(&mesh, &files, &recent, stopped)?;
+    let staff = (!args.once).then(|| people::Staff::enter(&mesh.nodes()[0])).transpose()?;
+    let host = mesh.nodes()[0].client();
+    let mut report =
+        finish(&mesh, staff.as_ref().map_or(&host, |staff| &staff.network), emitted, stopped)?;
     report.elapsed = begun.elapsed();
-    if args.once {
-        writeln!(io::stdout(), "{}", serde_json::to_string(&report.summary())?)?;
-    } else {
-        records::enter(&mesh.nodes()[0].client())?;
+    if let Some(staff) = staff {
+        records::enter(&staff)?;
+        protection::deploy(&staff)?;
+        report.read_findings(&staff.admin)?;
+        trend::import(&staff.admin)?;
         watch(&mesh, &files, &report, stopped)?;
+    } else {
+        writeln!(io::stdout(), "{}", serde_json::to_string(&report.summary())?)?;
     }
     mesh.stop()
 }
@@ -150,20 +169,43 @@ fn new_folder(folder: &Path) -> anyhow::Result<PathBuf> {
     Ok(folder.canonicalize()?)
 }
 
-/// The captures end about now, so that the inventory looks as a live one does.
-fn captures(folder: &Path, days: u32, stopped: &AtomicBool) -> anyhow::Result<Vec<PathBuf>> {
-    let now = clock::now();
-    let write = |(name, _, site, comes): &(&str, &str, &str, u32)| {
-        let path = folder.join(format!("{name}.pcap"));
+/// The captures of each site: its history, and the hours until about now, so that the inventory looks as a live one does.
+fn captures(folder: &Path, days: u32, stopped: &AtomicBool) -> anyhow::Result<[Vec<PathBuf>; 2]> {
+    let (now, mut all) = (clock::now(), [Vec::new(), Vec::new()]);
+    for (name, _, site, comes) in SITES {
         let usual = simulate::Scenario::of_site(site, SEED);
         let start = now.minus(Duration::from_secs(60 * u64::from(usual.minutes)));
         let scenario = simulate::Scenario { start, ..usual };
-        let history = scenario.history(simulate::View::Routed, days);
-        let recent = scenario.view_with_intruder(simulate::View::Routed, *comes);
-        save_capture(&path, history.chain(recent), stopped)?;
-        Ok(path)
-    };
-    SITES.iter().map(write).collect()
+        let history = scenario.history(simulate::View::Routed, days, name == SITES[0].0);
+        let recent = scenario.view_with_intruder(simulate::View::Routed, comes);
+        let mut frames = history.chain(recent).map(with_own_monitor_version).peekable();
+        if days > 0 {
+            let (path, end) =
+                (folder.join(format!("{name}-history.pcap")), start.minus(AFTER_LEARNING));
+            save_capture(
+                &path,
+                std::iter::from_fn(|| frames.next_if(|(at, _)| *at < end)),
+                stopped,
+            )?;
+            all[0].push(path);
+        }
+        let path = folder.join(format!("{name}.pcap"));
+        save_capture(&path, frames, stopped)?;
+        all[1].push(path);
+    }
+    Ok(all)
+}
+
+fn find(frame: &[u8], text: &[u8]) -> Option<usize> {
+    frame.windows(text.len()).position(|part| part == text)
+}
+
+/// The generator gives monitors the pumps' firmware number. This one has the same checksum.
+fn with_own_monitor_version((at, mut frame): (Timestamp, Vec<u8>)) -> (Timestamp, Vec<u8>) {
+    if let Some(start) = find(&frame, b"WM120").and_then(|_| find(&frame, b"2.4.1")) {
+        frame[start..start + 5].copy_from_slice(b"4.2.1");
+    }
+    (at, frame)
 }
 
 /// Generating traffic takes seconds, so a stop request ends it early, with an error.
@@ -176,24 +218,27 @@ fn save_capture(
     ensure_running(stopped)
 }
 
-fn start_sensors(
-    mesh: &Mesh,
-    captures: &[PathBuf],
-) -> anyhow::Result<(Vec<SensorFiles>, Vec<Child>)> {
-    let mut sensors = Vec::new();
-    for ((site, title, ..), capture) in SITES.iter().zip(captures) {
+fn add_sensors(mesh: &Mesh) -> anyhow::Result<Vec<SensorFiles>> {
+    let add = |(site, title, ..): &(&str, &str, &str, u32)| {
         mesh.add_site(site, title)?;
         mesh.send_anywhere(|client| contacts::set(client, site))?;
-        let files = mesh.add_sensor(&format!("sensor-{site}"), site, &[])?;
-        let replay = mesh.start_sensor(&files, &["replay".into(), capture.into()])?;
-        sensors.push((files, replay));
-    }
-    Ok(sensors.into_iter().unzip())
+        mesh.add_sensor(&format!("sensor-{site}"), site, &[])
+    };
+    SITES.iter().map(add).collect()
 }
 
-/// Waits until every sensor has drained, and adds up what they say.
-fn finish(mesh: &Mesh, sensors: Vec<Child>, stopped: &AtomicBool) -> anyhow::Result<Report> {
-    let mut emitted = 0;
+/// Has each sensor replay its capture, and returns the number of their events.
+fn replay(
+    mesh: &Mesh,
+    files: &[SensorFiles],
+    captures: &[PathBuf],
+    stopped: &AtomicBool,
+) -> anyhow::Result<u64> {
+    let start = |(files, capture): (_, &PathBuf)| {
+        mesh.start_sensor(files, &["replay".into(), capture.into()])
+    };
+    let (sensors, mut emitted) =
+        (files.iter().zip(captures).map(start).collect::<anyhow::Result<Vec<_>>>()?, 0);
     for mut sensor in sensors {
         let begun = Instant::now();
         while sensor.is_running()? {
@@ -204,10 +249,20 @@ fn finish(mesh: &Mesh, sensors: Vec<Child>, stopped: &AtomicBool) -> anyhow::Res
         let summary: Value = serde_json::from_str(&sensor.finish()?)?;
         emitted += summary["events_emitted"].as_u64().context("events_emitted")?;
     }
-    // Exposures and traffic totals follow the commits, and a busy machine may change leaders.
+    Ok(emitted)
+}
+
+/// Reads the report. Exposures and traffic totals follow the commits, and a busy machine may change leaders.
+fn finish(
+    mesh: &Mesh,
+    author: &Client,
+    emitted: u64,
+    stopped: &AtomicBool,
+) -> anyhow::Result<Report> {
     let begun = Instant::now();
     loop {
-        let report = await_classification(mesh, stopped).and_then(|()| Report::read(mesh, emitted));
+        let report =
+            await_classification(mesh, stopped).and_then(|()| Report::read(mesh, author, emitted));
         if report.is_ok() || stopped.load(Ordering::Acquire) || begun.elapsed() > PATIENCE {
             return report;
         }
@@ -251,8 +306,6 @@ fn go_live(
     let serial =
         clone.map(|one| format!("SN{}", one.mac.to_string()[9..].replace(':', "").to_uppercase()));
     let updated = |(at, mut frame): (_, Vec<u8>)| {
-        let find =
-            |frame: &[u8], text: &[u8]| frame.windows(text.len()).position(|part| part == text);
         if let Some(start) = find(&frame, b"|2.4.1|")
             .filter(|_| name == SITES[1].0 && find(&frame, b"|FluxPump 4|").is_some())
             && serial.as_ref().is_none_or(|serial| find(&frame, serial.as_bytes()).is_none())
@@ -273,7 +326,16 @@ fn go_live(
         !frame.windows(4).any(|part| travellers.iter().any(|ip| ip == part))
     };
     let path = mesh.folder().join(format!("{name}-live.pcap"));
-    save_capture(&path, scenario.view(simulate::View::Routed).filter(stays).map(updated), stopped)?;
+    save_capture(
+        &path,
+        scenario
+            .pump_reports(simulate::View::Routed)
+            .chain(scenario.view(simulate::View::Routed))
+            .filter(stays)
+            .map(updated)
+            .map(with_own_monitor_version),
+        stopped,
+    )?;
     mesh.start_sensor(files, &["replay".into(), path.into(), "--speed".into(), "1x".into()])
 }
 

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
 
+use super::hospital::Hospital;
 use super::intruder::merged;
+use super::intrusion;
 use super::rng::Rng;
 use super::role::Role;
 use super::wire::Script;
@@ -12,26 +14,51 @@ use super::{Scenario, View, administration, hl7};
 
 const HOUR: Duration = Duration::from_hours(1);
 
+/// Four pumps state whether they infuse in an hour since 1970.
+fn report_pumps(script: &mut Script<'_>, hospital: &Hospital, hours: u64) {
+    let pumps = hospital.devices.iter().filter(|device| device.role == Role::Pump).take(4);
+    for (number, pump) in (0..).zip(pumps) {
+        // The first infuses all day, the next two in shifts, and the last is a spare.
+        let is_infusing = [0..22, 8..18, 13..21, 0..0][number].contains(&(hours % 24))
+            && (number == 0 || (hours / 24 + 3) % 7 < 5);
+        hl7::pump_status(script, hospital, pump, is_infusing);
+        script.wait(1_000, 2_000);
+    }
+}
+
 impl Scenario {
-    /// The frames of some days before the start, in the order of time.
+    /// The pumps' hourly reports, a second before the start.
+    pub(crate) fn pump_reports(
+        &self,
+        view: View,
+    ) -> impl Iterator<Item = (Timestamp, Vec<u8>)> + use<> {
+        let (hospital, at) =
+            (self.hospital(view.layout()), self.start.minus(std::time::Duration::from_secs(1)));
+        let mut ports = vec![30_000; hospital.devices.len()];
+        let mut script = Script::new(at.as_nanos(), Rng::keyed(&[at.as_nanos()]), &mut ports);
+        report_pumps(&mut script, &hospital, at.as_millis() / 3_600_000);
+        let mut frames: Vec<_> = script
+            .frames
+            .into_iter()
+            .map(|(at, frame)| (Timestamp::from_nanos(at), frame))
+            .collect();
+        frames.sort_by_key(|(at, _)| *at);
+        view.capture(&hospital, frames.into_iter())
+    }
+
+    /// The frames of some days before the start, in the order of time. An intrusion fills the last three hours.
     pub(crate) fn history(
         &self,
         view: View,
         days: u32,
+        has_intrusion: bool,
     ) -> impl Iterator<Item = (Timestamp, Vec<u8>)> {
         let hospital = self.hospital(view.layout());
         let (mut ports, mut reports) = (vec![0; hospital.devices.len()], Vec::new());
         for at in (1..=days * 24).rev().map(|age| self.start.minus(HOUR * age)) {
             let hours = at.as_millis() / 3_600_000;
             let mut script = Script::new(at.as_nanos(), Rng::keyed(&[hours]), &mut ports);
-            let pumps = hospital.devices.iter().filter(|device| device.role == Role::Pump).take(4);
-            for (number, pump) in (0..).zip(pumps) {
-                // The first infuses all day, the next two in shifts, and the last is a spare.
-                let is_infusing = [0..22, 8..18, 13..21, 0..0][number].contains(&(hours % 24))
-                    && (number == 0 || (hours / 24 + 3) % 7 < 5);
-                hl7::pump_status(&mut script, &hospital, pump, is_infusing);
-                script.wait(1_000, 2_000);
-            }
+            report_pumps(&mut script, &hospital, hours);
             // Each Tuesday at 02:00 UTC, and once at another time.
             let desk = hospital.devices.iter().find(|device| device.name == "pc-1");
             if let Some(desk) =
@@ -39,6 +66,14 @@ impl Scenario {
             {
                 administration::rdp(&mut script, (&desk.host, &hospital.server(Role::Ct).host));
             }
+            reports.extend(
+                script.frames.into_iter().map(|(at, frame)| (Timestamp::from_nanos(at), frame)),
+            );
+        }
+        if has_intrusion && days > 0 {
+            let at = self.start.minus(HOUR * 3 + HOUR / 10).as_nanos();
+            let mut script = Script::new(at, Rng::keyed(&[at]), &mut ports);
+            intrusion::begin(&mut script, &hospital);
             reports.extend(
                 script.frames.into_iter().map(|(at, frame)| (Timestamp::from_nanos(at), frame)),
             );
@@ -60,7 +95,7 @@ mod tests {
     #[test]
     fn weeks_and_reports_are_in_time_order() {
         let scenario = Scenario { minutes: 1, ..Scenario::of_site("a", 1) };
-        let times: Vec<_> = scenario.history(View::Routed, 8).map(|(at, _)| at).collect();
+        let times: Vec<_> = scenario.history(View::Routed, 8, true).map(|(at, _)| at).collect();
         assert!(times.is_sorted() && times[0] < scenario.start.minus(HOUR * 24 * 8));
     }
 }

@@ -3,6 +3,7 @@
 use super::SITES;
 use crate::commands::policies::{path, show};
 use crate::commands::prelude::*;
+use anyhow::Context;
 
 const POLICY: &str = "pumps";
 const HOME: &str = SITES[0].0;
@@ -43,7 +44,23 @@ impl Protection {
         [
             format!("policies simulate {POLICY}"),
             format!("policies export {POLICY} --site {HOME} --format nftables"),
-            format!("patches export {patch} --site {site} --format suricata"),
+            format!("policies export {patch} --site {site} --format suricata"),
         ]
     }
+}
+
+/// Takes the pump policy through approval by two people to deployment, at every site but the last.
+pub(super) fn deploy(staff: &super::people::Staff) -> anyhow::Result<()> {
+    let revision = staff.network.get(&path(POLICY, ""), &[])?["revision"].clone();
+    // Again, because the devices have their labels and networks by now.
+    staff.network.post(&path(POLICY, "/simulate"), &json!({}))?;
+    for (site, ..) in &SITES[..2] {
+        let mut step = json!({"site": site, "revision": revision, "reason": "CHG0012290"});
+        for approver in [&staff.network, &staff.biomed] {
+            approver.post(&path(POLICY, "/approve"), &step).context("the demo's approval")?;
+        }
+        step["format"] = "nftables".into();
+        staff.network.post(&path(POLICY, "/confirm"), &step).context("the demo's deployment")?;
+    }
+    Ok(())
 }

@@ -1,12 +1,13 @@
-//! What a hospital would have entered by hand: wards, ports, a CMMS export, published flaws, decisions and work.
+//! What a hospital would have entered by hand: wards, ports, a CMMS export, decisions and work.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::net::IpAddr;
 
 use super::SITES;
+use super::feeds::SERVERS;
+use super::people::Staff;
 use crate::commands::prelude::*;
-
-const PUMP_ADVISORY: &str = include_str!("../../../demo/pump-advisory.json");
 
 /// The third byte of each subnet, its name and its zone.
 const SUBNETS: [(u8, &str, &str); 5] = [
@@ -29,15 +30,43 @@ fn place(ip: &str) -> (&'static str, &'static str) {
     }
 }
 
-/// An invented record in NVD's format, about Windows 7.
-fn record(number: u32, summary: &str, score: f64, vector: &str) -> Value {
-    json!({"cve": {
-        "id": format!("CVE-2099-{number:04}"),
-        "lastModified": "2026-01-05T08:00:00.000",
-        "descriptions": [{"lang": "en", "value": format!("FICTIONAL, for the demo: {summary}")}],
-        "metrics": {"cvssMetricV31": [{"type": "Primary", "cvssData": {"vectorString": format!("CVSS:3.1/{vector}"), "baseScore": score}}]},
-        "configurations": [{"nodes": [{"operator": "OR", "cpeMatch": [{"vulnerable": true, "criteria": "cpe:2.3:o:microsoft:windows_7:-:*:*:*:*:*:*:*"}]}]}],
-    }})
+/// The letters that begin the names of a site's devices.
+fn code(site: &str) -> &'static str {
+    SITES
+        .iter()
+        .zip(["SAG", "BLC", "HCH"])
+        .find(|((own, ..), _)| *own == site)
+        .map_or("", |(_, code)| code)
+}
+
+/// A name such as `SAG-ICU-PUMP-02`. `counts` numbers the devices that share the rest.
+fn host_name(site: &str, device: &Value, ward: &str, counts: &mut BTreeMap<String, u32>) -> String {
+    let ward = match ward {
+        "Intensive care" => "ICU",
+        "Ward 4" => "W4",
+        "Radiology" => "RAD",
+        "Laboratory" => "LAB",
+        "Administration" => "ADM",
+        _ => "DC",
+    };
+    let own = at(device, "/display_name");
+    let kind = own.split('-').next().filter(|kind| kind.chars().all(char::is_alphanumeric));
+    let kind = kind.unwrap_or(if device["class"] == "router" { "gw" } else { "ad" });
+    let stem = format!("{}-{ward}-{}", code(site), kind.to_uppercase());
+    let count = counts.entry(stem.clone()).or_default();
+    *count += 1;
+    format!("{stem}-{count:02}")
+}
+
+/// The exact system of a device whose traffic shows only the family, as a manufacturer's MDS2 form would state it.
+fn system(device: &Value) -> Option<&'static str> {
+    match at(device, "/os").as_str() {
+        "Linux" => Some("Linux 5.15.160"),
+        family if family.starts_with("Windows") => {
+            Some("Windows 10 Enterprise LTSC 2021 10.0.19044.5011")
+        }
+        _ => None,
+    }
 }
 
 fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Result<()> {
@@ -47,38 +76,43 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
         &format!("/api/v1/networks/import?site={site}"),
         format!("prefix,name,zone\n{networks}"),
     )?;
-    let prefix = site.split('-').next().unwrap_or(site);
+    let (prefix, mut counts) = (code(site).to_lowercase(), BTreeMap::new());
     let mut ports = format!("sw-{prefix}#show mac address-table\n");
     let mut list = format!(
         "Asset tag,Serial number,Manufacturer,Model\n{prefix}-099,SN-{prefix}-STORE,Fluxline,FluxPump 4\n"
     );
     for (number, device) in (1..).zip(devices.iter().filter(|device| device["first_site"] == site))
     {
-        let (name, ip, class) =
-            (at(device, "/display_name"), at(device, "/ips/0"), at(device, "/class"));
+        let (ip, class) = (at(device, "/ips/0"), at(device, "/class"));
         let (ward, owner) = place(&ip);
-        // The first site keeps its host names. The intruder stays nameless.
-        let stem = if name == ip {
-            format!(
-                "{}-{}",
-                if class.is_empty() { "host" } else { &class },
-                ip.rsplit('.').next().unwrap_or_default()
-            )
-        } else {
-            name
-        };
-        let name = if site == SITES[0].0 { stem } else { format!("{prefix}-{stem}") };
+        let name = host_name(site, device, ward, &mut counts);
         let mut labels = json!({"name": name, "care_area": ward, "location": format!("{ward}, room {number}"), "owner": owner, "lifecycle": "approved"});
+        if let Some(system) = system(device) {
+            labels["os"] = system.into();
+        }
+        let server = SERVERS
+            .iter()
+            .find(|(stem, _)| at(device, "/hostnames/0").starts_with(&format!("{stem}-")));
+        if let Some((_, (vendor, model))) = server {
+            (labels["vendor"], labels["model"]) = ((*vendor).into(), (*model).into());
+        } else if class == "ventilator" {
+            labels["vendor"] = "Aerolung".into();
+        }
+        if device["firmware"].is_null()
+            && (server.is_some() || device["model"].is_string() && device["category"] == "medical")
+        {
+            labels["firmware"] = "7.3.0".into();
+        }
         if class == "imaging-workstation" {
             labels["os"] = "Windows 7".into();
         } else if ip.ends_with(".254") {
-            labels = json!({"name": format!("unknown-pc-{prefix}")});
+            labels = json!({"name": format!("Unknown PC ({})", code(site))});
         }
         client.patch(&format!("/api/v1/devices/{}", at(device, "/id")), "*", &labels)?;
         if let Some(mac) = device["macs"][0].as_str() {
             writeln!(ports, " 10 {mac} DYNAMIC Gi1/0/{number}")?;
         }
-        if device["category"] == "medical" && device["serial"].is_string() && number % 6 != 0 {
+        if device["category"] == "medical" && device["serial"].is_string() && number % 12 != 0 {
             writeln!(
                 list,
                 "{prefix}-{number:03},{},{},{}",
@@ -97,7 +131,8 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
     Ok(())
 }
 
-pub(super) fn enter(client: &Client) -> anyhow::Result<()> {
+pub(super) fn enter(staff: &Staff) -> anyhow::Result<()> {
+    let client = &staff.admin;
     let mut devices = client
         .pages("/api/v1/devices", vec![("expand", "detail".to_owned())], usize::MAX)
         .collect_items()?
@@ -110,20 +145,7 @@ pub(super) fn enter(client: &Client) -> anyhow::Result<()> {
     let post = |path: &str, body: Value| {
         client.post(&format!("/api/v1/{path}"), &body).with_context(|| format!("the demo's {path}"))
     };
-    post("advisories/import", serde_json::from_str(PUMP_ADVISORY)?)?;
-    let flaws = [
-        record(1, "a crafted SMB packet runs code.", 9.8, "AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H"),
-        record(2, "a local user gains privileges.", 7.8, "AV:L/AC:L/PR:L/UI:N/S:U/C:H/I:H/A:H"),
-    ];
-    post(
-        "advisories/import?filter=none",
-        json!({"format": "NVD_CVE", "version": "2.0", "totalResults": 2, "vulnerabilities": flaws}),
-    )?;
-    let recall = json!({
-        "recall_number": "FICTIONAL-Z-26", "recalling_firm": "Wardlight", "product_description": "WM120 patient monitor", "status": "Ongoing",
-        "classification": "Class II", "reason_for_recall": "Made up for the demo: the battery can fail without an alarm.", "recall_initiation_date": "20260105",
-    });
-    post("recalls/import", json!({"results": [recall]}))?;
+    super::feeds::import(client)?;
     let in_days = |days: u64| {
         wardmesh_common::clock::now()
             .plus(std::time::Duration::from_hours(24 * days))
@@ -140,7 +162,7 @@ pub(super) fn enter(client: &Client) -> anyhow::Result<()> {
         .to_rfc3339_millis();
     // Matches follow an import within moments.
     for work in [
-        json!({"advisory": "FICTIONAL-26-002", "title": "Update FluxPump 4 to 2.5.0", "owner": "host", "ticket": "CHG0012345", "note": "Birch Lane goes first."}),
+        json!({"advisory": "FICTIONAL-26-002", "title": "Update FluxPump 4 to 2.5.0", "owner": "biomed@hospital.example", "ticket": "CHG0012345", "note": "Birch Lane goes first."}),
         json!({"recall": "FICTIONAL-Z-26", "title": "Replace the WM120 batteries", "owner": "Biomedical engineering", "due": yesterday}),
     ] {
         let retry = |_| {
@@ -156,11 +178,24 @@ pub(super) fn enter(client: &Client) -> anyhow::Result<()> {
             && !at(device, "/hostnames").contains("clone")
     };
     for pump in devices.iter().filter(is_updated) {
-        client.patch(
+        staff.biomed.patch(
             &format!("/api/v1/devices/{}", at(pump, "/id")),
             "*",
             &json!({"firmware": "2.5.0"}),
         )?;
+    }
+    let scanner =
+        json!({"address": "10.20.0.252", "role": "scanner", "reason": "Weekly vulnerability scan"});
+    post("detection/hosts", scanner)?;
+    let clones =
+        staff.analyst.get("/api/v1/findings", &[("rule", "identity-concurrent".to_owned())])?;
+    let ids: Vec<_> = crate::commands::policies::show::items(&clones["data"])
+        .iter()
+        .map(|finding| &finding["id"])
+        .collect();
+    if !ids.is_empty() {
+        let triage = json!({"ids": ids, "status": "in_progress", "assignee": "Biomedical engineering", "note": "Checking which pump got the copied configuration."});
+        staff.analyst.post("/api/v1/findings/triage", &triage)?;
     }
     let vendor = json!({"sources": ["10.20.3.0/28"], "windows": ["Tue 02:00-04:00"], "tools": ["rdp"], "classes": ["ct-scanner"], "reason": "Service contract"});
     client.put("/api/v1/remote-access/vendors/lumen-service", &vendor)?;

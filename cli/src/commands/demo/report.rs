@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::protection::Protection;
+use crate::api::Client;
 use crate::commands::prelude::*;
 use crate::local::Mesh;
 use crate::output::text;
@@ -34,7 +35,8 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) fn read(mesh: &Mesh, emitted: u64) -> anyhow::Result<Self> {
+    /// `author` proposes the policy and the patch.
+    pub(super) fn read(mesh: &Mesh, author: &Client, emitted: u64) -> anyhow::Result<Self> {
         let (_, digests) = mesh.digests()?;
         let client = mesh.nodes()[0].client();
         let list = |path: &str| -> anyhow::Result<Vec<Value>> {
@@ -55,11 +57,20 @@ impl Report {
             findings,
             first,
             exposures: list("/api/v1/exposures")?,
-            protection: Protection::propose(&client)?,
+            protection: Protection::propose(author)?,
             digests,
             emitted,
             elapsed: Duration::ZERO,
         })
+    }
+
+    /// Reads the findings again, with the names that the devices have by now.
+    pub(super) fn read_findings(&mut self, client: &Client) -> anyhow::Result<()> {
+        self.findings = client
+            .pages("/api/v1/findings", vec![("nested", "true".to_owned())], DEVICES_MAX)
+            .collect_items()?
+            .items;
+        Ok(())
     }
 
     /// The object of `--once`.

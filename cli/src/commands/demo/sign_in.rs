@@ -1,4 +1,4 @@
-//! Gives the demo's nodes an identity provider, and says how to enter the console.
+//! Gives the demo's nodes local accounts or an identity provider, and says how to enter the console.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -26,14 +26,22 @@ pub(super) fn configure(mesh: &mut Mesh, path: &Path) -> anyhow::Result<()> {
     let token = draw("wma_").map_err(anyhow::Error::msg)?;
     write_private(&token_file(mesh), &token)?;
     mesh.show_token(&token);
+    set_http(mesh, "oidc", oidc)?;
+    set_http(mesh, "admin_token", &Value::try_from(token_file(mesh))?)
+}
+
+/// Gives the nodes the key that local accounts need.
+pub(super) fn enable_accounts(mesh: &Mesh) -> anyhow::Result<()> {
+    let path = mesh.folder().join("account-key");
+    write_private(&path, &draw("wmk_").map_err(anyhow::Error::msg)?)?;
+    set_http(mesh, "account_key", &Value::try_from(path)?)
+}
+
+fn set_http(mesh: &Mesh, key: &str, value: &Value) -> anyhow::Result<()> {
     for node in mesh.nodes() {
         let mut config = read(&node.config)?;
-        let http = config
-            .get_mut("http")
-            .and_then(Value::as_table_mut)
-            .context("a node has no [http] section")?;
-        http.insert("oidc".to_owned(), oidc.clone());
-        http.insert("admin_token".to_owned(), Value::try_from(token_file(mesh))?);
+        let http = config.get_mut("http").and_then(Value::as_table_mut);
+        http.context("a node has no [http] section")?.insert(key.to_owned(), value.clone());
         std::fs::write(&node.config, config.to_string())?;
     }
     Ok(())
