@@ -54,7 +54,10 @@ enum Top {
     #[cfg(feature = "sensor")]
     Serve(serve::Args),
     /// Propose, verify and export virtual patches for vulnerable devices
+    #[command(hide = true)]
     Patches(patches::Args),
+    /// Show the headline figures, with those of a month and a quarter ago
+    Overview(crate::commands::overview::Args),
     /// Serve device groups as lists for firewalls and NAC servers
     Groups(groups::Args),
     /// Manage site networks, find blind spots and import ARP or lease tables
@@ -108,6 +111,7 @@ enum Top {
     #[command(alias = "drill")]
     Drills(drills::Args),
     /// Send findings to webhooks, chat, e-mail, a SIEM or Alertmanager
+    #[command(alias = "notifications")]
     Sinks(sinks::Args),
     /// Rank devices by risk, with the reasons and what to do
     Risks(Box<risks::Args>),
@@ -176,16 +180,18 @@ pub enum Ask {
     /// Query and label the device inventory, and reconcile it with a CMMS
     Devices(devices::Args),
     /// Triage findings such as attacks, baseline deviations and policy violations
+    #[command(alias = "alerts")]
     Findings(findings::Args),
     /// Import and list vulnerability advisories (CSAF, KEV, EPSS)
     Advisories(advisories::Args),
     /// Rank vulnerable devices by risk and record dispositions
+    #[command(alias = "vulnerabilities")]
     Exposures(exposures::Args),
     /// Suppress findings until an expiry time
     Suppressions(suppressions::Args),
     /// Search the event history for indicators of compromise (IOCs)
     Hunts(hunts::Args),
-    /// Learn, simulate, approve and export segmentation policies
+    /// Learn, simulate, approve and export segmentation policies and virtual patches
     Policies(policies::Args),
     /// Test and import fingerprint packs, and update the IEEE OUI registry
     Pack(packs::Args),
@@ -198,8 +204,10 @@ pub enum Ask {
     /// List, enrol, quarantine and revoke sensors
     Sensors(sensors::Args),
     /// Manage sensor enrolment tokens
+    #[command(visible_alias = "enrolment-tokens")]
     Token(tokens::Args),
     /// Manage API authentication tokens, their roles (RBAC) and site scopes
+    #[command(visible_alias = "api-tokens")]
     Credentials(credentials::Args),
     /// Show your authenticated identity, role and site scope
     Whoami(credentials::WhoAmI),
@@ -207,7 +215,8 @@ pub enum Ask {
     Audit(audit::Args),
     /// Initialise, inspect and upgrade the cluster, and manage its members
     Cluster(cluster::Args),
-    /// Back up and restore the replicated state
+    /// Back up and restore the cluster
+    #[command(alias = "backup")]
     Snapshot(snapshot::Args),
     /// Monitor event rates, replication lag and silent sites
     #[command(after_help = top::EXAMPLES)]
@@ -254,7 +263,12 @@ impl Ask {
 
 /// The whole tree of commands, with its help.
 pub(crate) fn program() -> clap::Command {
-    crate::help::grouped(Program::command())
+    let lists_all = std::env::args_os().nth(1).is_some_and(|first| first == "--help-all");
+    crate::help::grouped(commands(), lists_all)
+}
+
+pub(crate) fn commands() -> clap::Command {
+    Program::command()
 }
 
 /// Reads the command line and carries the command out; errors go to standard error. The program is also a node or a
@@ -286,6 +300,9 @@ pub fn run() -> ExitCode {
         }
         Top::Patches(args) => {
             return exit(printed(|out| patches::run(&args, out))).into();
+        }
+        Top::Overview(args) => {
+            return exit(printed(|out| crate::commands::overview::run(&args, out))).into();
         }
         Top::Groups(args) => return exit(printed(|out| groups::run(&args, out))).into(),
         Top::Networks(args) => return exit(printed(|out| networks::run(&args, out))).into(),

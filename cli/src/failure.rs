@@ -82,7 +82,11 @@ impl Problem {
             code: text("code").unwrap_or_default(),
             title: text("title")?,
             detail: text("detail"),
-            hint: text("hint"),
+            // The API's advice is for programs that send requests themselves.
+            hint: text("hint").map(|hint| match hint.starts_with("Send 'Authorization") {
+                true => "Run 'wardmesh login', or pass --token-file.".to_owned(),
+                false => hint,
+            }),
             request_id: text("request_id"),
         })
     }

@@ -1,69 +1,86 @@
-//! Groups the commands in `wardmesh --help` as the console's menu groups its pages.
+//! The list of commands in `wardmesh --help` and `--help-all`, grouped as the console's menu groups its pages.
 
-use clap::Command;
+use clap::{Arg, ArgAction, Command};
 
-/// The last group also takes any command that is not listed.
+/// Each group with its everyday commands, and with those that only `--help-all` lists.
 #[rustfmt::skip]
-const GROUPS: [(&str, &[&str]); 7] = [
-    ("Get started", &["demo", "analyze", "serve", "simulate"]),
-    ("Inventory", &["status", "devices", "model", "fields", "risks", "utilisation", "impact", "flows", "events", "pack"]),
-    ("Work", &["work", "activity", "views", "undo"]),
-    ("Detect", &["findings", "hunts", "exceptions", "suppressions", "detection"]),
-    ("Protect", &["exposures", "advisories", "sboms", "scans", "recalls", "patches", "policies", "groups", "remote-access"]),
-    ("Prepare", &["report", "guides", "drills", "contacts"]),
-    ("System", &[
-        "sites", "networks", "sensors", "token", "sinks", "connectors", "people", "login", "logout", "credentials", "whoami", "audit", "cluster", "snapshot",
-        "certs", "config", "top", "doctor", "debug", "completions", "man",
+const GROUPS: [(&str, &[&str], &[&str]); 6] = [
+    ("Get started", &["demo", "analyze", "serve", "simulate"], &[]),
+    ("Inventory", &["overview", "devices", "risks", "flows"], &["model", "fields", "utilisation", "impact", "events", "pack"]),
+    ("Detect", &["findings", "hunts", "exceptions"], &["suppressions", "detection", "guides", "drills", "contacts"]),
+    ("Protect", &["exposures", "advisories", "policies"], &["sboms", "scans", "recalls", "groups", "remote-access"]),
+    ("Work", &["work", "report"], &["activity", "views", "undo"]),
+    ("Administer", &["login", "status", "doctor", "sites", "networks", "sensors", "sinks", "people", "snapshot"], &[
+        "logout", "whoami", "token", "credentials", "connectors", "audit", "cluster", "certs", "config", "top", "debug", "completions", "man",
     ]),
 ];
 
-/// The group of a command and its position there.
-fn place(name: &str) -> Option<(usize, usize)> {
-    let mut groups = GROUPS.iter().enumerate();
-    groups.find_map(|(group, (_, names))| Some((group, names.iter().position(|one| *one == name)?)))
-}
-
 /// Replaces the single list of commands, because clap has no headings for them.
-pub(crate) fn grouped(program: Command) -> Command {
-    let mut commands: Vec<_> = program
-        .get_subcommands()
-        .filter(|command| !command.is_hide_set())
-        .map(|command| {
-            (place(command.get_name()).unwrap_or((GROUPS.len() - 1, usize::MAX)), command)
-        })
-        .collect();
-    commands.sort_by_key(|(place, _)| *place);
-    let width = commands.iter().map(|(_, command)| command.get_name().len()).max().unwrap_or(0);
+pub(crate) fn grouped(program: Command, lists_all: bool) -> Command {
     let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
     let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
-    let mut current = None;
-    for ((group, _), command) in commands {
-        if current.replace(group) != Some(group) {
-            template += &format!("\n{header}{}:{header:#}\n", GROUPS[group].0);
+    for (heading, everyday, others) in GROUPS {
+        let names = everyday.iter().chain(others.iter().filter(|_| lists_all));
+        let line = |command: &Command| {
+            let (name, about) =
+                (command.get_name(), command.get_about().cloned().unwrap_or_default());
+            format!(
+                "  {literal}{name:width$}{literal:#}  {about}\n",
+                width = if lists_all { 13 } else { 10 }
+            )
+        };
+        let lines: String =
+            names.filter_map(|name| program.find_subcommand(name)).map(line).collect();
+        if !lines.is_empty() {
+            template += &format!("\n{header}{heading}:{header:#}\n{lines}");
         }
-        let (name, about) = (command.get_name(), command.get_about().cloned().unwrap_or_default());
-        template += &format!("  {literal}{name:width$}{literal:#}  {about}\n");
     }
     template += &format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}");
-    program.help_template(template)
+    let all = Arg::new("help-all")
+        .long("help-all")
+        .action(ArgAction::HelpShort)
+        .help("Print help with every command");
+    program.arg(all).help_template(template)
 }
 
 #[cfg(all(test, feature = "sensor"))]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
     #[test]
-    fn every_visible_command_is_listed_once_in_its_group() {
-        let mut program = crate::cli::program();
-        let visible = program.get_subcommands().filter(|command| !command.is_hide_set()).count();
-        let help = program.render_help().to_string();
-        for (heading, names) in GROUPS {
-            let group = help.split("\n\n").find(|group| group.starts_with(&format!("{heading}:")));
-            let lines = group.unwrap().lines().skip(1);
-            let listed: Vec<_> = lines.filter_map(|line| line.split_whitespace().next()).collect();
-            assert_eq!(listed, names, "{heading}");
+    fn the_help_has_few_commands_and_the_full_help_has_all() {
+        let listed = |lists_all| -> Vec<String> {
+            let help = grouped(crate::cli::commands(), lists_all).render_help().to_string();
+            let lines = help
+                .split("Options:")
+                .next()
+                .unwrap()
+                .lines()
+                .filter(|line| line.starts_with("  "));
+            lines.filter_map(|line| Some(line.split_whitespace().next()?.to_owned())).collect()
+        };
+        assert_eq!(listed(false).len(), 25);
+        let program = crate::cli::commands();
+        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
+        let visible: BTreeSet<_> = visible.map(|command| command.get_name().to_owned()).collect();
+        assert_eq!(
+            (listed(true).len(), BTreeSet::from_iter(listed(true))),
+            (visible.len(), visible)
+        );
+    }
+
+    #[test]
+    fn the_usual_words_and_the_released_names_lead_to_their_commands() {
+        let program = crate::cli::commands();
+        for (word, name) in [
+            ("backup", "snapshot"),
+            ("alerts", "findings"),
+            ("vulnerabilities", "exposures"),
+            ("patches", "patches"),
+        ] {
+            assert_eq!(program.find_subcommand(word).map(Command::get_name), Some(name));
         }
-        assert_eq!(GROUPS.iter().map(|(_, names)| names.len()).sum::<usize>(), visible);
-        assert!(help.contains("--version") && help.contains("Exit codes"), "{help}");
     }
 }

@@ -1,6 +1,7 @@
 //! Turns the names that users type into device IDs, and rejects misspelt sites and classes.
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::FindingId;
 use wardmesh_common::text::distance;
 
 use crate::api::{Client, Query};
@@ -80,4 +81,46 @@ pub(crate) fn unknown(kind: &str, value: &str, known: &[String]) -> Failure {
         (true, true) => "none is defined".to_owned(),
     };
     Failure::Usage(format!("unknown {kind} '{value}': {hint}"))
+}
+
+/// Characters at the end of a finding's ID that a terminal shows.
+pub(crate) const SHORT_ID_LENGTH: usize = 6;
+
+/// A finding's ID, or the end of it.
+#[derive(Clone, Debug)]
+pub(crate) enum FindingName {
+    Whole(FindingId),
+    End(String),
+}
+
+impl std::str::FromStr for FindingName {
+    type Err = <FindingId as std::str::FromStr>::Err;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let is_end =
+            text.len() == SHORT_ID_LENGTH && text.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        if is_end { Ok(Self::End(text.to_uppercase())) } else { text.parse().map(Self::Whole) }
+    }
+}
+
+impl FindingName {
+    pub(crate) fn resolve(&self, client: &Client) -> Result<FindingId, Failure> {
+        let end = match self {
+            Self::Whole(id) => return Ok(*id),
+            Self::End(end) => end,
+        };
+        let found = client
+            .pages("/api/v1/findings", vec![("q", end.clone())], usize::MAX)
+            .collect_items()?;
+        let ids: Vec<_> =
+            found.items.iter().map(|one| at(one, "/id")).filter(|id| id.ends_with(end)).collect();
+        match &ids[..] {
+            [id] => id.parse().map_err(|cause| anyhow::anyhow!("invalid response: {cause}").into()),
+            [] => Err(Failure::Usage(format!("no finding's ID ends in {end}"))),
+            _ => Err(Failure::Usage(format!(
+                "several findings' IDs end in {end}: {}",
+                ids.join(", ")
+            ))),
+        }
+    }
 }

@@ -160,7 +160,10 @@ enum Verb {
         history: super::utilisation::History,
     },
     /// List the devices at each site that rely on a server
-    #[command(after_help = "Example:\n  wardmesh devices dependents pacs-1 --since=-30d")]
+    #[command(
+        hide = true,
+        after_help = "Example:\n  wardmesh devices dependents pacs-1 --since=-30d"
+    )]
     Dependents(crate::commands::flows::Dependents),
     /// Merge duplicate devices, such as two interfaces of one machine
     #[command(after_help = "Example:\n  wardmesh devices merge pump-3 \
@@ -288,7 +291,9 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             super::utilisation::device(access, &path(device, "/utilisation")?, history, out)
         }
         Verb::Dependents(dependents) => dependents.run(access, out),
-        Verb::Label(label) if label.has_view() || crate::output::is_for_terminal(access.output) => {
+        Verb::Label(label)
+            if label.has_filter() || crate::output::is_for_terminal(access.output) =>
+        {
             let summary = label.apply_together(&client)?;
             match access.output {
                 crate::output::Format::Table => {

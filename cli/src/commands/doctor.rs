@@ -1,21 +1,12 @@
 //! `wardmesh doctor`: checks every node and this machine, and suggests fixes. It changes nothing.
-//!
-//! The checks are pure functions of the collected answers.
 
+use wardmesh_console::doctor::{self as checks, Unanswered};
 use wardmesh_sensor::doctor::{self, Finding, Say, Verdict};
 
 use crate::access::{Consistency, Server};
-use crate::commands::networks;
 use crate::commands::prelude::*;
-use crate::failure::Exit;
 
-mod access;
-mod capacity;
-mod cluster;
-mod integrations;
 mod machine;
-mod node;
-mod sensors;
 #[cfg(test)]
 mod tests;
 
@@ -67,13 +58,13 @@ pub(crate) fn look(access: &Access, say: Say<'_>) {
     let client = access.client();
     match client.get("/api/v1/cluster", &[]) {
         Ok(known) => {
-            if let Some(members) = list(&client, "cluster", "/api/v1/cluster/members", say) {
-                cluster::judge(&known, &members, say);
-                members.iter().for_each(|member| check_node(&access, member, say));
-            }
-            if !known["cluster"].is_null() {
-                check_tenant(&client, say);
-            }
+            let each_member = |member: &Value, say: Say<'_>| check_node(&access, member, say);
+            checks::check_cluster(
+                &|path, is_list| read(&client, path, is_list),
+                &known,
+                &each_member,
+                say,
+            );
         }
         Err(cause) => say(Finding::bad(
             "server",
@@ -86,59 +77,19 @@ pub(crate) fn look(access: &Access, say: Say<'_>) {
     }
 }
 
-fn check_tenant(client: &Client, say: Say<'_>) {
-    if let Some(sensors) = list(client, "sensors", "/api/v1/sensors", say) {
-        sensors::judge(&sensors, say);
-    }
-    coverage(client, say);
-    switches(client, say);
-    if let Some(capacity) = checked("capacity", client.get("/api/v1/capacity", &[]), say) {
-        capacity::judge(&capacity, say);
-    }
-    integrations::check(client, say);
-    access::recommend(client, say);
-}
-
-/// The answer to a check's request. A failure is reported, so that silence means that the check passed.
-fn checked<T>(check: &'static str, answer: Result<T, Failure>, say: Say<'_>) -> Option<T> {
-    let unchecked = |failure: Failure| {
-        let fix = match failure.exit() {
-            Exit::Auth => "use an operator's token for all sites",
-            Exit::NotFound | Exit::Usage => "upgrade the node",
-            _ => "run 'wardmesh doctor' again",
-        };
-        let says = format!("not checked: {failure}");
-        say(Finding::doubtful(check, says.trim_end_matches('.'), fix));
+fn read(client: &Client, path: &str, is_list: bool) -> Result<Value, Unanswered> {
+    let answer = match is_list {
+        true => client
+            .pages(path, Vec::new(), usize::MAX)
+            .collect_items()
+            .map(|list| json!({"data": list.items})),
+        false => client.get(path, &[]),
     };
-    answer.map_err(unchecked).ok()
+    answer.map_err(unanswered)
 }
 
-fn list(client: &Client, check: &'static str, path: &str, say: Say<'_>) -> Option<Vec<Value>> {
-    checked(check, client.whole(path), say).map(|page| page.items)
-}
-
-/// Names each switch whose latest poll failed.
-fn switches(client: &Client, say: Say<'_>) {
-    let all = list(client, "switches", networks::SWITCHES_PATH, say).unwrap_or_default();
-    for switch in all.iter().filter(|switch| switch["fault"].is_string()) {
-        let [name, address, site, fault] = ["/name", "/address", "/site", "/fault"]
-            .map(|member| crate::output::at(switch, member));
-        say(Finding::doubtful(
-            "switches",
-            format!("{name} ({address}) at {site}: {fault}"),
-            "check the sensor's snmp source; see 'wardmesh networks switches'",
-        ));
-    }
-}
-
-/// Warns of configured networks that no sensor sees.
-fn coverage(client: &Client, say: Say<'_>) {
-    let blind = checked("networks", networks::blind_spots(client), say).unwrap_or_default();
-    if !blind.is_empty() {
-        let says = format!("no sensor sees {}", networks::summary(&blind));
-        let fix = "add them to a mirror session; see 'wardmesh networks list --blind-spots'";
-        say(Finding::doubtful("networks", says, fix).measured("blind_spots", blind.len()));
-    }
+fn unanswered(failure: Failure) -> Unanswered {
+    (if let Failure::Problem(problem) = &failure { problem.status } else { 0 }, failure.to_string())
 }
 
 /// Checks a node's disk, certificates and digest by its own metrics.
@@ -154,11 +105,8 @@ fn check_node(access: &Access, member: &Value, say: Say<'_>) {
         let fix = "run 'wardmesh doctor' on its machine, or set http.listen and http.advertise";
         return say(Finding::doubtful("api", says, fix).of(name));
     };
-    let of = format!("{name} (disk, certificates and digest)");
-    if let Some(text) = checked("node", metrics(&client), &mut |finding| say(finding.of(&of))) {
-        node::judge(&name, &text, say);
-    }
-    access::check_key(&name, &client, say);
+    let metrics = metrics(&client).map_err(unanswered);
+    checks::check_node(&name, &|path, is_list| read(&client, path, is_list), metrics, say);
 }
 
 /// A client of one member, where its API can be reached from here: an address such as 127.0.0.1 leads to

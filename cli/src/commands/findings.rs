@@ -6,6 +6,7 @@ use wardmesh_common::text::visible;
 
 use crate::commands::prelude::*;
 use crate::list::{self, repeated};
+use crate::resolve::FindingName;
 
 mod export;
 mod tail;
@@ -28,7 +29,7 @@ const LIST: &[Column] = &[
 
 /// A terminal has no room for more beside the title, which carries the facts.
 const BRIEF: &[Column] = &[
-    Column { heading: "ID", cell: |finding| at(finding, "/id") },
+    Column { heading: "ID", cell: short_id },
     Column { heading: "SEVERITY", cell: |finding| at(finding, "/severity") },
     Column { heading: "STATUS", cell: |finding| at(finding, "/status") },
     Column { heading: "TITLE", cell: title },
@@ -59,13 +60,13 @@ enum Verb {
         wardmesh findings get fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX -o json | jq -r '.devices[]'")]
     Get {
         /// Select the finding by ID, as shown by `findings list`
-        id: FindingId,
+        id: FindingName,
     },
     /// Explain a finding, with first response steps and actions to avoid
     #[command(after_help = "Example:\n  wardmesh findings explain fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     Explain {
         /// Select the finding by ID, as shown by `findings list`
-        id: FindingId,
+        id: FindingName,
     },
     /// List every device that a finding affects or that its source reached
     #[command(
@@ -73,7 +74,7 @@ enum Verb {
     )]
     Devices {
         /// Select the finding by ID, as shown by `findings list`
-        id: FindingId,
+        id: FindingName,
         /// Filter by the device's part in the finding
         #[arg(long, value_parser = ["affected", "reached"])]
         role: Option<String>,
@@ -96,7 +97,7 @@ enum Verb {
     )]
     Expect {
         /// Select the finding by ID, as shown by `findings list`
-        id: FindingId,
+        id: FindingName,
         /// Record this reason in the audit log
         #[arg(long)]
         reason: String,
@@ -107,7 +108,7 @@ enum Verb {
     )]
     Note {
         /// Select the finding by ID, as shown by `findings list`
-        id: FindingId,
+        id: FindingName,
         /// Add this text; do not include patient names
         #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
         text: String,
@@ -210,10 +211,11 @@ struct Filter {
 /// [`Failure`]: of the cluster, of the way to it, or of the output.
 pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let access = &args.access;
+    let whole = |id: &FindingName| id.resolve(&access.client());
     let filter = match &args.verb {
         Verb::List(filter) => filter,
         Verb::Get { id } => {
-            let path = format!("/api/v1/findings/{id}");
+            let path = format!("/api/v1/findings/{}", whole(id)?);
             let finding = access.client().get(&path, &[])?;
             show::finding(&finding, access.output, out)?;
             if let Some(role) =
@@ -228,16 +230,17 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         }
         Verb::Tail(tail) => return tail::run(access, tail, out),
         Verb::Export(export) => return export::run(access, export, out),
-        Verb::Explain { id } => return explain(access, *id, out),
+        Verb::Explain { id } => return explain(access, whole(id)?, out),
         Verb::Devices { id, role, limit } => {
             let (path, query) =
-                (format!("/api/v1/findings/{id}/devices"), list::query([("role", role)]));
+                (format!("/api/v1/findings/{}/devices", whole(id)?), list::query([("role", role)]));
             return list::print(access, (&path, query), *limit, show::DEVICES, out);
         }
         Verb::Expect { id, reason } => {
-            access
-                .client()
-                .post(&format!("/api/v1/findings/{id}/expect"), &json!({"reason": reason}))?;
+            access.client().post(
+                &format!("/api/v1/findings/{}/expect", whole(id)?),
+                &json!({"reason": reason}),
+            )?;
             note(
                 "marked as expected and resolved; `wardmesh exceptions list` shows all such decisions",
             );
@@ -246,7 +249,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Ack(change) => return change.run(access, Some("ack"), out),
         Verb::Resolve(change) => return change.run(access, Some("resolved"), out),
         Verb::Note { id, text } => {
-            return triage::change_one(access, *id, None, &json!({"note": text}), out);
+            return triage::change_one(access, whole(id)?, None, &json!({"note": text}), out);
         }
         Verb::Set { status, change } => return change.run(access, status.as_deref(), out),
     };
@@ -284,6 +287,11 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     Ok(())
 }
 
+fn short_id(finding: &Value) -> String {
+    let id = at(finding, "/id");
+    id.get(id.len().saturating_sub(crate::resolve::SHORT_ID_LENGTH)..).unwrap_or(&id).to_owned()
+}
+
 /// The title, and for a device that was only reached, whether it answered.
 fn title(finding: &Value) -> String {
     let part = match finding["involvement"].as_str() {
@@ -306,7 +314,7 @@ fn explain(access: &Access, id: FindingId, out: &mut dyn Write) -> Result<(), Fa
     if access.output != Format::Table {
         return Ok(output::thing(&guide, access.output, out)?);
     }
-    writeln!(out, "{}", visible(finding["title"].as_str().unwrap_or_default()))?;
+    writeln!(out, "{}", visible(&title(&finding)))?;
     show::facts(&finding, out)?;
     write_guide(&guide, out)
 }

@@ -31,6 +31,7 @@ pub(crate) mod login;
 pub mod manual;
 pub(crate) mod models;
 pub(crate) mod networks;
+pub(crate) mod overview;
 pub mod packs;
 pub(crate) mod patches;
 pub(crate) mod people;

@@ -13,9 +13,6 @@ use crate::table_import::{self, TableOptions};
 
 const PATH: &str = "/api/v1/networks";
 
-/// Blind spots that a one-line summary names.
-const NAMED_MAX: usize = 3;
-
 const LIST: &[Column] = &[
     Column { heading: "SITE", cell: |network| at(network, "/site") },
     Column { heading: "PREFIX", cell: |network| at(network, "/prefix") },
@@ -271,15 +268,5 @@ pub(crate) fn blind_spots(client: &Client) -> Result<Vec<Value>, Failure> {
     match client.pages(PATH, vec![("blind_spot", "true".to_owned())], usize::MAX).collect_items() {
         Err(failure) if failure.exit() == Exit::NotFound => Ok(Vec::new()),
         page => Ok(page?.items),
-    }
-}
-
-/// Names some networks in one line: `10.1.0.0/24 at a, 10.2.0.0/24 at b and 7 more`.
-pub(crate) fn summary(networks: &[Value]) -> String {
-    let name = |network| format!("{} at {}", at(network, "/prefix"), at(network, "/site"));
-    let named = networks.iter().take(NAMED_MAX).map(name).collect::<Vec<_>>().join(", ");
-    match networks.len().saturating_sub(NAMED_MAX) {
-        0 => named,
-        rest => format!("{named} and {rest} more"),
     }
 }

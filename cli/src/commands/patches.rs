@@ -1,11 +1,11 @@
-//! `wardmesh patches`: virtual patches, which are policies named after their advisories.
+//! Virtual patches, which are policies named after their advisories. `wardmesh patches` is the released name of their commands.
 
 use crate::commands::policies::{Period, Reason, rollout, show};
 use crate::commands::prelude::*;
 
 mod capture;
 mod suricata;
-mod verify;
+pub(super) mod verify;
 
 const LIST: &[Column] = &[
     Column { heading: "ADVISORY", cell: |patch| at(patch, "/advisory") },
@@ -34,20 +34,7 @@ enum Verb {
     List,
     /// Propose rules that let only known peers reach the exposed devices
     #[command(after_help = "Example:\n  wardmesh patches create ICSMA-22-174-01 --site north")]
-    Create {
-        /// Select the advisory by ID or CVE
-        advisory: String,
-        #[command(flatten)]
-        period: Period,
-        /// Restrict only these TCP and UDP ports or ranges
-        #[arg(long, value_delimiter = ',', conflicts_with = "all_ports")]
-        port: Vec<String>,
-        /// Restrict every port, even if the advisory names a service
-        #[arg(long)]
-        all_ports: bool,
-        #[command(flatten)]
-        reason: Reason,
-    },
+    Create(Create),
     /// Test a patch offline with the installed Suricata
     #[command(
         after_help = "Example:\n  wardmesh patches verify ICSMA-22-174-01 --site north --capture ward.pcap"
@@ -55,6 +42,33 @@ enum Verb {
     Verify(verify::Verify),
     #[command(flatten)]
     Rollout(rollout::Verb),
+}
+
+#[derive(clap::Args, Debug)]
+pub(super) struct Create {
+    /// Select the advisory by ID or CVE
+    advisory: String,
+    #[command(flatten)]
+    period: Period,
+    /// Restrict only these TCP and UDP ports or ranges
+    #[arg(long, value_delimiter = ',', conflicts_with = "all_ports")]
+    port: Vec<String>,
+    /// Restrict every port, even if the advisory names a service
+    #[arg(long)]
+    all_ports: bool,
+    #[command(flatten)]
+    reason: Reason,
+}
+
+impl Create {
+    pub(super) fn run(&self, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
+        let body = json!({"advisory": self.advisory, "ports": self.port, "all_ports": self.all_ports, "reason": self.reason.text});
+        show::proposal(
+            &access.client().post("/api/v1/patches", &self.period.added_to(body))?,
+            access.output,
+            out,
+        )
+    }
 }
 
 pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(), Failure> {
@@ -66,14 +80,7 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
             lister.page(patches)?;
             Ok(lister.finish()?)
         }
-        Verb::Create { advisory, period, port, all_ports, reason } => {
-            let body = json!({"advisory": advisory, "ports": port, "all_ports": all_ports, "reason": reason.text});
-            show::proposal(
-                &access.client().post("/api/v1/patches", &period.added_to(body))?,
-                access.output,
-                out,
-            )
-        }
+        Verb::Create(create) => create.run(access, out),
         Verb::Verify(verify) => verify.run(access, out),
         Verb::Rollout(verb) => verb.run(access, out),
     }

@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 
 use clap::ArgGroup;
-use wardmesh_common::id::FindingId;
 
 use crate::commands::prelude::*;
 use crate::list;
+use crate::resolve::FindingName;
 
 mod edit;
 mod export;
@@ -60,6 +60,14 @@ enum Verb {
     Rollout(rollout::Verb),
     #[command(flatten)]
     Edit(edit::Verb),
+    /// Propose a virtual patch: rules that let only known peers reach the devices that an advisory affects
+    #[command(after_help = "Example:\n  wardmesh policies patch ICSMA-22-174-01 --site north")]
+    Patch(super::patches::Create),
+    /// Test a virtual patch offline with the installed Suricata
+    #[command(
+        after_help = "Example:\n  wardmesh policies verify ICSMA-22-174-01 --site north --capture ward.pcap"
+    )]
+    Verify(super::patches::verify::Verify),
     /// Export all policies and patches of a VLAN or device as one set of rules
     #[command(
         after_help = "Examples:\n  wardmesh policies combine --site north --vlan 20 --format cisco-acl --precede --enforce\n  \
@@ -70,7 +78,7 @@ enum Verb {
     #[command(after_help = "Example:\n  wardmesh policies allow fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     Allow {
         /// Select a policy-interruption or policy-violated finding by ID
-        finding: FindingId,
+        finding: FindingName,
         #[command(flatten)]
         reason: Reason,
     },
@@ -80,7 +88,7 @@ enum Verb {
     )]
     Block {
         /// Select the finding by ID
-        finding: FindingId,
+        finding: FindingName,
         /// End the block after this time, at most 30d
         #[arg(long = "for", value_name = "DURATION", default_value = "24h")]
         duration: String,
@@ -196,7 +204,10 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             }
             show::proposal(&policy, access.output, out)
         }
+        Verb::Patch(create) => create.run(access, out),
+        Verb::Verify(verify) => verify.run(access, out),
         Verb::Allow { finding, reason } => {
+            let finding = finding.resolve(&access.client())?;
             let policy = access.client().post(
                 &format!("/api/v1/findings/{finding}/allow"),
                 &json!({"reason": reason.text}),
@@ -204,6 +215,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             show::proposal(&policy, access.output, out)
         }
         Verb::Block { finding, duration, peer, reason } => {
+            let finding = finding.resolve(&access.client())?;
             let body = json!({"duration": duration, "peer": peer, "reason": reason.text});
             show::proposal(
                 &access.client().post(&format!("/api/v1/findings/{finding}/block"), &body)?,

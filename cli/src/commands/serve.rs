@@ -7,6 +7,7 @@ use std::num::NonZeroU16;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use self::controls::Controls;
 use tokio::task::spawn_blocking;
 use wardmesh_aggregator::aggregator::Aggregator;
 use wardmesh_aggregator::config::{Config, Extras};
@@ -21,7 +22,9 @@ mod backups;
 mod banner;
 mod bootstrap;
 mod configs;
+mod controls;
 mod directory;
+mod job;
 mod sensor;
 mod settings;
 mod updates;
@@ -91,8 +94,9 @@ pub(crate) struct Args {
 
 /// The resolved inputs of one start.
 struct Instance {
-    args: Args,
-    directory: Directory,
+    args: Arc<Args>,
+    directory: Arc<Directory>,
+    controls: Arc<Controls>,
     settings: Settings,
     addresses: Addresses,
     config: Config,
@@ -101,7 +105,7 @@ struct Instance {
 
 impl Instance {
     fn has_source(&self) -> bool {
-        !(self.args.interface.is_empty() && self.args.replay.is_empty())
+        !(self.controls.interfaces().is_empty() && self.args.replay.is_empty())
     }
 
     /// A joined node gets a sensor only once it is given a source.
@@ -113,7 +117,7 @@ impl Instance {
 /// Runs until a stop signal arrives or the node or the sensor fails.
 pub(crate) fn run(args: Args) -> Result<(), Failure> {
     sensor::check_sources(&args)?;
-    let update = args.update_advisories.as_deref().map(Update::parse).transpose()?;
+    let update = Update::parse(args.update_advisories.as_deref().unwrap_or_default())?;
     let directory = Directory::open(&args.data)?;
     let listen = addresses::check(&args)?;
     let settings = Settings::resolve(&args, &directory)?;
@@ -128,7 +132,15 @@ pub(crate) fn run(args: Args) -> Result<(), Failure> {
         extras.captures = Some(uploads::prepare(&directory)?);
     }
     telemetry::init(&config.log).context("cannot set up logging")?;
-    let instance = Arc::new(Instance { args, directory, settings, addresses, config, extras });
+    let (args, directory) = (Arc::new(args), Arc::new(directory));
+    let controls = Arc::new(Controls::open(
+        Arc::clone(&args),
+        Arc::clone(&directory),
+        extras.delivery.secrets.clone(),
+    )?);
+    extras.machine = Some(Arc::clone(&controls) as _);
+    let instance =
+        Arc::new(Instance { args, directory, controls, settings, addresses, config, extras });
 
     let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
     let result = runtime.block_on(supervise(&instance, token, update));
@@ -136,11 +148,7 @@ pub(crate) fn run(args: Args) -> Result<(), Failure> {
     Ok(result?)
 }
 
-async fn supervise(
-    instance: &Arc<Instance>,
-    token: String,
-    update: Option<Update>,
-) -> anyhow::Result<()> {
+async fn supervise(instance: &Arc<Instance>, token: String, update: Update) -> anyhow::Result<()> {
     let mut signal = std::pin::pin!(shutdown::signal());
     let node = tokio::select! {
         node = Aggregator::start_with(instance.config.clone(), instance.extras.clone()) => node?,
@@ -176,22 +184,31 @@ async fn supervise(
                     .await?,
             );
         }
-        if let Some(update) = update {
-            updates::start(update, Arc::clone(&client)).context("cannot start the daily update")?;
-        }
-        instance
-            .args
-            .backups
-            .clone()
-            .start(Arc::clone(&client))
+        updates::start(update, &instance.controls, Arc::clone(&client))
+            .context("cannot start the daily update")?;
+        backups::start(&instance.controls, Arc::clone(&client))
             .context("cannot start the backups")?;
         loop {
-            let Some(running) = &mut sensor else { return std::future::pending().await };
-            let upload = tokio::select! {
-                status = running.exited() => anyhow::bail!("the sensor stopped unexpectedly ({})", status?),
-                upload = uploads::next(instance) => upload,
+            let exited = async {
+                match &mut sensor {
+                    Some(running) => running.exited().await,
+                    None => std::future::pending().await,
+                }
             };
-            uploads::read(instance, &upload, &mut sensor).await?;
+            let upload = tokio::select! {
+                status = exited => anyhow::bail!("the sensor stopped unexpectedly ({})", status?),
+                upload = uploads::next(instance) => Some(upload),
+                () = instance.controls.capture_changed.notified() => None,
+            };
+            if let Some(upload) = upload {
+                uploads::read(instance, &upload, &mut sensor).await?;
+                continue;
+            }
+            if let Some(running) = sensor.take() {
+                running.stop().await;
+            }
+            step(bootstrap::enrol).await??;
+            sensor = Some(Sensor::start(instance, None).await?);
         }
     };
     let result = tokio::select! {

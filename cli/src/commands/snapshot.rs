@@ -7,7 +7,6 @@ use self::encryption::{Opened, Recipient};
 use self::save::Destination;
 use wardmesh_aggregator::backup;
 use wardmesh_common::id::ClusterId;
-use wardmesh_common::wording;
 
 use crate::access::Consistency;
 use crate::api::Client;
@@ -195,14 +194,6 @@ fn save(
 /// A client that waits as long as a download may take.
 fn downloader(access: &Access) -> Client {
     Access { timeout: DOWNLOAD_MAX, consistency: None, ..access.clone() }.client()
-}
-
-/// The time and size of the `latest_backup` in a cluster's status.
-pub(crate) fn describe_latest(backup: &Value) -> String {
-    match backup["bytes"].as_u64() {
-        Some(bytes) => format!("{}, {}", output::at(backup, "/at"), wording::bytes(bytes)),
-        None => "none recorded".to_owned(),
-    }
 }
 
 #[cfg(test)]

@@ -6,50 +6,48 @@ use crate::commands::prelude::*;
 use crate::commands::risks::reasons;
 use crate::resolve;
 
-/// Declares columns by heading, each with a JSON pointer or a function.
+/// Declares columns by heading. Each has a JSON pointer, a function, or the pointer of a device column: by default that of its own name.
 macro_rules! columns {
-    (@cell $pointer:literal) => { |device| at(device, $pointer) };
-    (@cell $function:ident) => { $function };
-    ($($heading:literal $cell:tt),* $(,)?) => { &[$(Column { heading: $heading, cell: columns!(@cell $cell) }),*] };
+    (@cell $heading:literal) => { columns!(@cell $heading [$heading]) };
+    (@cell $heading:literal [$name:literal]) => { |device| at(device, wardmesh_console::device_columns::pointer($name)) };
+    (@cell $heading:literal $pointer:literal) => { |device| at(device, $pointer) };
+    (@cell $heading:literal $function:ident) => { $function };
+    ($($heading:literal $(: $cell:tt)?),* $(,)?) => {
+        &[$(Column { heading: $heading, cell: columns!(@cell $heading $($cell)?) }),*]
+    };
 }
 
 /// For pipes and files. Scripts read these by position, so new ones go last.
 pub(crate) const LIST: &[Column] = columns! {
-    "ID" "/id", "SITES" "/sites", "CLASS" "/class", "VENDOR" "/vendor", "MODEL" "/model", "MAC" "/macs",
-    "IP" "/ips", "NAME" name, "LAST SEEN" "/last_seen", "CATEGORY" "/category", "OS" "/os",
-    "FIRMWARE" "/firmware", "SERIAL" "/serial", "ZONE" zone, "RISK" "/risk/score",
+    "ID": ["id"], "SITES": ["sites"], "CLASS": ["class"], "VENDOR": ["vendor"], "MODEL": ["model"],
+    "MAC": ["mac"], "IP": ["ip"], "NAME": name, "LAST SEEN": ["last_seen"], "CATEGORY": ["category"],
+    "OS": ["os"], "FIRMWARE": ["firmware"], "SERIAL": ["serial"], "ZONE": zone, "RISK": ["risk"],
 };
 
 /// For a terminal, which may have no room for the last ones.
 pub(super) const TERMINAL: &[Column] = columns! {
-    "NAME" name, "IP" ip, "RISK" "/risk/score", "CLASS" "/class", "MODEL" "/model", "SITES" "/sites",
-    "VENDOR" "/vendor", "FIRMWARE" "/firmware", "MAC" "/macs/0", "OS" "/os", "ID" "/id",
+    "NAME": name, "IP": ip, "RISK": ["risk"], "CLASS": ["class"], "MODEL": ["model"], "SITES": ["sites"],
+    "VENDOR": ["vendor"], "FIRMWARE": ["firmware"], "MAC": "/macs/0", "OS": ["os"], "ID": ["id"],
 };
 
 /// The values of `--columns`, read from a device's details.
 pub(super) const FIELDS: &[Column] = columns! {
-    "id" "/id", "name" name, "sites" "/sites", "class" "/class", "category" "/category",
-    "vendor" "/vendor", "model" "/model", "firmware" "/firmware", "os" "/os", "serial" "/serial",
-    "asset_tag" "/asset_tag", "mac" "/macs", "ip" "/ips", "vlan" "/vlans", "network" "/network",
-    "network_name" "/network_name", "zone" "/zone", "hostname" "/hostnames", "ae_title" "/ae_titles",
-    "unit_id" "/unit_id", "location" "/location", "care_area" "/care_area", "owner" "/owner",
-    "criticality" "/criticality", "life_support" "/life_support", "lifecycle" "/lifecycle",
-    "risk" "/risk/score", "risk_level" "/risk/level", "risk_reasons" reasons,
-    "end_of_life" "/risk/end_of_life", "services" services, "router" "/router", "external" "/external",
-    "identity" "/identity", "parts" "/parts", "confidence" "/confidence", "first_seen" "/first_seen",
-    "first_site" "/first_site", "last_seen" "/last_seen", "events" "/events", "packets" "/packets",
-    "bytes" "/bytes",
+    "id", "name": name, "sites", "class", "category", "vendor", "model", "firmware", "os", "serial",
+    "asset_tag", "mac", "ip", "vlan", "network", "network_name", "zone", "hostname", "ae_title",
+    "unit_id", "location", "care_area", "owner", "criticality", "life_support", "lifecycle", "risk",
+    "risk_level", "risk_reasons": reasons, "end_of_life", "services": services, "router", "external",
+    "identity", "parts", "confidence", "first_seen", "first_site", "last_seen", "events", "packets",
+    "bytes",
 };
 
 /// Further columns of `--columns`. The released CSV does not have them.
 const CONTEXT: &[Column] = columns! {
-    "switch" "/attachment/switch", "port" port, "access_point" "/attachment/access_point",
-    "ssid" "/attachment/ssid", "tags" "/tags", "fields" fields, "notes" notes,
+    "switch", "port": port, "access_point", "ssid", "tags", "fields": fields, "notes": notes,
 };
 
 pub(super) const ATTACHMENTS: &[Column] = columns! {
-    "SITE" "/site", "PLACE" "/summary", "VLAN" "/vlan", "ADDRESSES" "/addresses_on_port", "SOURCE" "/source",
-    "FIRST SEEN" "/first_seen", "LAST SEEN" "/last_seen", "ENDED" "/ended",
+    "SITE": "/site", "PLACE": "/summary", "VLAN": "/vlan", "ADDRESSES": "/addresses_on_port", "SOURCE": "/source",
+    "FIRST SEEN": "/first_seen", "LAST SEEN": "/last_seen", "ENDED": "/ended",
 };
 
 fn port(device: &Value) -> String {

@@ -3,6 +3,12 @@
 use crate::commands::prelude::*;
 use crate::list::{query, repeated};
 
+const IDENTITY: &str = "Filters by identity";
+const NETWORK: &str = "Filters by network";
+const USE: &str = "Filters by use";
+const RISK: &str = "Filters by risk";
+const TIME: &str = "Filters by time";
+
 #[derive(clap::Args, Debug)]
 #[group(id = "filters")]
 #[command(next_help_heading = "Filters (repeat one for OR; different ones combine with AND)")]
@@ -14,127 +20,127 @@ pub(crate) struct Filter {
     #[arg(long)]
     site: Vec<String>,
     /// Filter by device class, such as ct-scanner or unknown
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     class: Vec<String>,
-    /// Filter by category: medical, it, network, building or personal
-    #[arg(long)]
+    /// Filter by category: medical, it, network, building, personal or unknown
+    #[arg(long, help_heading = IDENTITY)]
     category: Vec<String>,
     /// Filter by full vendor name, ignoring case
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     vendor: Vec<String>,
     /// Filter by full model name, ignoring case
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     model: Vec<String>,
     /// Filter by firmware version
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     firmware: Vec<String>,
     /// Filter by operating system or its first words, such as Windows
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     os: Vec<String>,
     /// Filter by any software, with or without its version, such as 'OpenSSH 8.9p1'
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     software: Vec<String>,
     /// Filter by vulnerability coverage: checked, partly_checked or not_checked
-    #[arg(long)]
+    #[arg(long, help_heading = RISK)]
     assessment: Vec<String>,
     /// Filter by serial number
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     serial: Vec<String>,
     /// Filter by asset tag
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     asset_tag: Vec<String>,
     /// Filter by host name, with or without its domain
-    #[arg(long)]
+    #[arg(long, help_heading = IDENTITY)]
     hostname: Vec<String>,
     /// Filter by MAC address
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     mac: Vec<String>,
     /// Filter by IP address or subnet
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     ip: Vec<String>,
     /// Filter by subnet, such as 10.20.1.0/24
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     subnet: Vec<String>,
     /// Filter by VLAN ID
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     vlan: Vec<String>,
     /// Filter by network zone
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     zone: Vec<String>,
     /// Filter by location
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     location: Vec<String>,
     /// Filter by owner
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     owner: Vec<String>,
     /// Filter by care area
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     care_area: Vec<String>,
     /// Filter by the life support label: yes or no
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     life_support: Vec<String>,
     /// Filter by the name or address of the switch
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     switch: Vec<String>,
     /// Filter by switch port
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     port: Vec<String>,
     /// Filter by access point
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     access_point: Vec<String>,
     /// Filter by SSID
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     ssid: Vec<String>,
     /// Filter by tag
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     tag: Vec<String>,
     /// Filter by custom field, as NAME=VALUE
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     field: Vec<String>,
     /// Filter by criticality label: low, medium, high or critical
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     criticality: Vec<String>,
     /// Filter by lifecycle: discovered, proposed, approved or retired
-    #[arg(long)]
+    #[arg(long, help_heading = USE)]
     lifecycle: Vec<String>,
     /// Filter by risk: a minimum score (70), a range (20-60) or a level (high)
-    #[arg(long)]
+    #[arg(long, help_heading = RISK)]
     risk: Vec<String>,
     /// Select devices whose operating system is past its end of life
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = RISK)]
     end_of_life: Option<bool>,
     /// Select devices whose system or model has lost support by this date, or within a span such as 365d
-    #[arg(long, value_name = "DATE")]
+    #[arg(long, value_name = "DATE", help_heading = RISK)]
     support_ends_by: Option<String>,
     /// Select devices seen since this time (2026-01-05T08:00:00Z or -24h)
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, help_heading = TIME)]
     seen_since: Option<String>,
     /// Select devices not seen since this time, such as -30d
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, help_heading = TIME)]
     not_seen_since: Option<String>,
     /// Select devices first seen since this time, such as -7d
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, help_heading = TIME)]
     first_seen_since: Option<String>,
     /// Filter by a protocol or port that was served or called, such as dicom or tcp/104
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     service: Vec<String>,
     /// Filter by contact with the internet: inbound, outbound or not_seen
-    #[arg(long)]
+    #[arg(long, help_heading = NETWORK)]
     internet: Vec<String>,
-    /// Filter by open exposures: yes, no, or unknown if not fully checked
-    #[arg(long)]
+    /// Filter by open exposures: yes, exploited, no, or unknown if not fully checked
+    #[arg(long, help_heading = RISK)]
     exposed: Vec<String>,
     /// Filter by a remedy's key, such as encrypt:DICOM
-    #[arg(long, value_name = "KEY")]
+    #[arg(long, value_name = "KEY", help_heading = RISK)]
     remedy: Vec<String>,
     /// Select devices that an equipment list has
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = USE)]
     listed: Option<bool>,
     /// Select devices that support life, by label or class
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = USE)]
     vital: Option<bool>,
     /// Select only external hosts, or none of them with --external=false
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = NETWORK)]
     external: Option<bool>,
 }
 

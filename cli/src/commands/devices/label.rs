@@ -13,11 +13,17 @@ use crate::resolve;
 ])))]
 pub(super) struct Label {
     /// Select devices by ID, or by a unique name, address, serial or asset tag
-    #[arg(value_name = "DEVICE", required_unless_present = "view")]
+    #[arg(value_name = "DEVICE", required_unless_present_any = ["view", "site", "filter"])]
     devices: Vec<String>,
     /// Label every device of a saved view
     #[arg(long, value_name = "NAME", conflicts_with = "devices")]
     view: Option<String>,
+    /// Label every device at this site (repeatable)
+    #[arg(long, conflicts_with_all = ["devices", "view"])]
+    site: Vec<String>,
+    /// Label every device that passes a filter of `devices list`, such as class=infusion-pump (repeatable)
+    #[arg(long, value_name = "NAME=VALUE", conflicts_with_all = ["devices", "view"], value_parser = pair)]
+    filter: Vec<(String, String)>,
     /// Set the display name
     #[arg(long)]
     name: Option<String>,
@@ -68,6 +74,12 @@ pub(super) struct Label {
     reason: Option<String>,
 }
 
+fn pair(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) =
+        text.split_once('=').filter(|(_, value)| !value.is_empty()).ok_or("expected NAME=VALUE")?;
+    Ok((super::columns::field_name(name), value.to_owned()))
+}
+
 impl Label {
     /// Resolves every name before it changes anything. Returns the labelled devices.
     pub(super) fn apply(&self, client: &Client) -> Result<Vec<Value>, Failure> {
@@ -84,27 +96,32 @@ impl Label {
         ids?.iter().map(|id| client.patch(&format!("/api/v1/devices/{id}"), "*", &body)).collect()
     }
 
-    pub(super) const fn has_view(&self) -> bool {
-        self.view.is_some()
+    pub(super) const fn has_filter(&self) -> bool {
+        self.devices.is_empty()
     }
 
     /// Labels the devices, and returns their number with a line that says so.
     pub(super) fn apply_together(&self, client: &Client) -> Result<Value, Failure> {
-        let devices = match &self.view {
-            None => self.apply(client)?.len() as u64,
-            Some(name) => {
-                let filter =
+        let devices = if self.has_filter() {
+            let mut filters = crate::list::repeated("site", &self.site);
+            resolve::check_filters(client, &filters, false)?;
+            if let Some(name) = &self.view {
+                filters =
                     crate::commands::views::flags::<super::query::List>(client, name, "devices")?
-                        .filter;
-                let query = url::form_urlencoded::Serializer::new(String::new())
-                    .extend_pairs(filter.query())
-                    .finish();
-                let answer = client.post(
-                    &format!("/api/v1/devices/labels?{query}"),
-                    &serde_json::json!({"labels": self.body()}),
-                )?;
-                answer["devices"].as_u64().unwrap_or_default()
+                        .filter
+                        .query();
             }
+            let query = url::form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(filters)
+                .extend_pairs(&self.filter)
+                .finish();
+            let answer = client.post(
+                &format!("/api/v1/devices/labels?{query}"),
+                &serde_json::json!({"labels": self.body()}),
+            )?;
+            answer["devices"].as_u64().unwrap_or_default()
+        } else {
+            self.apply(client)?.len() as u64
         };
         let summary = format!(
             "Labelled {devices} {}. `wardmesh undo` lists what can be undone.",

@@ -16,7 +16,7 @@ pub(super) struct List {
     view: Option<String>,
     /// Sort by a filter's name, first_seen or last_seen; add :asc or :desc
     ///
-    /// Only risk descends by default. A leading - means :desc.
+    /// Only risk descends by default. A leading - means :desc. A terminal sorts by risk.
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
     sort: Option<String>,
     /// Print these fields, such as name,serial,firmware,risk, or all of them with 'all'
@@ -59,7 +59,8 @@ impl List {
             _ => (LIST, is_fhir),
         };
         let mut asked = self.filter.query();
-        asked.extend(query([("at", &self.at), ("sort", &self.sort)]));
+        let by_risk = crate::output::is_for_terminal(access.output).then(|| "risk".to_owned());
+        asked.extend(query([("at", &self.at), ("sort", &self.sort.clone().or(by_risk))]));
         asked.extend(is_detailed.then(|| ("expand", "detail".to_owned())));
         let request = ("/api/v1/devices", asked);
         let fetched = if is_fhir {

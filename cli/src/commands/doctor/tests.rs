@@ -18,7 +18,11 @@ fn report(answer: impl Fn(&str) -> Answer + Send + 'static) -> Vec<String> {
     let server = Fake::serve(move |line, _| answer(line));
     let line = Line::try_parse_from(["doctor", "--server", &server.url]).unwrap();
     let mut lines = Vec::new();
-    super::check_tenant(&line.access.client(), &mut |finding| lines.push(finding.to_string()));
+    let client = line.access.client();
+    super::checks::check_tenant(
+        &|path, is_list| super::read(&client, path, is_list),
+        &mut |finding| lines.push(finding.to_string()),
+    );
     lines
 }
 

@@ -7,13 +7,14 @@ use super::{Selection, show};
 use crate::api::patch;
 use crate::commands::prelude::*;
 use crate::resolve;
+use crate::resolve::FindingName;
 
 /// The findings to change, and the values beside the status.
 #[derive(clap::Args, Debug)]
 pub(super) struct Change {
     /// Select findings by ID; without IDs, filters select among the pending findings
     #[arg(value_name = "ID", conflicts_with = "Selection")]
-    ids: Vec<FindingId>,
+    ids: Vec<FindingName>,
     /// Assign to this person or team; an empty value unassigns
     #[arg(long)]
     assignee: Option<String>,
@@ -46,7 +47,7 @@ impl Change {
             ("verdict", &self.verdict),
         ]);
         if let ([id], None) = (&self.ids[..], &self.verdict) {
-            return change_one(access, *id, self.revision, &body, out);
+            return change_one(access, id.resolve(&access.client())?, self.revision, &body, out);
         }
         if self.revision.is_some() {
             return Err(Failure::Usage("--revision requires exactly one finding ID".to_owned()));
@@ -72,7 +73,8 @@ impl Change {
     }
 
     fn selected(&self, client: &Client) -> Result<Vec<String>, Failure> {
-        let mut ids: Vec<_> = self.ids.iter().map(ToString::to_string).collect();
+        let ids = self.ids.iter().map(|id| id.resolve(client).map(|id| id.to_string()));
+        let mut ids = ids.collect::<Result<Vec<_>, _>>()?;
         if ids.is_empty() {
             let mut query = self.selection.query();
             if query.is_empty() {

@@ -12,7 +12,7 @@ use crate::commands::policies::path;
 use crate::commands::prelude::*;
 
 #[derive(clap::Args, Debug)]
-pub(super) struct Verify {
+pub(in crate::commands) struct Verify {
     /// Select the patch by its advisory's ID
     advisory: String,
     /// Select the site by ID
@@ -61,7 +61,11 @@ impl Check {
 }
 
 impl Verify {
-    pub(super) fn run(&self, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
+    pub(in crate::commands) fn run(
+        &self,
+        access: &Access,
+        out: &mut dyn Write,
+    ) -> Result<(), Failure> {
         let (client, site) = (access.client(), ("site", self.site.clone()));
         let answer = client.get(&path(&self.advisory, "/probes"), std::slice::from_ref(&site))?;
         let Probes { revision, probes } =

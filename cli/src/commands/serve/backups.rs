@@ -9,6 +9,7 @@ use wardmesh_aggregator::backup;
 use wardmesh_common::clock;
 use wardmesh_common::time::{Timestamp, span};
 
+use super::controls::Controls;
 use crate::commands::prelude::*;
 use crate::commands::snapshot::encryption::Recipient;
 use crate::commands::snapshot::save::{Destination, parse_span};
@@ -66,35 +67,72 @@ fn backups(folder: &Path) -> Vec<(Timestamp, PathBuf)> {
     all
 }
 
+/// Backs up whenever the latest backup is too old, and on request.
+pub(super) fn start(controls: &Arc<Controls>, client: Arc<Client>) -> std::io::Result<()> {
+    let (job, controls) = (&controls.backups, Arc::clone(controls));
+    let first = controls.schedule().map_or(RETRY, |schedule| schedule.first_pause());
+    job.repeat("backups", first, move |_| {
+        controls
+            .schedule()
+            .map_or_else(|cause| (Some(cause), RETRY), |schedule| schedule.run(&client))
+    })
+}
+
 impl Schedule {
-    /// Backs up whenever the latest backup is too old, on a thread that ends with the process.
-    pub(super) fn start(self, client: Arc<Client>) -> std::io::Result<()> {
-        let (Some(folder), Some(every)) = (self.backup_dir.clone(), span(&self.backup_every))
-        else {
-            return Ok(());
+    /// The same with the folder and key that the console chose, unless the flags name a folder.
+    pub(super) fn or_to(
+        &self,
+        folder: Option<&Path>,
+        recipient: Option<&str>,
+    ) -> Result<Self, String> {
+        if self.backup_dir.is_some() {
+            return Ok(self.clone());
+        }
+        let backup_recipient = Self::parse_recipient(recipient)?.into_iter().collect();
+        Ok(Self { backup_dir: folder.map(Path::to_owned), backup_recipient, ..self.clone() })
+    }
+
+    /// The error does not quote the text, which may be a private key.
+    pub(super) fn parse_recipient(text: Option<&str>) -> Result<Option<Recipient>, String> {
+        text.map(str::parse)
+            .transpose()
+            .map_err(|_| "the key must be an age public key, which begins with age1".to_owned())
+    }
+
+    pub(super) fn folder(&self) -> Option<&Path> {
+        self.backup_dir.as_deref()
+    }
+
+    pub(super) fn recipients(&self) -> Vec<String> {
+        self.backup_recipient.iter().map(ToString::to_string).collect()
+    }
+
+    fn every(&self) -> Duration {
+        span(&self.backup_every).unwrap_or(RETRY)
+    }
+
+    /// Restarts make no extra backups, which would push the older ones out.
+    fn first_pause(&self) -> Duration {
+        let latest = self
+            .folder()
+            .and_then(|folder| backups(folder).pop())
+            .filter(|(at, _)| *at <= clock::now());
+        latest.map_or(Duration::ZERO, |(at, _)| at.plus(self.every()).since(clock::now()))
+    }
+
+    /// Makes one backup, if a folder is set. Returns its error and the pause until the next.
+    fn run(&self, client: &Client) -> (Option<String>, Duration) {
+        let (Some(folder), every) = (self.folder(), self.every()) else {
+            return (None, self.every());
         };
         let max_age = format!("{}s", (every + (every / 12).max(Duration::from_mins(1))).as_secs());
-        let work = move || {
-            // Restarts make no extra backups, which would push the older ones out.
-            let latest = backups(&folder).pop().filter(|(at, _)| *at <= clock::now());
-            let mut pause =
-                latest.map_or(Duration::ZERO, |(at, _)| at.plus(every).since(clock::now()));
-            loop {
-                std::thread::sleep(pause);
-                let file = folder.join(name(clock::now(), !self.backup_recipient.is_empty()));
-                let destination = Destination { file: &file, recipients: &self.backup_recipient };
-                let saved = self.back_up(&client, &folder, &destination);
-                destination.report(&client, &max_age, saved.as_ref().err());
-                pause = match saved {
-                    Ok(()) => every,
-                    Err(failure) => {
-                        note(&format!("the backup failed, and will be tried again: {failure}"));
-                        every.min(RETRY)
-                    }
-                };
-            }
-        };
-        std::thread::Builder::new().name("backups".to_owned()).spawn(work).map(drop)
+        let file = folder.join(name(clock::now(), !self.backup_recipient.is_empty()));
+        let destination = Destination { file: &file, recipients: &self.backup_recipient };
+        let saved = self.back_up(client, folder, &destination);
+        destination.report(client, &max_age, saved.as_ref().err());
+        let Err(failure) = saved else { return (None, every) };
+        note(&format!("the backup failed, and will be tried again: {failure}"));
+        (Some(failure.to_string()), every.min(RETRY))
     }
 
     fn back_up(

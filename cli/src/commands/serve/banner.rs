@@ -27,10 +27,13 @@ fn write(
     writeln!(out, "  Raft:   {} (UDP)", config.raft.advertise)?;
     if instance.has_source() {
         let files = args.replay.iter().map(|path| path.display().to_string());
-        let sources: Vec<_> = args.interface.iter().cloned().chain(files).collect();
+        let sources: Vec<_> = instance.controls.interfaces().into_iter().chain(files).collect();
         writeln!(out, "  Sensor: site {}, reading {}", settings.site, sources.join(", "))?;
     } else {
-        writeln!(out, "  Sensor: not capturing; restart with --interface IF or --replay FILE")?;
+        writeln!(
+            out,
+            "  Sensor: not capturing; choose an interface in the console, or restart with --interface IF or --replay FILE"
+        )?;
     }
     if let Some(path) = invitation {
         writeln!(

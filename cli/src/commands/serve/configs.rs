@@ -135,8 +135,10 @@ pub(super) fn sensor_identity(directory: &Directory) -> IdentityFiles {
 }
 
 /// Writes the sensor's configuration.
-pub(super) fn sensor(Instance { args, directory, addresses, .. }: &Instance) -> anyhow::Result<()> {
-    let (folder, interfaces) = (directory.path(SENSOR).join(SENSOR_SPOOL), args.interface.clone());
+pub(super) fn sensor(
+    Instance { controls, directory, addresses, .. }: &Instance,
+) -> anyhow::Result<()> {
+    let (folder, interfaces) = (directory.path(SENSOR).join(SENSOR_SPOOL), controls.interfaces());
     let addresses = vec![local(addresses.ingest).to_string()];
     let config = sensor::Config {
         identity: sensor_identity(directory),

@@ -33,6 +33,7 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 const LOCK_POLL: Duration = Duration::from_millis(50);
 
 /// A data directory, locked against a second `serve`.
+#[derive(Debug)]
 pub(super) struct Directory {
     root: PathBuf,
     _lock: File,

@@ -27,16 +27,29 @@ pub(super) fn check_sources(args: &Args) -> Result<(), Failure> {
         }
         CaptureFile::open(path).map_err(|cause| Failure::Usage(cause.to_string()))?;
     }
-    for name in &args.interface {
-        if Link::of(name).with_context(|| format!("interface '{name}'"))?.is_none() {
-            return Err(Failure::Usage(format!(
-                "interface '{name}' not found; 'ip link' lists them"
-            )));
-        }
-        live::socket()
-            .with_context(|| format!("cannot capture on {name} (needs root or CAP_NET_RAW)"))?;
+    args.interface.iter().try_for_each(|name| check_interface(name))
+}
+
+pub(super) fn check_interface(name: &str) -> Result<(), Failure> {
+    if Link::of(name).with_context(|| format!("interface '{name}'"))?.is_none() {
+        return Err(Failure::Usage(format!("interface '{name}' not found; 'ip link' lists them")));
     }
+    live::socket()
+        .with_context(|| format!("cannot capture on {name} (needs root or CAP_NET_RAW)"))?;
     Ok(())
+}
+
+pub(super) fn check_privilege() -> anyhow::Result<()> {
+    live::socket().map(drop).context("capture needs root or CAP_NET_RAW")
+}
+
+/// The interfaces of this process's network namespace.
+pub(super) fn interfaces() -> Vec<String> {
+    let table = std::fs::read_to_string("/proc/self/net/dev").unwrap_or_default();
+    let mut names: Vec<_> =
+        table.lines().filter_map(|line| Some(line.rsplit_once(':')?.0.trim().to_owned())).collect();
+    names.sort();
+    names
 }
 
 pub(super) struct Sensor(Child);

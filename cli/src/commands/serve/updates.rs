@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::controls::Controls;
 use crate::commands::advisories::Update;
 use crate::commands::prelude::*;
 
@@ -14,17 +15,27 @@ const RETRY: Duration = Duration::from_hours(1);
 /// The time limit of a request to a publisher.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Updates now and then daily, on a thread that ends with the process.
-pub(super) fn start(update: Update, client: Arc<Client>) -> std::io::Result<()> {
-    let work = move || loop {
-        let updated = update.run_with(&client, TIMEOUT, |_| Ok(()));
-        match &updated {
-            Ok(()) => note("the vulnerability feeds are updated"),
-            Err(failure) => note(&format!(
-                "the update of the vulnerability feeds will be retried in an hour: {failure}"
-            )),
+/// Updates on request, and daily while that is chosen.
+pub(super) fn start(
+    update: Update,
+    controls: &Arc<Controls>,
+    client: Arc<Client>,
+) -> std::io::Result<()> {
+    let (job, controls) = (&controls.feeds, Arc::clone(controls));
+    job.repeat("advisories-update", Duration::ZERO, move |is_requested| {
+        if !is_requested && !controls.has_daily_feeds() {
+            return (None, INTERVAL);
         }
-        std::thread::sleep(if updated.is_ok() { INTERVAL } else { RETRY });
-    };
-    std::thread::Builder::new().name("advisories-update".to_owned()).spawn(work).map(drop)
+        let Err(failure) = update.run_with(&client, TIMEOUT, |_| Ok(())) else {
+            note("the vulnerability feeds are updated");
+            return (None, INTERVAL);
+        };
+        let (next, pause) = if controls.has_daily_feeds() {
+            ("will be retried in an hour", RETRY)
+        } else {
+            ("failed", INTERVAL)
+        };
+        note(&format!("the update of the vulnerability feeds {next}: {failure}"));
+        (Some(failure.to_string()), pause)
+    })
 }

@@ -31,6 +31,12 @@ impl Recipient {
     }
 }
 
+impl std::fmt::Display for Recipient {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
 impl FromStr for Recipient {
     type Err = &'static str;
 

@@ -4,7 +4,7 @@ use std::io;
 
 use super::Tally;
 use crate::commands::prelude::*;
-use crate::commands::{cluster, networks, sensors, sites, snapshot};
+use crate::commands::{cluster, sensors, sites};
 
 /// Kinds named in a summary; the others are summed.
 const KINDS_SHOWN: usize = 8;
@@ -23,7 +23,10 @@ pub(super) fn write(status: &Value, out: &mut dyn Write) -> io::Result<()> {
         head.row(["sinks", &summary(sinks, "by_status")]);
     }
     if let Some(blind) = status["blind_spots"].as_array().filter(|blind| !blind.is_empty()) {
-        head.row(["blind spots", &format!("{}: {}", blind.len(), networks::summary(blind))]);
+        head.row([
+            "blind spots",
+            &format!("{}: {}", blind.len(), wardmesh_console::doctor::name_networks(blind)),
+        ]);
     }
     if status["feeds"]["warnings"].is_array() {
         head.row([
@@ -32,7 +35,7 @@ pub(super) fn write(status: &Value, out: &mut dyn Write) -> io::Result<()> {
         ]);
     }
     if let Some(backup) = status["cluster"].get("latest_backup") {
-        head.row(["backup", &snapshot::describe_latest(backup)]);
+        head.row(["backup", &wardmesh_console::doctor::describe_backup(backup)]);
     }
     head.write(out)?;
     section(&status["members"], cluster::MEMBERS, out)?;

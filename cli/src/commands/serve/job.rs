@@ -1,0 +1,63 @@
+//! Work that repeats on a thread of its own, and that the console can start at once.
+
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Progress {
+    is_requested: bool,
+    is_running: bool,
+    /// Why the latest run failed.
+    pub(super) error: Option<String>,
+}
+
+impl Progress {
+    pub(super) const fn is_busy(&self) -> bool {
+        self.is_requested || self.is_running
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Job {
+    progress: Mutex<Progress>,
+    requested: Condvar,
+}
+
+impl Job {
+    fn lock(&self) -> MutexGuard<'_, Progress> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn progress(&self) -> Progress {
+        self.lock().clone()
+    }
+
+    pub(super) fn request(&self) {
+        self.lock().is_requested = true;
+        self.requested.notify_one();
+    }
+
+    /// Runs `work` after `pause` or on request, until the process ends.
+    ///
+    /// `work` is told whether it was requested, and returns its error and the next pause.
+    pub(super) fn repeat(
+        self: &Arc<Self>,
+        name: &str,
+        mut pause: Duration,
+        work: impl Fn(bool) -> (Option<String>, Duration) + Send + 'static,
+    ) -> std::io::Result<()> {
+        let job = Arc::clone(self);
+        let run = move || loop {
+            let waited =
+                job.requested.wait_timeout_while(job.lock(), pause, |now| !now.is_requested);
+            let (mut progress, _) = waited.unwrap_or_else(PoisonError::into_inner);
+            let is_requested = std::mem::take(&mut progress.is_requested);
+            progress.is_running = true;
+            drop(progress);
+            let (error, next) = work(is_requested);
+            let mut progress = job.lock();
+            (progress.is_running, progress.error, pause) = (false, error, next);
+        };
+        std::thread::Builder::new().name(name.to_owned()).spawn(run).map(drop)
+    }
+}
