@@ -48,7 +48,7 @@ fuzz SECONDS="60" *TARGETS:
 charts *FLAGS:
     bash tests/system/chart/run {{ FLAGS }}
 
-# docs/kubernetes.md, followed on a Kubernetes that is made for it; needs root and what tests/system/kubernetes/run names
+# docs/administer/kubernetes.md, followed on a Kubernetes that is made for it; needs root and what tests/system/kubernetes/run names
 kubernetes:
     deploy/package/build target/shipped
     tests/system/kubernetes/run target/shipped

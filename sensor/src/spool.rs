@@ -3,7 +3,7 @@
 //! One writer thread owns the order: it numbers, seals, stores and syncs; only then does a batch count
 //! as emitted. Policy when full: the oldest unacknowledged data stays, new batches are refused and
 //! counted. Values stay under 120 KiB and sled's own flush is followed by a real sync, because it
-//! issues none (docs/internals/storage.md, Spool).
+//! issues none (docs/develop/storage.md, Spool).
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -106,7 +106,7 @@ fn documents_are_true_where_it_can_be_checked() {
         files.iter().flat_map(|file| documents::link_faults(file, &root())).collect();
     let architecture = files.iter().find(|file| file.path == "ARCHITECTURE.md").unwrap();
     faults.extend(documents::invariant_faults(architecture, &sources));
-    let protocols = files.iter().find(|file| file.path == "docs/protocols.md").unwrap();
+    let protocols = files.iter().find(|file| file.path == "docs/reference/protocols.md").unwrap();
     faults.extend(documents::protocol_faults(protocols, &sources));
     let security = files.iter().find(|file| file.path == "SECURITY.md").unwrap();
     faults.extend(documents::checklist_faults(security, &files));

@@ -1,5 +1,5 @@
 //! The open fingerprints: what attributes say of a device, and what a class means, as files that anybody can read and
-//! correct (`packs/`, explained in `docs/packs.md`).
+//! correct (`packs/`, explained in `docs/reference/knowledge-packs.md`).
 //!
 //! Part of each build, and so the same on every node of it.
 

@@ -275,7 +275,7 @@ mod tests {
                 folder::make(&log).unwrap();
             }
             let why = standing.lost_log(&log).unwrap().unwrap();
-            for said in ["cluster-id", "raft/log", "new node id", "docs/operations.md"] {
+            for said in ["cluster-id", "raft/log", "new node id", "docs/administer/cluster.md"] {
                 assert!(why.contains(said), "{why}");
             }
         }

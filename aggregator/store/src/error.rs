@@ -30,7 +30,7 @@ pub enum StoreError {
     },
     /// An archive file does not hold what was written.
     #[error(
-        "{path} is damaged at byte {offset}: {what}; do not start this node again on this volume; replace it by an empty node: 'wardmesh cluster replace <id> --with <address>', see docs/operations.md"
+        "{path} is damaged at byte {offset}: {what}; do not start this node again on this volume; replace it by an empty node: 'wardmesh cluster replace <id> --with <address>', see docs/administer/cluster.md"
     )]
     Corrupt {
         /// The file.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::text::distance;
 
-/// What a process ends with where its configuration is wrong; docs/cli.md lists all codes.
+/// What a process ends with where its configuration is wrong; docs/reference/command-line.md lists all codes.
 pub const EXIT_CODE: u8 = 3;
 
 /// Why there is no configuration.

@@ -1,5 +1,5 @@
 //! Dissectors: each reads one protocol and reports what was said, to the keys of
-//! `docs/protocols.md`.
+//! `docs/reference/protocols.md`.
 //!
 //! A new protocol costs one file and two adjacent lines here. Recognition is by grammar, never by
 //! port alone. Patient data is kept out by allow-list: a dissector copies named fields and nothing

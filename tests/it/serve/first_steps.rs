@@ -16,7 +16,7 @@ fn the_tutorial_prints_what_it_shows() {
         .unwrap();
     let (expected, server) = (machine.expected_events(), machine.serve(REPLAY));
     server.await_events(expected);
-    let blocks = include_str!("../../../docs/tutorial.md").split("```console").skip(1);
+    let blocks = include_str!("../../../docs/start/tutorial.md").split("```console").skip(1);
     let steps: Vec<_> = blocks
         .flat_map(|block| block.split("```").next().unwrap().split("\n$ wardmesh ").skip(1))
         .collect();

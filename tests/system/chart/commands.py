@@ -7,7 +7,7 @@ import subprocess
 from charts import ROOT
 from pods import containers, pods
 
-GUIDES = ("docs/kubernetes.md", "docs/alerts.md")
+GUIDES = ("docs/administer/kubernetes.md", "docs/alerts.md")
 
 # A command in a line of its own, in backticks, or behind `kubectl exec … --`.
 TOLD = re.compile(r"(?:^ *|`|-- /)(wm|wardmesh|wardmesh-sensor) ([a-z](?:'[^'\n]*'|[^`'\n|;>])*)", re.MULTILINE)

@@ -1,4 +1,4 @@
-"""docs/kubernetes.md, as far as a machine can follow it: its values fit the chart, its objects are valid, its flags exist."""
+"""docs/administer/kubernetes.md, as far as a machine can follow it: its values fit the chart, its objects are valid, its flags exist."""
 
 import re
 import textwrap
@@ -10,7 +10,7 @@ import yaml
 from charts import CHARTS, ROOT, loaded, render
 from pods import violations
 
-GUIDE = ROOT / "docs/kubernetes.md"
+GUIDE = ROOT / "docs/administer/kubernetes.md"
 
 
 def has(values, path):

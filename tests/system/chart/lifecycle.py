@@ -72,7 +72,7 @@ def goes_back_and_ends(later):
         larger = values | {"persistence": {"size": "300Gi"}}
         if "immutable" not in refusal(api.upgrade, AGGREGATOR, "wardmesh", larger, timeout=60):
             yield "the fake API lets the volumes' size change: it is no test"
-        # As docs/kubernetes.md says: kubectl delete statefulset --cascade=orphan.
+        # As docs/administer/kubernetes.md says: kubectl delete statefulset --cascade=orphan.
         del cluster.objects["StatefulSet", "wardmesh"]
         api.upgrade(AGGREGATOR, "wardmesh", larger, timeout=60)
         api.uninstall("wardmesh", timeout=60)

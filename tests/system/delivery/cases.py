@@ -1,4 +1,4 @@
-"""What the checks of troublesome receivers share. The guarantees are those of docs/notifications.md.
+"""What the checks of troublesome receivers share. The guarantees are those of docs/administer/notifications.md.
 
 Each case is a generator with sinks of its own, so that the cases share the product's waits.
 """

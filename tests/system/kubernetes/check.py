@@ -1,4 +1,4 @@
-"""Follows docs/kubernetes.md on a real Kubernetes of five machines: `check.py PACKAGES FOLDER`.
+"""Follows docs/administer/kubernetes.md on a real Kubernetes of five machines: `check.py PACKAGES FOLDER`.
 
 By its words the cluster is installed, enlarged, upgraded, set back, mended and restored. A sensor on one machine hears a
 hospital all the while, and questions that are counted: each has to be in the agreed state once, whoever was killed or cut off.

@@ -1,18 +1,18 @@
-"""docs/kubernetes.md as a program: its commands, run as they stand there."""
+"""docs/administer/kubernetes.md as a program: its commands, run as they stand there."""
 
 import pathlib
 import re
 import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-TEXT = (ROOT / "docs/kubernetes.md").read_text()
+TEXT = (ROOT / "docs/administer/kubernetes.md").read_text()
 
 
 def section(heading):
     """What stands below a heading, up to the next one."""
     _, found, rest = TEXT.partition(f" {heading}\n")
     if not found:
-        raise SystemExit(f"docs/kubernetes.md has no heading '{heading}'")
+        raise SystemExit(f"docs/administer/kubernetes.md has no heading '{heading}'")
     # A single # begins a comment in a block.
     return re.split(r"^##+ ", rest, maxsplit=1, flags=re.MULTILINE)[0]
 

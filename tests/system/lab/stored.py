@@ -1,4 +1,4 @@
-"""Expands the LZ4 blocks in a node's files: batches of events, and traffic rollups. See docs/internals/formats.md."""
+"""Expands the LZ4 blocks in a node's files: batches of events, and traffic rollups. See docs/develop/formats.md."""
 
 import re
 import struct

@@ -1,4 +1,4 @@
-//! The formula of docs/risk.md.
+//! The formula of docs/reference/risk.md.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

@@ -1,4 +1,4 @@
-//! Finds the care networks and care hosts. `docs/segmentation-reference.md` states the rules.
+//! Finds the care networks and care hosts. `docs/reference/segmentation.md` states the rules.
 //!
 //! ```text
 //! zones ─────────────────────────────────────► care networks

@@ -118,7 +118,7 @@ impl Api {
     pub(crate) fn account_key(&self) -> Result<&AccountKey, Problem> {
         self.sign_in.account_key.as_ref().ok_or_else(|| {
             Problem::new(&kinds::REFUSED, "This node has no key for local accounts.")
-                .hint("Set 'http.account_key' to the same file on every node; see docs/access.md.")
+                .hint("Set 'http.account_key' to the same file on every node; see docs/administer/access.md.")
         })
     }
 

@@ -100,7 +100,7 @@ pub(super) fn pump(firmware: &str) -> Value {
     json!({"vendor": "Acme", "model": "Dripline", "class": "infusion-pump", "firmware": firmware, "criticality": "critical"})
 }
 
-/// The expected scores follow from the formula in docs/risk.md.
+/// The expected scores follow from the formula in docs/reference/risk.md.
 #[tokio::test]
 async fn each_factor_moves_the_score_as_documented() {
     let mut hospital = Hospital::new();

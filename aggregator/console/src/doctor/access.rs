@@ -15,7 +15,10 @@ pub(super) fn recommend(read: Read<'_>, say: Say<'_>) {
         say(Finding::doubtful(
             "access",
             at(one, "/risk"),
-            format!("set {}; see docs/access.md#recommended-settings", at(one, "/setting")),
+            format!(
+                "set {}; see docs/administer/access.md#recommended-settings",
+                at(one, "/setting")
+            ),
         ));
     }
 }

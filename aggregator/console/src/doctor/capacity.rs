@@ -20,7 +20,7 @@ pub(super) fn judge(capacity: &Value, say: Say<'_>) {
             at(table, "/limit"),
             at(table, "/name")
         );
-        let fix = "close or remove unused entries; see 'Capacity' in docs/findings.md";
+        let fix = "close or remove unused entries; see 'Capacity' in docs/reference/findings.md";
         say(Finding::bad("capacity", says, fix));
     }
 }

@@ -76,7 +76,7 @@ impl ImportedPack {
         let unknown =
             pack.keys().into_iter().filter(|key| ATTRIBUTES.lines().all(|one| one != *key));
         let unknown: Vec<_> = unknown
-            .map(|key| format!("no sensor reports '{key}': see docs/protocols.md"))
+            .map(|key| format!("no sensor reports '{key}': see docs/reference/protocols.md"))
             .collect();
         pack.warnings.extend(unknown);
         Ok(pack)

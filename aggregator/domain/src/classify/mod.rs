@@ -4,7 +4,7 @@
 //! facts -> claims -> drop relayed claims -> rules on vendor, model and OS -> catalogue -> answers
 //! ```
 //!
-//! The built-in knowledge is data in `aggregator/knowledge/`; `docs/packs.md` describes its format.
+//! The built-in knowledge is data in `aggregator/knowledge/`; `docs/reference/knowledge-packs.md` describes its format.
 
 mod answer;
 pub mod catalogue;

@@ -1,4 +1,4 @@
-//! Decides which of a device's observations describe it. `docs/inventory.md` states the rule.
+//! Decides which of a device's observations describe it. `docs/reference/inventory.md` states the rule.
 //!
 //! ```text
 //! observations ─► those with standing ─► add one episode at a time ─► believed, set aside, conflicts

@@ -53,7 +53,7 @@ impl Directory {
             if let Some((file, _)) = backup::restored(&folder)? {
                 anyhow::bail!(
                     "{} is a restored backup that 'wardmesh serve' would ignore; delete it and \
-                     restore with --data {} (see docs/operations.md#restore)",
+                     restore with --data {} (see docs/administer/cluster.md#restore)",
                     file.display(),
                     root.join(NODE_DATA).display()
                 );

@@ -1,7 +1,7 @@
 {{- with .Values.feeds }}
 {{- if .enabled }}
 {{- if not (or .caConfigMap .args) }}
-{{- fail "feeds.caConfigMap is required to reach the publishers: the image has no public CAs (see docs/imports.md)" }}
+{{- fail "feeds.caConfigMap is required to reach the publishers: the image has no public CAs (see docs/reference/imports.md)" }}
 {{- end }}
 {{- $name := printf "%s-feeds" (include "wardmesh-aggregator.fullname" $) }}
 {{- $step := dict "name" "update" "args" (concat (list "advisories" "update" "--timeout" "300") .args) "env" .env }}

@@ -60,7 +60,7 @@ pub(super) struct PolicyView {
     pub(super) warnings: Vec<String>,
     /// Status at each site where the policy was simulated.
     pub(super) sites: Vec<RolloutView>,
-    /// Entries and bindings, as in a policy file (docs/segmentation-reference.md). Absent in lists.
+    /// Entries and bindings, as in a policy file (docs/reference/segmentation.md). Absent in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     definition: Option<Definition>,

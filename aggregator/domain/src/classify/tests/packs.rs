@@ -167,12 +167,15 @@ fn a_misspelt_key_draws_a_warning() {
     let text = "version = 2\n[[rule]]\nkeys = ['dicom.callingae', 'dicom.calling_ae', 'any.banner']\n\
         confidence = 900\nsource = 'x'\ncases = [{ match = 'CT', model = 'A' }]";
     let pack = ImportedPack::compile("own", text).unwrap();
-    assert_eq!(pack.warnings(), ["no sensor reports 'dicom.callingae': see docs/protocols.md"]);
+    assert_eq!(
+        pack.warnings(),
+        ["no sensor reports 'dicom.callingae': see docs/reference/protocols.md"]
+    );
 }
 
 #[test]
 fn the_known_attributes_are_the_documented_ones() {
-    let manual = include_str!("../../../../../docs/protocols.md");
+    let manual = include_str!("../../../../../docs/reference/protocols.md");
     let section = manual.split("\n## ").find(|one| one.starts_with("Attributes")).unwrap();
     let rows = section.lines().filter(|line| line.starts_with('|'));
     let quoted = rows.flat_map(|row| row.split('`').skip(1).step_by(2));
