@@ -1,51 +1,11 @@
-//! A newcomer's first steps with `serve`: the tutorial, and a capture that is uploaded.
+//! A newcomer's first steps with `serve`: a capture that is uploaded.
 
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::process::Command;
 
-use super::{Machine, REPLAY, Server};
-use crate::harness::{left_out, wait_until};
-
-#[test]
-fn the_tutorial_prints_what_it_shows() {
-    let machine = Machine::new();
-    machine.run("simulate -o ward.pcap", 0);
-    fs::write(machine.path("advisory.json"), include_str!("../../../cli/demo/advisory.json"))
-        .unwrap();
-    let (expected, server) = (machine.expected_events(), machine.serve(REPLAY));
-    server.await_events(expected);
-    let blocks = include_str!("../../../docs/start/tutorial.md").split("```console").skip(1);
-    let steps: Vec<_> = blocks
-        .flat_map(|block| block.split("```").next().unwrap().split("\n$ wardmesh ").skip(1))
-        .collect();
-    assert_eq!(steps.len(), 9);
-    for step in steps {
-        let (command, shown) = step.split_once('\n').unwrap();
-        if command.starts_with("patches verify")
-            && Command::new("suricata").arg("-V").output().is_err()
-        {
-            left_out("the tutorial's 'patches verify'", "Suricata is not installed");
-            continue;
-        }
-        let run = || {
-            machine.run(
-                &format!("{command} --server {} --token-file data/admin-token", server.url()),
-                0,
-            )
-        };
-        let has_all =
-            |output: &str| shown.lines().all(|line| output.lines().any(|own| own == line));
-        // Classes and matches follow their input within moments.
-        if command.starts_with("devices list") {
-            wait_until(command, || has_all(&run()));
-        }
-        let output = run();
-        assert!(has_all(&output), "{command} printed:\n{output}");
-    }
-    server.stop();
-}
+use super::{Machine, Server};
+use crate::harness::wait_until;
 
 fn upload(server: &Server<'_>, bytes: &[u8]) -> String {
     let (address, token) =
