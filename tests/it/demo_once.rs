@@ -81,7 +81,8 @@ fn the_running_demo_classifies_every_medical_device_and_can_enrol_sensors() {
         row.map_or(0, |row| row.split_whitespace().nth(2).unwrap().parse().unwrap())
     };
     let listed: Value = serde_json::from_slice(&listed.stdout).unwrap();
-    assert_eq!(listed.as_array().unwrap().len(), DEVICES, "{counts}");
+    // Its intrusion adds a domain controller.
+    assert_eq!(listed.as_array().unwrap().len(), DEVICES + 1, "{counts}");
     for (class, expected) in [
         ("ct-scanner", [1, 1, 1]),
         ("infusion-pump", [4, 5, 5]),

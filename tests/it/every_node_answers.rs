@@ -67,9 +67,10 @@ pub(crate) fn routes(world: &World) -> Vec<String> {
     });
     let paths = description["paths"].as_object().unwrap().iter();
     let json = "/get/responses/200/content/application~1json";
-    // A firewall's feed takes no consistency: it is always current.
+    // A firewall's feed takes no consistency: it is always current. Only a person has an account.
     let read = paths.filter(|(path, of)| {
-        path.starts_with("/api/v1/") && !path.ends_with("/feed") && of.pointer(json).is_some()
+        let is_special = path.ends_with("/feed") || path.ends_with("/account");
+        path.starts_with("/api/v1/") && !is_special && of.pointer(json).is_some()
     });
     read.map(|(path, _)| {
         let id = ids.iter().find(|(kind, _)| path.starts_with(&format!("/api/v1/{kind}/")));

@@ -59,8 +59,10 @@ mod tests {
     use crate::guides::rules;
 
     /// The first words of rules about Wardmesh itself.
-    const PLATFORM_RULES: [&str; 12] = [
+    const PLATFORM_RULES: [&str; 14] = [
+        "admin",
         "audit",
+        "backup",
         "capacity",
         "certificate",
         "clock",
