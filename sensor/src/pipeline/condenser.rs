@@ -37,6 +37,8 @@ pub(crate) struct Condenser {
     summaries: Summaries,
     /// [`PipelineConfig::summarise_flows`](super::PipelineConfig::summarise_flows).
     pub(super) summarises: Option<bool>,
+    /// The flow reports that are summed elsewhere, with those of an interface's other readers.
+    pub(super) forwarded: Option<Vec<Event>>,
     masks_names: bool,
     has_dicom_equipment: bool,
     has_utilisation: bool,
@@ -51,6 +53,7 @@ impl Condenser {
             repeats: Repeats::new(key, settings.pipeline.observations_max),
             summaries: Summaries::new(key, settings.pipeline.observations_max),
             summarises: settings.pipeline.summarise_flows,
+            forwarded: None,
             masks_names: settings.privacy.mask_owner_names,
             has_dicom_equipment: settings.privacy.dicom_equipment,
             has_utilisation: settings.privacy.utilisation,
@@ -67,9 +70,10 @@ impl Condenser {
                 out.extend(self.has_utilisation.then_some(event));
             }
             Step::Condense(mut event, now) => match event.kind {
-                EventKind::Flow if self.summarises != Some(false) => {
-                    self.summaries.push(event, out, &mut self.tally);
-                }
+                EventKind::Flow if self.summarises != Some(false) => match &mut self.forwarded {
+                    Some(forwarded) => forwarded.push(event),
+                    None => self.summaries.push(event, out, &mut self.tally),
+                },
                 EventKind::Health if event.device.vlan.is_none() => {
                     event.counters.extend(self.tally.report());
                     out.push(event);

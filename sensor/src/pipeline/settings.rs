@@ -20,13 +20,12 @@ pub struct Settings {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct PipelineConfig {
-    /// Count and dissect a packet once, however often it is mirrored.
+    /// Count and dissect a packet once, however often it is mirrored. Default: `true`.
     pub deduplicate: bool,
-    /// Distinct observations that each reader remembers in order to condense their repeats, about 100 bytes each.
-    /// The same limit applies to conversations whose flows are summed.
+    /// Distinct observations that each reader remembers in order to condense their repeats, about 100 bytes each. The
+    /// same limit applies to conversations whose flows are summed. Default: `131072`.
     pub observations_max: usize,
-    /// Sum the flow reports of steady conversations. Unset, it is on unless readers share the interface: two sensors
-    /// divide flows among their readers differently, so the aggregator could not match their sums.
+    /// Sum the flow reports of steady conversations. Default: `true`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub summarise_flows: Option<bool>,
 }

@@ -2,34 +2,47 @@
 //!
 //! The kernel divides packets among readers by flow, so each sees a fraction of a scan or one of two DHCP servers.
 //! Each reader therefore forwards its handshakes and a few observations, its *clues*, to one [`SharedSignals`].
+//! Flow reports go the same way, so that their sums do not depend on how the flows were divided.
 
 use std::time::Duration;
 
-use wardmesh_common::event::Event;
+use wardmesh_common::event::{Counter, Event, Name};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 
+use super::summaries::Summaries;
 use super::{Pipeline, SET_BACK, Settings};
 use crate::privacy;
 use crate::signal::Signals;
+use crate::tally::Tally;
 
 /// The time that clues get to arrive.
 const TRANSIT: Duration = Duration::from_secs(1);
+
+/// The last counter of a flow report on its way here. Without it, a flow is a clue for a detector.
+const REPORT: &str = "report";
 
 impl Pipeline {
     /// Collects clues from now on and leaves their evaluation to a [`SharedSignals`].
     pub(crate) fn forward_clues(&mut self) {
         self.track.signals.clues = Some(Vec::new());
-        self.track.last.condenser.summarises.get_or_insert(false);
+        self.track.last.condenser.forwarded = Some(Vec::new());
     }
 
     pub(crate) fn take_clues(&mut self) -> impl Iterator<Item = Event> {
-        self.track.signals.clues.iter_mut().flat_map(|clues| clues.drain(..))
+        let reports =
+            self.track.last.condenser.forwarded.iter_mut().flat_map(|reports| reports.drain(..));
+        let marked = reports.map(|mut report| {
+            report.counters.push(Counter { key: Name::Borrowed(REPORT), value: 1 });
+            report
+        });
+        self.track.signals.clues.iter_mut().flat_map(|clues| clues.drain(..)).chain(marked)
     }
 }
 
 pub(crate) struct SharedSignals {
     signals: Signals,
+    summaries: Summaries,
     key: HashKey,
     masks_names: bool,
     has_utilisation: bool,
@@ -42,6 +55,7 @@ impl SharedSignals {
         let masks_names = settings.privacy.mask_owner_names;
         Self {
             signals: Signals::new(key),
+            summaries: Summaries::new(key, settings.pipeline.observations_max),
             key,
             masks_names,
             has_utilisation: settings.privacy.utilisation,
@@ -50,16 +64,20 @@ impl SharedSignals {
         }
     }
 
-    pub(crate) fn push(&mut self, clue: &Event) {
-        self.signals.clue(clue, &mut self.found);
+    pub(crate) fn push(&mut self, mut clue: Event) {
+        match clue.counters.pop_if(|last| last.key == REPORT) {
+            Some(_) => self.summaries.push(clue, &mut self.found, &mut Tally::default()),
+            None => self.signals.clue(&clue, &mut self.found),
+        }
     }
 
-    /// Stops waiting for answers.
+    /// Stops waiting for answers, and for further flow reports.
     pub(crate) fn finish(&mut self) {
         self.signals.finish(self.latest, &mut self.found);
+        self.summaries.finish(&mut self.found);
     }
 
-    /// The signals up to `now`.
+    /// The signals and flow reports up to `now`.
     pub(crate) fn poll(&mut self, now: Timestamp) -> Vec<Event> {
         if self.latest.since(now) >= SET_BACK {
             self.finish();
@@ -67,6 +85,7 @@ impl SharedSignals {
         }
         self.latest = now;
         self.signals.settle(now.minus(TRANSIT), &mut self.found);
+        self.summaries.expire(now.minus(TRANSIT), &mut self.found);
         self.found.retain(|event| self.has_utilisation || !super::condenser::is_usage(event));
         if self.masks_names {
             self.found.iter_mut().for_each(privacy::mask);

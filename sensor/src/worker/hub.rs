@@ -1,4 +1,4 @@
-//! Evaluates the clues of readers that share an interface, and batches the resulting signals.
+//! Evaluates the clues of readers that share an interface, and batches the resulting signals and flow reports.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -17,7 +17,7 @@ pub(crate) type Hub = Mutex<BTreeMap<String, SharedSignals>>;
 /// Passes each clue of a batch to the detectors.
 pub(super) fn feed(shared: &mut SharedSignals, clues: &Archive) {
     let Ok(batch) = v1::open(&clues.bytes, clues.events) else { return };
-    (0..clues.events as usize).filter_map(|at| batch.event(at)).for_each(|clue| shared.push(&clue));
+    (0..clues.events as usize).filter_map(|at| batch.event(at)).for_each(|clue| shared.push(clue));
 }
 
 impl Ward {

@@ -47,14 +47,9 @@ fn a_full_table_loses_no_flow() {
 }
 
 #[test]
-fn silence_releases_held_reports_and_bulk_or_shared_flows_are_never_held() {
-    for (wire_length, is_shared, prompt) in
-        [(60, false, 14), (1_000_000, false, 20), (60, true, 20)]
-    {
+fn silence_releases_held_reports_and_bulk_flows_are_never_held() {
+    for (wire_length, prompt) in [(60, 14), (1_000_000, 20)] {
         let (mut pipeline, mut events) = (Pipeline::new(&[], KEY, Limits::default()), Vec::new());
-        if is_shared {
-            pipeline.forward_clues();
-        }
         for (minute, Sent(bytes)) in (0..).zip(polls(9_000)) {
             let at = at(1_000 + 60 * minute);
             pipeline
@@ -66,4 +61,26 @@ fn silence_releases_held_reports_and_bulk_or_shared_flows_are_never_held() {
         });
         assert_eq!(reported, [prompt, 20]);
     }
+}
+
+#[test]
+fn several_readers_send_the_flow_reports_of_one() {
+    let mut readers = [(); 3].map(|()| Pipeline::new(&[], KEY, Limits::default()));
+    readers.iter_mut().for_each(Pipeline::forward_clues);
+    let (mut shared, mut events) =
+        (crate::pipeline::SharedSignals::new(KEY, &Settings::default()), Vec::new());
+    let mut frames = polls(9_000);
+    for minute in 0..30 {
+        let now = at(1_000 + 60 * minute);
+        if let Some(Sent(bytes)) = frames.next() {
+            readers[minute as usize % 3]
+                .push(&Frame { at: now, ..frame(LinkType::Ethernet, &bytes) }, &mut events);
+        }
+        for reader in &mut readers {
+            reader.tick(now, &mut events);
+            reader.take_clues().for_each(|clue| shared.push(clue));
+        }
+        events.extend(shared.poll(now));
+    }
+    assert_eq!(flows(&events), flows(&run_with(&Settings::default(), 60_000_000, polls(9_000))));
 }
