@@ -47,6 +47,8 @@ pub mod id;
 pub mod indicator;
 pub mod link;
 pub mod map;
+#[doc(hidden)]
+pub mod memory_limit;
 pub mod mud;
 pub mod net;
 #[doc(hidden)]

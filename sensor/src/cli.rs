@@ -262,7 +262,15 @@ fn run_sensor(
         // Whoever replays a capture does not want what is on the wire meanwhile.
         Some(_) => Vec::new(),
         None => {
-            let mut sources = worker::interfaces(&config.capture)?;
+            let capture = crate::config::sized(&config.capture, &layers(common))?;
+            if !capture.interfaces.is_empty() {
+                tracing::info!(
+                    readers = capture.readers,
+                    ring_bytes = capture.ring_bytes,
+                    "capture settings"
+                );
+            }
+            let mut sources = worker::interfaces(&capture)?;
             for netflow in crate::config::netflow(&layers(common))? {
                 sources.push(worker::netflow(&netflow)?);
             }

@@ -15,10 +15,12 @@ use crate::enrolment::{Papers, told_nodes};
 use crate::uplink::UplinkConfig;
 
 mod file;
+mod sizing;
 mod source;
 mod uplink;
 
 pub use file::settings;
+pub(crate) use sizing::sized;
 pub use source::SourceConfig;
 pub(crate) use source::{NetflowConfig, netflow, polled};
 pub(crate) use uplink::route;
@@ -134,14 +136,11 @@ impl Config {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SpoolConfig {
-    /// The spool's folder; made where it is missing.
+    /// The spool directory. Default: `/var/lib/wardmesh-sensor/spool`.
     pub folder: PathBuf,
-    /// The most bytes of unacknowledged batches: at 200 bytes an event, 1 GiB is five million events
-    /// before compression. When it is used up, the oldest stays and reading waits for room.
+    /// Size of the spool, at least 2 MiB. 1 GiB holds five million events before compression. Default: 1 GiB.
     pub budget_bytes: u64,
-    /// Below so many free bytes on the volume nothing more is spooled: what is unacknowledged stays and
-    /// goes on being sent, reading waits, and so does a start. The default is some segments of the
-    /// store, 8 MiB each, and the files that grow while batches leave it.
+    /// Below this much free space nothing more is spooled. Spooled events are kept and sent. Default: 64 MiB.
     pub reserve_bytes: u64,
 }
 
@@ -159,19 +158,19 @@ impl Default for SpoolConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CaptureConfig {
-    /// Network interfaces to listen on; nothing is ever sent on them.
+    /// Interfaces to monitor, such as `["eth1"]`. Nothing is sent on them.
     pub interfaces: Vec<String>,
-    /// Processes that share the flows of each interface: one reads several hundred thousand packets a
-    /// second.
+    /// Processes that share the flows of each interface. Default: one for each 5 Gbit/s of the link, on at most half of
+    /// the cores.
     pub readers: u16,
-    /// Bytes of memory in which the kernel keeps frames for each of them. The default holds what a full
-    /// gigabit link brings in an eighth of a second.
+    /// The kernel's ring buffer for each reader. Default: 200 ms of the link, shared among its readers; at least 16 MiB
+    /// each, and else within a sixteenth of the machine's memory and a quarter of the memory limit.
     pub ring_bytes: usize,
-    /// Which frames to receive: what `tcpdump -ddd EXPRESSION` prints; all where it is empty.
+    /// A compiled BPF filter: the output of `tcpdump -ddd EXPRESSION`. Default: all frames.
     pub filter: String,
-    /// Capture files, read in this order at every start, as events of a new epoch.
+    /// Captures to replay, as new events, at every start. `wardmesh-sensor run --import FILE` reads a capture once.
     pub files: Vec<PathBuf>,
-    /// How fast: `max`, or a multiple of the captures' own time such as `1x` or `10x`.
+    /// Replay speed: `max`, or a multiple such as `10x`. Default: `max`.
     pub speed: Speed,
 }
 

@@ -19,6 +19,7 @@ const COMMON: Layers = &[
     ("switch_ports", &[]),
     ("wording", &[]),
     ("doctor", &[]),
+    ("memory_limit", &[]),
     ("shutdown", &[]),
     ("supervisor", &["offload"]),
     ("golden", &[]),

@@ -7,10 +7,10 @@ use std::time::Duration;
 use axum::body::HttpBody;
 use axum::extract::Request;
 use parking_lot::Mutex;
+use wardmesh_common::memory_limit;
 
 use super::body::BODY_LENGTH_MAX;
 use super::consistency::RETRY;
-use super::memory_limit;
 use super::problem::{Problem, kinds};
 use super::unpacking::SMALL_BYTES_MAX;
 use crate::access::principal::Principal;

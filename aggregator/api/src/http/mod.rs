@@ -27,7 +27,6 @@ pub(crate) mod format;
 pub(crate) mod idle;
 pub(crate) mod layers;
 mod local;
-mod memory_limit;
 pub(crate) mod openapi;
 pub(crate) mod page;
 pub(crate) mod parameters;

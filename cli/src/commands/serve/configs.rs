@@ -149,5 +149,10 @@ pub(super) fn sensor(
         log: log(),
         user: None,
     };
-    directory.write_toml(&format!("{SENSOR}/{SENSOR_CONFIG}"), COMMENT, &config)
+    // The sensor sizes these for the machine.
+    let mut table = toml::Table::try_from(config)?;
+    if let Some(capture) = table.get_mut("capture").and_then(toml::Value::as_table_mut) {
+        capture.retain(|key, _| !matches!(key, "readers" | "ring_bytes"));
+    }
+    directory.write_toml(&format!("{SENSOR}/{SENSOR_CONFIG}"), COMMENT, &table)
 }

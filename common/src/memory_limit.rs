@@ -3,7 +3,7 @@
 use std::path::Path;
 
 /// The lowest limit of the group and its ancestors, in bytes.
-pub(super) fn lowest(read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
+pub fn lowest(read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
     let of_hierarchy = |line: &str| {
         let (controllers, group) = line.split_once(':')?.1.split_once(":/")?;
         let (root, file) = match controllers {

@@ -1,0 +1,114 @@
+//! Sizes the ring and the number of readers from the link's speed, the cores and the memory, where no setting does.
+
+use std::path::Path;
+
+use serde::Deserialize;
+use wardmesh_common::config::{ConfigError, Layers};
+use wardmesh_common::memory_limit;
+
+use super::CaptureConfig;
+
+/// The rings hold this much of a full link. A busy virtual machine pauses a process for about half as long.
+const BUFFERED_MILLISECONDS: u64 = 200;
+/// One reader keeps up with this much of a hospital's mix of traffic.
+const MEGABITS_PER_READER: u64 = 5_000;
+/// Virtual interfaces and links that are down state no speed.
+const ASSUMED_MEGABITS: u64 = 10_000;
+const RING_BYTES_MAX: u64 = 1 << 30;
+
+/// The settings that were given.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Given {
+    readers: Option<u16>,
+    ring_bytes: Option<usize>,
+}
+
+#[derive(Deserialize)]
+struct File {
+    #[serde(default)]
+    capture: Given,
+}
+
+struct Machine {
+    /// The speed of the fastest monitored link.
+    megabits: u64,
+    cores: u64,
+    /// What all rings together may take.
+    ring_budget: u64,
+}
+
+impl Machine {
+    fn read(interfaces: &[String]) -> Self {
+        let read = |path: &Path| std::fs::read_to_string(path).ok();
+        let speed = |name: &String| {
+            read(&Path::new("/sys/class/net").join(name).join("speed"))?
+                .trim()
+                .parse()
+                .ok()
+                .filter(|speed| *speed > 0)
+        };
+        let kibibytes = read(Path::new("/proc/meminfo")).and_then(|text| {
+            text.strip_prefix("MemTotal:")?.split_whitespace().next()?.parse::<u64>().ok()
+        });
+        // The machine's memory is shared with other programs, and a control group's is the sensor's own.
+        let budgets = [
+            kibibytes.map(|total| total * 1024 / 16),
+            memory_limit::lowest(read).map(|limit| limit / 4),
+        ];
+        Self {
+            megabits: interfaces
+                .iter()
+                .map(|name| speed(name).unwrap_or(ASSUMED_MEGABITS))
+                .max()
+                .unwrap_or(0),
+            cores: std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64),
+            ring_budget: budgets.into_iter().flatten().min().unwrap_or(0),
+        }
+    }
+}
+
+/// The readers of each interface, and the ring of each reader. Half of the cores stay free for the kernel's copying.
+fn size(machine: &Machine, interfaces: u64, given: &Given) -> (u16, usize) {
+    let wanted =
+        machine.megabits.div_ceil(MEGABITS_PER_READER).min(machine.cores / 2 / interfaces).max(1);
+    let readers = given.readers.unwrap_or_else(|| wanted.try_into().unwrap_or(u16::MAX));
+    let of_link =
+        (machine.megabits * 125 * BUFFERED_MILLISECONDS).min(machine.ring_budget / interfaces);
+    let ring = (of_link / u64::from(readers.max(1))).min(RING_BYTES_MAX) as usize;
+    (readers, given.ring_bytes.unwrap_or_else(|| ring.max(CaptureConfig::default().ring_bytes)))
+}
+
+/// The capture settings for this machine.
+pub(crate) fn sized(
+    capture: &CaptureConfig,
+    layers: &Layers,
+) -> Result<CaptureConfig, ConfigError> {
+    let (given, interfaces) =
+        (layers.load::<File>()?.capture, capture.interfaces.len().max(1) as u64);
+    let (readers, ring_bytes) = size(&Machine::read(&capture.interfaces), interfaces, &given);
+    Ok(CaptureConfig { readers, ring_bytes, ..capture.clone() })
+}
+
+#[test]
+fn the_link_decides_within_the_cores_and_the_memory_and_a_setting_wins() {
+    const MIB: usize = 1 << 20;
+    let (none, one_reader) = (Given::default(), Given { readers: Some(1), ring_bytes: None });
+    let small_ring = Given { readers: None, ring_bytes: Some(MIB) };
+    for ((megabits, cores, ring_budget), interfaces, given, expected) in [
+        ((100, 8, 1 << 30), 1, &none, (1, 16 * MIB)),
+        ((1_000, 8, 1 << 30), 1, &none, (1, 25_000_000)),
+        ((10_000, 2, 1 << 30), 1, &none, (1, 250_000_000)),
+        ((10_000, 8, 1 << 30), 1, &none, (2, 125_000_000)),
+        ((10_000, 4, 256 << 20), 2, &none, (1, 128 * MIB)),
+        ((10_000, 1, 1 << 20), 1, &none, (1, 16 * MIB)),
+        ((100_000, 64, 8 << 30), 1, &one_reader, (1, 1024 * MIB)),
+        ((10_000, 8, 1 << 30), 1, &small_ring, (2, MIB)),
+    ] {
+        assert_eq!(
+            size(&Machine { megabits, cores, ring_budget }, interfaces, given),
+            expected,
+            "{megabits} Mbit/s, {cores} cores"
+        );
+    }
+}
