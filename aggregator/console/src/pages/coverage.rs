@@ -120,9 +120,31 @@ async fn sensors(page: &Page) -> Result<Markup, Failure> {
                 list.clone().join(one["id"].text()),
             )
         });
+    let dropping = dropped_share(page, &sensors);
     let none =
         page.sites.items().is_empty().then(|| ("Add a site".to_owned(), Link::console("/admin")));
-    Ok(card("Sensors", "Sensors by status", &parts, none.or(at_site).or(losing)))
+    Ok(card("Sensors", "Sensors by status", &parts, none.or(at_site).or(dropping).or(losing)))
+}
+
+/// The step for the site whose sensors have dropped the largest share of their packets.
+fn dropped_share(page: &Page, sensors: &Value) -> Option<(String, Link)> {
+    let of_site = |site: &str| {
+        let own =
+            sensors.items().iter().filter(|one| one["site"] == site && one["state"] != "revoked");
+        let sum = |counter: &str| {
+            own.clone().map(|one| one["health"][counter].number() as f64).sum::<f64>()
+        };
+        let dropped = sum("dropped.capture.kernel");
+        (dropped > 0.0).then(|| 100.0 * dropped / (dropped + sum("frames")))
+    };
+    let shares =
+        page.site_options().filter_map(|(site, title)| Some((of_site(site)?, site, title)));
+    let (share, site, title) = shares.max_by(|one, other| one.0.total_cmp(&other.0))?;
+    let share = if share < 0.1 { "under 0.1%".to_owned() } else { format!("{share:.1}%") };
+    let step = format!(
+        "Raise capture.ring_bytes, then capture.readers: {title} has dropped {share} of its packets"
+    );
+    Some((step, Link::console("/admin/sensors").with("site", site)))
 }
 
 async fn networks(page: &Page) -> Result<Markup, Failure> {
@@ -163,7 +185,12 @@ async fn networks(page: &Page) -> Result<Markup, Failure> {
             format!("List the subnets of {}, so that an unseen one shows", page.site_title(site)),
             Link::console("/admin/sites").join(site),
         )),
-        None => None,
+        None => (parts[2].1 > 0).then(|| {
+            (
+                "Look again tomorrow: no traffic from some networks has arrived yet".to_owned(),
+                parts[2].3.clone(),
+            )
+        }),
     };
     Ok(card("Networks", "Known subnets", &parts, step))
 }

@@ -100,6 +100,13 @@ async fn coverage_names_the_step_that_closes_the_largest_gap() {
         json!({ "meta": { "coverage": { "reasons": { "no_version": 30, "no_source": 4 } } } });
     let answer = with_devices("unwatched").on("GET /risks", risks).get("/console/coverage").await;
     answer.assert_escaped();
+    let sensor =
+        json!({ "site": "north", "health": { "frames": 950, "dropped.capture.kernel": 50 } });
+    let dropping = with_devices("ok")
+        .on("GET /sensors", json!({ "data": [sensor] }))
+        .get("/console/coverage")
+        .await;
+    dropping.assert_has("has dropped 5.0% of its packets");
     for text in ["Import the missing versions", "Enrol a sensor at", "List the subnets of"] {
         answer.assert_has(text);
     }
