@@ -16,9 +16,9 @@ pub const DEFAULT_FILTER: &str = "info,openraft=warn,quinn=warn,sled=warn";
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// A filter such as `info` or `wardmesh_sensor=debug,info`.
+    /// A filter such as `info` or `wardmesh_sensor=debug,info`. Default: `info`.
     pub filter: String,
-    /// Text for people or JSON lines for machines.
+    /// `text` or `json`. Default: `text`.
     pub format: LogFormat,
 }
 

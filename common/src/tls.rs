@@ -101,7 +101,7 @@ pub struct IdentityFiles {
     pub certificate: PathBuf,
     /// The private key (PKCS #8, SEC 1 or PKCS #1).
     pub key: PathBuf,
-    /// The authorities whose certificates are accepted, one or several.
+    /// The trusted CAs, one or several.
     pub authority: PathBuf,
 }
 

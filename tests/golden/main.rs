@@ -18,6 +18,7 @@ mod hospital;
 mod inspected;
 mod inventory;
 mod lists;
+mod manual;
 mod matching;
 mod network;
 mod orders;

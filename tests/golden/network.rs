@@ -29,3 +29,14 @@ mod traffic;
 mod utilisation;
 mod views;
 mod work;
+
+/// Every response guide of the API, in full.
+pub(crate) fn guides() -> Vec<serde_json::Value> {
+    let cluster = cluster::Cluster::new();
+    let full = |listed: &serde_json::Value| {
+        let mut guide = cluster.get(&format!("guides/{}", listed["rule"].as_str().unwrap()));
+        guide["topic"] = listed["topic"].clone();
+        guide
+    };
+    cluster.list("guides?limit=1000").iter().map(full).collect()
+}

@@ -78,15 +78,14 @@ impl Config {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
-    /// Its id; written to the volume at the first start and never used again after its removal. Where it is
-    /// left out it is the certificate's, or drawn at the first start on an empty volume.
+    /// Node ID. It is stored at the first start and never reused. Default: from the certificate, or generated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<NodeId>,
-    /// Its name for people.
+    /// Display name. Required.
     pub name: String,
-    /// The folder that holds its log, snapshots, archive and indexes.
+    /// Data directory. Required.
     pub data: PathBuf,
-    /// The cluster's name, the same on all nodes: where they sign their own certificates.
+    /// Cluster name: one lower-case DNS label, the same on all nodes. Required with `authority`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<String>,
 }
@@ -134,7 +133,7 @@ impl HttpConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct MetricsConfig {
-    /// The address to bind.
+    /// Address of the metrics and probes, which need no token. Default: `127.0.0.1:9464`.
     pub listen: SocketAddr,
 }
 
@@ -148,13 +147,11 @@ impl Default for MetricsConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RetentionConfig {
-    /// Bytes of archived events on this node; whole files go, oldest first.
+    /// Size of the event archive. The oldest files are deleted first. Default: 64 GiB.
     pub archive_bytes: u64,
-    /// Log entries after which a snapshot is made and the log may be purged.
+    /// Log entries between snapshots. Default: `20000`.
     pub snapshot_entries: u64,
-    /// Bytes of log that are kept for a follower that is behind, such as one whose volume is full;
-    /// further back it gets a snapshot. The default is as much as grows between two snapshots and
-    /// again: it is read within two seconds at a start.
+    /// Log that is kept for a lagging follower, which needs a snapshot once it is further behind. Default: 2 GiB.
     pub laggard_bytes: u64,
 }
 
@@ -172,13 +169,10 @@ impl Default for RetentionConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct DiskConfig {
-    /// Below so many free bytes the node takes no new commands and hands leadership to one that has
-    /// room; as a follower it goes on. The default is the reserve, what the log grows by before it is
-    /// archived (256 MiB), and an archive file, with some room for a snapshot.
+    /// Below this much free space the node accepts no new commands, and transfers leadership to a node that has space.
+    /// Default: 512 MiB.
     pub low_bytes: u64,
-    /// Below so many free bytes a follower takes no more entries either, and a start waits. The
-    /// default is what is under way at most, two log files and the queue of writes, 32 MiB each, and
-    /// as much again to spare.
+    /// Below this much free space a follower accepts no more entries either, and a start waits. Default: 128 MiB.
     pub reserve_bytes: u64,
 }
 

@@ -26,11 +26,11 @@ pub const LIFE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 #[derive(Clone, Debug, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct AuthorityFiles {
-    /// Its certificate.
+    /// The CA certificate.
     pub certificate: PathBuf,
     /// Its private key (PKCS #8, SEC 1 or PKCS #1).
     pub key: PathBuf,
-    /// Further authorities whose certificates are accepted while this one takes another's place.
+    /// Further CAs to accept during a rotation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trusted: Option<PathBuf>,
 }

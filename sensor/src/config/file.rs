@@ -17,12 +17,16 @@ const EXCLUDED_MAX: usize = 256;
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct File {
+    /// Default: the files that enrolment writes to `/var/lib/wardmesh-sensor/identity`. For token enrolment,
+    /// `certificate` and `key` name the same file.
     identity: Option<IdentityFiles>,
     pub(super) uplink: UplinkSection,
     spool: SpoolConfig,
     capture: CaptureConfig,
+    /// Other sources than interfaces, each a `[[source]]` table.
     source: Vec<Entry>,
     log: LogConfig,
+    /// The user or `uid:gid` to switch to when started as root. It must own the spool.
     user: Option<String>,
     privacy: PrivacyConfig,
     pipeline: PipelineConfig,

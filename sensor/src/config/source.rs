@@ -43,20 +43,33 @@ pub(super) enum Entry {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Table {
+    /// `zeek`, `suricata`, `netflow` or `snmp`. Required.
     r#type: Type,
+    /// For logs: a file, a folder, or a pattern such as `/var/log/suricata/eve*.json`.
     path: Option<PathBuf>,
+    /// For NetFlow and IPFIX: the UDP address to bind.
     listen: Option<String>,
+    /// For NetFlow and IPFIX: the networks that may send. Required, because flow exports are not authenticated.
     #[serde(default)]
     exporters: Vec<Prefix>,
+    /// For SNMP: up to 2,048 addresses of switches, each with an optional port.
     #[serde(default)]
     targets: Vec<String>,
+    /// For SNMP v2c, in place of `user` and its passwords.
     community_file: Option<PathBuf>,
+    /// For SNMP v3.
     user: Option<String>,
+    /// `MD5`, `SHA`, `SHA-224`, `SHA-256`, `SHA-384` or `SHA-512`. Default: `SHA-256`.
     auth_protocol: Option<String>,
+    /// File with the SNMP v3 authentication password.
     auth_password_file: Option<PathBuf>,
+    /// `AES`, `AES-256-CISCO` or `AES-256-BLUMENTHAL`. Default: `AES`.
     privacy_protocol: Option<String>,
+    /// File with the SNMP v3 privacy password. Without it, nothing is encrypted.
     privacy_password_file: Option<PathBuf>,
+    /// Between SNMP polls, from 10 to 3,600. Default: `300`.
     interval_seconds: Option<u64>,
+    /// The address from which SNMP polls are sent. Default: by the routing table.
     local_address: Option<IpAddr>,
 }
 

@@ -13,12 +13,19 @@ use crate::uplink::route::{Route, Transport};
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct UplinkSection {
+    /// Ingest addresses of the nodes. Default: learned at enrolment and renewal.
     #[serde(deserialize_with = "wardmesh_common::config::list")]
     addresses: Vec<String>,
+    /// Time limit of one connection attempt. Default: `5000`.
     connect_timeout_ms: Option<u64>,
+    /// Longest pause between connection attempts. Default: `15000`.
     backoff_max_ms: Option<u64>,
+    /// `auto` prefers QUIC and falls back to TCP; `quic` and `tcp` use only one. Default: `auto`.
     transport: Transport,
+    /// `http://[USER:PASSWORD@]HOST:PORT` of a `CONNECT` proxy for TCP, or `""` for none. Default: `HTTPS_PROXY`,
+    /// except for loopback and `NO_PROXY`.
     proxy: Option<String>,
+    /// File with `USER:PASSWORD` for the proxy, read at startup.
     proxy_credentials: Option<PathBuf>,
 }
 

@@ -18,13 +18,14 @@ pub use prefix::Prefix;
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct PrivacyConfig {
-    /// Replace the owner's name in a personal device's host name with `*`.
+    /// Replace the owner's name in a personal device's host name with `*`. Default: `true`.
     pub mask_owner_names: bool,
-    /// Report the modality, manufacturer, model, serial number and software that stored DICOM objects name.
+    /// Report the modality, manufacturer, model, serial number and software that stored DICOM objects name. Default:
+    /// `true`.
     pub dicom_equipment: bool,
-    /// Report each medical device's examinations and minutes in use, by the hour.
+    /// Report each medical device's examinations and minutes in use, by the hour. Default: `true`.
     pub utilisation: bool,
-    /// Report no traffic from or to these networks.
+    /// Up to 256 prefixes whose traffic is not reported.
     #[serde(deserialize_with = "networks")]
     pub exclude_networks: Vec<Prefix>,
     /// Report no traffic on these VLANs.

@@ -184,7 +184,7 @@ struct Upgraded {
     was: u16,
 }
 
-/// Upgrade the cluster to this build's apply version
+/// Activate this release's features in the cluster
 ///
 /// Enables the features of the build serving the request. Fails with 409 `refused` while any
 /// member runs an older build or is unreachable.

@@ -8,20 +8,25 @@ use url::Url;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClickHouseConfig {
+    /// The HTTP or HTTPS interface. `HTTPS_PROXY` and `NO_PROXY` apply. Required.
     pub(crate) url: ServerUrl,
-    /// Other servers of the cluster.
+    /// Other servers of `cluster`, tried when one fails.
     #[serde(default)]
     pub fallback_urls: Vec<ServerUrl>,
+    /// Give each Wardmesh cluster its own, because retention applies to the whole table. Default: `wardmesh`.
     #[serde(default = "database")]
     pub(crate) database: Identifier,
+    /// Default: `default`.
     pub(crate) user: Option<String>,
+    /// Read for each request, so a new password needs no restart.
     pub(crate) password_file: Option<PathBuf>,
+    /// PEM certificates to trust besides the system's.
     pub(crate) ca_file: Option<PathBuf>,
     /// A cluster in the server's `remote_servers`.
     pub cluster: Option<Identifier>,
-    /// By default, tables are replicated if there is a cluster.
+    /// Create replicated tables. Default: `true` with `cluster`.
     pub replicated: Option<bool>,
-    /// 0 keeps events for ever.
+    /// Whole UTC days for which events are kept after they arrive; 0 keeps all. Default: `180`.
     #[serde(default = "retention_days")]
     pub(crate) retention_days: u16,
 }

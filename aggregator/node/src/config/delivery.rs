@@ -13,14 +13,14 @@ use wardmesh_common::config::list;
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct DeliveryConfig {
-    /// The directory of the files that sinks may name; by default `sink-secrets` in `node.data`.
+    /// The directory of the secret files that sinks and connectors may name. Default: `sink-secrets` in `node.data`.
     pub secrets: Option<PathBuf>,
-    /// The API's URL for links in messages; by default that of `http.advertise`.
+    /// Base URL of console links in notifications. Default: `http.public_url`, or from `http.advertise`.
     pub link_url: Option<String>,
-    /// The networks that sinks and connectors may reach; by default any.
+    /// The networks that sinks and connectors may reach. Default: any.
     #[serde(deserialize_with = "networks")]
     pub(crate) allowed_networks: Vec<IpNet>,
-    /// Secrets and the hosts to which they may be sent, each written as `NAME=HOST`.
+    /// `NAME=HOST` pairs. A listed secret is sent to no other host.
     #[serde(deserialize_with = "secret_hosts")]
     pub(crate) secret_hosts: Vec<(String, String)>,
 }

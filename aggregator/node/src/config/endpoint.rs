@@ -15,14 +15,15 @@ use super::{Fault, NodeConfig};
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct EndpointConfig {
-    /// The address to bind, such as `0.0.0.0:4433`.
+    /// UDP address to bind, such as `0.0.0.0:4433`. Ingest also binds it on TCP; if that port is taken, it warns and
+    /// serves QUIC only. Required.
     pub listen: SocketAddr,
-    /// `host:port` under which others reach it; a DNS name, since an IP address changes.
+    /// The `host:port` that sensors dial. Prefer a DNS name. Required.
     pub advertise: String,
-    /// The certificate, key and authority of this endpoint, where somebody else signs them.
+    /// Certificate files from an external PKI. Either this or `authority` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<IdentityFiles>,
-    /// The authority by which the node signs its own, and at the ingest endpoint those of sensors.
+    /// The CA with which the node signs its own certificate and those of sensors.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authority: Option<AuthorityFiles>,
 }
@@ -31,23 +32,21 @@ pub struct EndpointConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct RaftConfig {
-    /// See [`EndpointConfig::listen`].
+    /// UDP address to bind, such as `0.0.0.0:4434`. Required.
     pub listen: SocketAddr,
-    /// See [`EndpointConfig::advertise`].
+    /// The `host:port` that other nodes dial. Required.
     pub advertise: String,
-    /// See [`EndpointConfig::identity`].
+    /// Certificate files from an external PKI. Either this or `authority` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<IdentityFiles>,
-    /// See [`EndpointConfig::authority`].
+    /// The CA with which the node signs its own certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authority: Option<AuthorityFiles>,
-    /// Whether reads with consistency=leader trust the leader's lease, and so that no machine's clock
-    /// stands still, as a suspended one's does. Off: a quorum confirms the leader for them as well.
+    /// Serve `leader` reads without a quorum check. Unsafe if a machine can be suspended. Default: `false`.
     #[serde(default)]
     pub lease_reads: bool,
-    /// Milliseconds after which a silent leader is replaced, about: 1,200 to 1,600 of them at 800. More where disks stand still
-    /// for longer than half of it, since a vote counts only once it is on disk. The same on all nodes; `lease_reads` has to be
-    /// off while it changes.
+    /// From 400 to 2400, the same on all nodes. Failover takes up to twice this. Raise it for disks that stall, and
+    /// turn `lease_reads` off while changing it. Default: `800`.
     #[serde(default = "election_ms")]
     pub election_timeout_ms: u64,
 }

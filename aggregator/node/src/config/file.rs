@@ -98,9 +98,9 @@ impl Extras {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct RollupsConfig {
-    /// Days for which traffic is kept after it arrived; 0 turns rollups off.
+    /// Days for which traffic is kept after it arrived; 0 turns rollups off. Default: `90`.
     pub days: u16,
-    /// Bytes on this node, above which the oldest days are removed early.
+    /// Size on this node, above which the oldest days are removed early. Default: 16 GiB.
     pub max_bytes: u64,
 }
 

@@ -7,5 +7,6 @@ use wardmesh_connectors::clickhouse::ClickHouseConfig;
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct HistoryConfig {
+    /// Keeps a copy of the events in ClickHouse.
     pub(crate) clickhouse: Option<ClickHouseConfig>,
 }

@@ -24,17 +24,29 @@ const SESSION_LIFETIME_MAX: Duration = Duration::from_hours(30 * 24);
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct HttpSection {
+    /// Address of the API and the console. Default: `127.0.0.1:8443`.
     listen: Option<SocketAddr>,
+    /// The API address that `/api/v1/cluster` shows. Default: the bound address.
     advertise: String,
+    /// TLS files, reloaded on change. Set them before listening beyond loopback. Default: plain HTTP.
     tls: Option<TlsFiles>,
+    /// File with the admin token.
     admin_token: Option<PathBuf>,
+    /// The identity provider.
     oidc: Option<OidcSection>,
+    /// Give local requests full access without a token. Default: on, unless there is an admin token or single sign-on.
     trust_loopback: Option<bool>,
+    /// The URL at which browsers reach the console, without a path. Default: the request's host.
     public_url: Option<String>,
+    /// Lifetime of a console session, at most `30d`. Default: `12h`.
     session_lifetime: Option<String>,
+    /// Ends idle sessions. Default: `15m` for local accounts, and none for others.
     idle_timeout: Option<String>,
+    /// The key file that turns on local accounts. It is the same on every node.
     account_key: Option<PathBuf>,
+    /// Admit only named people with a second factor to the console and to approvals. Default: `false`.
     require_mfa: bool,
+    /// Addresses or networks of proxies whose `X-Forwarded-For` names the client.
     #[serde(deserialize_with = "super::delivery::networks")]
     trusted_proxies: Vec<IpNet>,
 }
@@ -42,21 +54,34 @@ pub(super) struct HttpSection {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct OidcSection {
+    /// The expected `iss`. Discovery needs HTTPS, except on loopback. Required.
     issuer: String,
+    /// The expected `aud` of bearer tokens. Required.
     audience: String,
+    /// A local copy of the provider's keys for closed networks, reloaded on change. Default: discovery.
     #[serde(default)]
     jwks: PathBuf,
+    /// The claim with roles or groups; `realm_access.roles` names a nested claim. Default: `roles`.
     #[serde(default = "oidc::roles")]
     role_claim: String,
+    /// The claim with site IDs, or `*`. A user without the claim sees no site. Default: everybody sees all sites.
     site_claim: Option<String>,
+    /// The name in the audit log; `sub` if the token lacks the claim. Default: `sub`.
     #[serde(default = "oidc::subject")]
     name_claim: String,
+    /// The claim values that grant each role. If set, no other value counts. Default: the role names.
     roles: Option<BTreeMap<String, List>>,
+    /// CAs of the provider, besides the system's.
     ca_file: Option<PathBuf>,
+    /// Turns on single sign-on in the console.
     client_id: Option<String>,
+    /// Read at each sign-in. Default: a public client.
     client_secret_file: Option<PathBuf>,
+    /// Requested besides `openid`. Default: `profile` and `email`.
     scopes: Option<List>,
+    /// The `acr` values that show a second factor. They are also requested.
     mfa_acr: Option<List>,
+    /// The `amr` values that show a second factor. Default: `mfa`.
     mfa_amr: Option<List>,
 }
 

@@ -66,7 +66,7 @@ pub(super) enum Change {
     #[command(after_help = "Examples:\n  wardmesh cluster snapshot\n  \
         wardmesh cluster snapshot --server http://agg-2:8443")]
     Snapshot,
-    /// Activate the new apply version after a rolling upgrade
+    /// Activate the features of a new release after a rolling upgrade
     #[command(after_help = "Example:\n  wardmesh cluster upgrade\n\n\
         Fails while any member runs an older build or is unreachable. Older builds cannot run in the upgraded cluster.")]
     Upgrade,

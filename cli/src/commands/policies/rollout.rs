@@ -23,7 +23,7 @@ impl Chosen {
 pub(crate) enum Verb {
     /// Show the entries, bindings and status at each site
     #[command(
-        after_help = "Examples:\n  wardmesh policies get pumps --toml\n  wardmesh patches get ICSMA-22-174-01",
+        after_help = "Examples:\n  wardmesh policies get pumps --toml\n  wardmesh policies get ICSMA-22-174-01",
         alias = "show"
     )]
     Get {
@@ -36,7 +36,7 @@ pub(crate) enum Verb {
     /// List the recorded flows that would have been blocked
     #[command(
         after_help = "Examples:\n  wardmesh policies simulate pumps --site south --since -14d\n  \
-        wardmesh patches simulate ICSMA-22-174-01"
+        wardmesh policies simulate ICSMA-22-174-01"
     )]
     Simulate {
         #[command(flatten)]
@@ -47,7 +47,7 @@ pub(crate) enum Verb {
     /// Approve a simulated revision for enforcement
     #[command(
         after_help = "Examples:\n  wardmesh policies approve pumps --site south --answer vendor-service=not-needed --reason CHG-1042\n  \
-        wardmesh patches approve ICSMA-22-174-01\n\n\
+        wardmesh policies approve ICSMA-22-174-01\n\n\
         Life-support devices need two approvers, one of them a clinical engineer."
     )]
     Approve {
@@ -65,12 +65,12 @@ pub(crate) enum Verb {
     /// Write a site's rules to standard output, by default in monitor mode
     #[command(
         after_help = "Examples:\n  wardmesh policies export pumps --site south --format nftables --enforce\n  \
-        wardmesh patches export ICSMA-22-174-01 --site south --format suricata"
+        wardmesh policies export ICSMA-22-174-01 --site south --format suricata"
     )]
     Export(Export),
     /// Confirm that the approved rules are in force, and start drift detection
     #[command(after_help = "Examples:\n  wardmesh policies confirm pumps --site south\n  \
-        wardmesh patches confirm ICSMA-22-174-01 --site south")]
+        wardmesh policies confirm ICSMA-22-174-01 --site south")]
     Confirm {
         #[command(flatten)]
         policy: Chosen,
@@ -85,7 +85,7 @@ pub(crate) enum Verb {
     /// End the approval and deployment at a site, after unloading the rules
     #[command(
         after_help = "Examples:\n  wardmesh policies withdraw pumps --site south\n  \
-        wardmesh patches withdraw ICSMA-22-174-01 --site south",
+        wardmesh policies withdraw ICSMA-22-174-01 --site south",
         alias = "retire"
     )]
     Withdraw {

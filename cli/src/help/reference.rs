@@ -1,0 +1,104 @@
+//! Generates the manual's page of commands, and checks that the committed one is current.
+
+#![allow(clippy::unwrap_used)]
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use clap::{Arg, Command};
+
+fn visible(command: &Command) -> impl Iterator<Item = &Command> {
+    command.get_subcommands().filter(|one| !one.is_hide_set() && one.get_name() != "help")
+}
+
+/// A row of a table of arguments, without its line end.
+fn row(argument: &Arg) -> String {
+    let takes_value = argument.get_action().takes_values();
+    let names = argument.get_value_names().unwrap_or_default().iter().filter(|_| takes_value);
+    let usage = Vec::from_iter(
+        argument
+            .get_long()
+            .map(|long| format!("--{long}"))
+            .into_iter()
+            .chain(names.map(ToString::to_string)),
+    );
+    let mut text = argument.get_help().map(ToString::to_string).unwrap_or_default();
+    let choices = Vec::from_iter(
+        argument
+            .get_possible_values()
+            .iter()
+            .filter(|one| takes_value && !one.is_hide_set())
+            .map(|one| format!("`{}`", one.get_name())),
+    );
+    if !choices.is_empty() {
+        write!(text, ". One of {}", choices.join(", ")).unwrap();
+    }
+    if let Some(default) =
+        argument.get_default_values().first().filter(|default| takes_value && !default.is_empty())
+    {
+        write!(text, ". Default: `{}`", default.display()).unwrap();
+    }
+    format!("| `{}` | {} |", usage.join(" "), text.replace('|', "\\|").replace('\n', " "))
+}
+
+fn rows(command: &Command) -> Vec<String> {
+    command
+        .get_arguments()
+        .filter(|one| !one.is_hide_set() && one.get_id() != "help")
+        .map(row)
+        .collect()
+}
+
+fn table(rows: &[String]) -> String {
+    if rows.is_empty() {
+        String::new()
+    } else {
+        format!("\n| Argument | Meaning |\n|---|---|\n{}\n", rows.join("\n"))
+    }
+}
+
+fn describe(command: &Command, parent: &str, common: &[String], page: &mut String) {
+    let (name, mut own) = (format!("{parent} {}", command.get_name()), rows(command));
+    let is_client = common.iter().all(|row| own.contains(row));
+    own.retain(|row| !is_client || !common.contains(row));
+    let level = if parent == "wardmesh" { "###" } else { "####" };
+    let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+    let shared = if is_client { " It takes the [common options](#common-options)." } else { "" };
+    write!(page, "\n{level} {name}\n\n{about}.{shared}\n{}", table(&own)).unwrap();
+    visible(command).for_each(|child| describe(child, &name, common, page));
+}
+
+#[test]
+fn the_page_of_commands_is_current() {
+    let mut program = crate::cli::commands();
+    program.build();
+    let common = rows(program.find_subcommand("whoami").unwrap());
+    let mut page = format!(
+        "# Commands\n\nEvery command of `wardmesh` with its arguments. `wardmesh COMMAND --help` adds examples, and \
+         [Command line](command-line.md) explains signing in, output formats and exit codes. This page is generated from the program.\n\n\
+         ## Common options\n\nCommands that ask a node take these.\n{}",
+        table(&common)
+    );
+    let mut left: BTreeMap<_, _> =
+        visible(&program).map(|command| (command.get_name(), command)).collect();
+    for (heading, everyday, others) in super::GROUPS {
+        write!(page, "\n## {heading}\n").unwrap();
+        for name in everyday.iter().chain(others) {
+            describe(left.remove(name).unwrap(), "wardmesh", &common, &mut page);
+        }
+    }
+    page += "\n## Nodes and sensors\n\nThe packages install these as `wardmesh-aggregator` and `wardmesh-sensor`.\n";
+    for name in ["node", "sensor"] {
+        left.remove(name);
+        describe(program.find_subcommand(name).unwrap(), "wardmesh", &common, &mut page);
+    }
+    assert!(left.is_empty(), "{:?}", left.keys());
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/commands.md");
+    if std::env::var_os("WARDMESH_WRITE_GOLDEN").is_some() {
+        std::fs::write(file, &page).unwrap();
+    }
+    assert!(
+        std::fs::read_to_string(file).is_ok_and(|known| known == page),
+        "{file} is outdated: run with WARDMESH_WRITE_GOLDEN=1"
+    );
+}
