@@ -26,6 +26,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("argon2", &["aggregator/api/src/access"]),
     ("totp_rs", &["aggregator/api/src/access"]),
     ("age", &["cli/src/commands/snapshot"]),
+    ("pulldown_cmark", &["aggregator/console/src/manual"]),
     ("landlock", &["sensor/src/confine"]),
     ("seccompiler", &["sensor/src/confine"]),
 ];

@@ -151,6 +151,8 @@ fn top_bar(page: &Page, heading: &Heading) -> Markup {
             details.menu.right {
                 summary.button.quiet { "Help" }
                 div {
+                    a href=(navigation::help(&page.back())) { "About this page" }
+                    a href="/console/help" { "Manual" }
                     a href=(page.link("/guides")) { "Response guides" }
                     a href=(page.link("/drills")) { "Drills" }
                 }

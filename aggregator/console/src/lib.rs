@@ -33,6 +33,7 @@ mod form;
 mod json;
 mod layout;
 mod link;
+mod manual;
 mod navigation;
 mod page;
 mod pages;

@@ -1,4 +1,4 @@
-//! The menu, and the pages that the search box suggests.
+//! The menu, the pages that the search box suggests, and each page's section of the manual.
 
 use crate::prelude::*;
 
@@ -27,7 +27,8 @@ pub(crate) const MENU: [Entry; 10] = [
 
 /// Pages beside the menu's, each with the API route that it reads.
 #[rustfmt::skip]
-const PAGES: [(&str, &str, &str); 23] = [
+const PAGES: [(&str, &str, &str); 24] = [
+    ("Manual", "/help", "/guides"),
     ("Exceptions and maintenance windows", "/findings/exceptions", "/exceptions"), ("Hunts", "/hunts", "/hunts"),
     ("Response guides", "/guides", "/guides"), ("Drills", "/drills", "/guides"), ("Models", "/models", "/devices"),
     ("Utilisation", "/devices/utilisation", "/devices"), ("CMMS comparison", "/devices/cmms", "/devices"),
@@ -39,6 +40,34 @@ const PAGES: [(&str, &str, &str); 23] = [
     ("Notifications", "/admin/sinks", "/sinks"), ("Feeds", "/admin/feeds", "/feeds"), ("People", "/admin/people", "/people"),
     ("Tokens", "/admin/tokens", "/credentials"), ("Audit log", "/admin/audit", "/audit"),
 ];
+
+/// Paths under `/console`, each with the file under `docs/` that explains it and the pages below it.
+#[rustfmt::skip]
+pub(crate) const HELP: [(&str, &str); 39] = [
+    ("", "reference/console.md#overview"), ("/account", "administer/access.md#local-accounts"), ("/addresses", "reference/traffic.md"),
+    ("/admin", "reference/networks.md"), ("/admin/audit", "administer/access.md#audit-log"), ("/admin/cluster", "administer/cluster.md"),
+    ("/admin/connectors", "administer/connectors.md"), ("/admin/feeds", "reference/vulnerabilities.md"),
+    ("/admin/health", "guides/troubleshooting.md"), ("/admin/people", "administer/access.md#people"),
+    ("/admin/sensors", "administer/sensors.md"), ("/admin/sinks", "administer/notifications.md"), ("/admin/tokens", "administer/access.md"),
+    ("/coverage", "reference/console.md#coverage"), ("/devices", "reference/inventory.md"), ("/devices/cmms", "reference/imports.md"),
+    ("/devices/impact", "reference/utilisation.md"), ("/devices/import", "reference/imports.md"),
+    ("/devices/switches", "reference/switch-ports.md"), ("/devices/utilisation", "reference/utilisation.md"),
+    ("/drills", "reference/training.md"), ("/findings", "guides/analyst.md"), ("/findings/exceptions", "reference/tuning.md"),
+    ("/findings/suppressions", "reference/tuning.md"), ("/guides", "reference/training.md"), ("/help", "README.md"),
+    ("/hunts", "reference/findings.md"), ("/models", "guides/biomedical-engineer.md"), ("/policies", "guides/segmentation.md"),
+    ("/recalls", "guides/biomedical-engineer.md"), ("/report", "reference/report.md"), ("/search", "reference/console.md"),
+    ("/segmentation", "guides/segmentation.md"), ("/segmentation/hosts", "reference/traffic.md"),
+    ("/segmentation/remote-access", "reference/remote-access.md"), ("/segmentation/traffic", "reference/traffic.md"),
+    ("/setup", "start/first-30-days.md"), ("/vulnerabilities", "reference/vulnerabilities.md"), ("/work-items", "reference/work.md"),
+];
+
+/// The address of a page's section of the manual.
+pub(crate) fn help(here: &Link) -> String {
+    let above = HELP.into_iter().filter(|(path, _)| here.is_under(&Link::console(path)));
+    crate::manual::address(
+        above.max_by_key(|(path, _)| path.len()).map_or("README.md", |(_, section)| section),
+    )
+}
 
 /// The entry with the longest path above a page.
 pub(crate) fn current(here: &Link) -> Option<&'static Entry> {

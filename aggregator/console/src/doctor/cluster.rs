@@ -119,7 +119,7 @@ fn versions(members: &[Value]) -> Finding {
 fn backup(latest: &Value, now: Timestamp) -> Finding {
     let (says, fix) = (describe_backup(latest), "run 'wardmesh snapshot save FILE' every day");
     let Ok(saved_at) = at(latest, "/at").parse() else {
-        return Finding::doubtful("backup", format!("{says} (recorded from apply version 4)"), fix);
+        return Finding::doubtful("backup", says, fix);
     };
     let age = now.since(saved_at);
     let finding = match age <= BACKUP_AGE_MAX {

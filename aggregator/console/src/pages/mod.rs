@@ -9,6 +9,7 @@ mod coverage;
 mod drills;
 mod findings;
 mod guides;
+mod help;
 mod hunts;
 mod models;
 mod owners;
@@ -73,6 +74,7 @@ pub fn pages() -> Router {
         .merge(coverage::routes())
         .merge(setup::routes())
         .merge(findings::routes())
+        .merge(help::routes())
         .merge(hunts::routes())
         .merge(models::routes())
         .merge(search::routes())

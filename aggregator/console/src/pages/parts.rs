@@ -172,7 +172,7 @@ pub(super) fn external(url: &str) -> Markup {
     html! {
         @if url.starts_with("https://") || url.starts_with("http://") {
             a.anywhere href=(url) rel="noreferrer" { (url) }
-        } @else { (url) }
+        } @else { (ui::advice(url)) }
     }
 }
 

@@ -189,8 +189,7 @@ async fn search(page: Page) -> Reply {
         small {
             "Searched: devices, listed equipment, models, imported advisories, findings, work and networks"
             @if is_peer { ", and the traffic of the last 7 days" } ". "
-            a href=(page.link("/models/review").with("model", text)) { "Review it as a model" } " or "
-            a href=(page.link("/hunts")) { "hunt for it in all history" } "."
+            a href=(page.link("/models/review").with("model", text)) { "Review it as a model" } ", " a href=(Link::console("/help").with("q", text)) { "search the manual" } " or " a href=(page.link("/hunts")) { "hunt for it in all history" } "."
         }
     })
 }

@@ -11,8 +11,8 @@ use crate::prelude::*;
 const STEPS: [(&str, &str, &str); 9] = [
     ("traffic", "Receive traffic", "Wardmesh finds devices in mirrored traffic. It never scans them."),
     ("networks", "List your networks", "With the subnets listed, one that no sensor sees shows as a blind spot."),
-    ("feeds", "Load the vulnerability feeds", "Advisories, CVE records and known exploits, now and daily."),
     ("equipment", "Import the equipment list", "Your CMMS export adds models, versions, owners and units that are offline."),
+    ("feeds", "Load the vulnerability feeds", "Advisories, CVE records and known exploits, now and daily."),
     ("scanners", "Name your own scanners", "Their scans then raise no alarm."),
     ("mail", "Connect mail", "For findings, assigned work and the scheduled report."),
     ("people", "Invite your colleagues", "Each signs in with two factors, and is told of their work."),

@@ -17,7 +17,7 @@ const PAGES: [(&str, &str, &str); 19] = [
     ("sinks", "Notifications", "/admin/sinks"), ("snapshot", "Set-up", "/setup"), ("advisories", "Feeds", "/admin/feeds"),
 ];
 
-/// A sentence, followed by a link for each command in it that has a page.
+/// A sentence, followed by a link for each command in it that has a page, and for each file of the manual.
 pub(crate) fn advice(text: &str) -> Markup {
     let commands =
         text.split("wardmesh ").skip(1).filter(|command| !command.starts_with("cluster upgrade"));
@@ -25,5 +25,12 @@ pub(crate) fn advice(text: &str) -> Markup {
         .filter_map(|command| PAGES.iter().find(|(words, ..)| command.starts_with(words)))
         .collect();
     pages.dedup();
-    html! { (text) @for (_, label, path) in pages { " " a.nowrap.no-print href=(Link::console(path)) { "Open " (label) } } }
+    let sections = text
+        .split([' ', '(', ')', ';', ','])
+        .filter_map(|word| word.trim_end_matches('.').strip_prefix("docs/"));
+    html! {
+        (text)
+        @for (_, label, path) in pages { " " a.nowrap.no-print href=(Link::console(path)) { "Open " (label) } }
+        @for section in sections { " " a.nowrap.no-print href=(crate::manual::address(section)) { "Open the manual" } }
+    }
 }

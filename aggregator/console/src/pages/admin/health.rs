@@ -68,7 +68,7 @@ fn checks(page: &Page, name: &str, findings: &[Finding]) -> Markup {
                 None => (finding.of),
             } }
         }
-        td { (ui::sentence(&page.prose(&finding.says))) small { (ui::advice(&ui::sentence(&finding.fix))) } }
+        td { (page.prose(&finding.says)) small { (ui::advice(&ui::sentence(&finding.fix))) } }
     })
 }
 

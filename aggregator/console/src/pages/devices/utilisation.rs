@@ -172,7 +172,7 @@ pub(super) async fn impact(page: Page) -> Reply {
     page.render(heading(format!("Outage of {}", impact["name"].text())), html! {
         (filters)
         div.stats {
-            (ui::stat("Medical devices", ui::number(impact["medical_devices"].number()), &format!("{} support life", impact["life_support"]), Tone::Neutral, None))
+            (ui::stat("Medical devices", ui::number(impact["medical_devices"].number()), &format!("Life support: {}", impact["life_support"]), Tone::Neutral, None))
             (ui::stat("Usually in use", expected(&impact["usually_in_use"]), &hour, Tone::Neutral, None))
             (ui::stat("Use unknown", ui::number(impact["unknown"].number()), "Treat these as in use", Tone::Neutral, None))
         }
