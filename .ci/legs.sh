@@ -130,6 +130,13 @@ leg_access() {
     programs && within 600 node --test-reporter=spec tests/system/console/access.test.js
 }
 
+# Runs the commands of the manual's start and guides parts.
+leg_manual() {
+    command -v node >/dev/null || need nodejs
+    need_console_tools || return
+    programs && within 400 node --test-reporter=spec tests/system/console/manual.test.js
+}
+
 leg_fhir() {
     need nodejs npm
     npm install --silent --ignore-scripts --prefix target/fhir @medplum/core@4.5.2 @medplum/definitions@4.5.2 ajv@8.17.1 \

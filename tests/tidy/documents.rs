@@ -40,6 +40,52 @@ fn anchor_faults(source: &Source, folder: &Path) -> Vec<String> {
     source.text.match_indices("](").filter_map(fault).collect()
 }
 
+/// Paths of the manual in messages, guides, charts and comments that lead to no page or heading.
+pub(crate) fn manual_path_faults(source: &Source, root: &Path) -> Vec<String> {
+    // The bytes of these packs are released.
+    if source.path.starts_with("aggregator/packs/") {
+        return Vec::new();
+    }
+    let fault = |(at, _)| {
+        let path = source.text[at..]
+            .split(|c: char| !c.is_ascii_alphanumeric() && !"/-.#".contains(c))
+            .next()?;
+        let (page, anchor) = path.trim_end_matches('.').split_once(".md")?;
+        let text = std::fs::read_to_string(root.join(format!("{page}.md")));
+        let exists = text.is_ok_and(|text| {
+            anchor
+                .strip_prefix('#')
+                .is_none_or(|anchor| anchors(&text).any(|known| known == anchor))
+        });
+        (!exists).then(|| source.fault(at, &format!("{path} is not in the manual")))
+    };
+    let is_own = |(at, _): &(usize, &str)| {
+        !source.text[..*at].ends_with(['/', '-']) && !source.path.starts_with("tests/tidy/")
+    };
+    source.text.match_indices("docs/").filter(is_own).filter_map(fault).collect()
+}
+
+/// Words for developers on the manual's pages for users.
+pub(crate) fn audience_faults(source: &Source) -> Vec<String> {
+    let Some(page) = source.path.strip_prefix("docs/").filter(|page| !page.starts_with("develop/"))
+    else {
+        return Vec::new();
+    };
+    let words = [
+        (".ci/", "reference/accuracy.md"),
+        ("../shared", "reference/accuracy.md"),
+        ("cargo test", "reference/accuracy.md"),
+        ("pply version", "administer/upgrading.md"),
+    ];
+    let found = words
+        .into_iter()
+        .filter(|(_, home)| page != *home)
+        .flat_map(|(word, _)| source.text.match_indices(word));
+    found
+        .map(|(at, word)| source.fault(at, &format!("'{word}' does not belong on this page")))
+        .collect()
+}
+
 /// The anchors of a page's headings, ignoring comments in code blocks.
 fn anchors(page: &str) -> impl Iterator<Item = String> {
     let prose = page.split("```").step_by(2).flat_map(str::lines);

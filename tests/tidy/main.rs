@@ -104,6 +104,8 @@ fn documents_are_true_where_it_can_be_checked() {
     let (files, sources) = (text_files(), rust_sources());
     let mut faults: Vec<String> =
         files.iter().flat_map(|file| documents::link_faults(file, &root())).collect();
+    faults.extend(files.iter().flat_map(|file| documents::manual_path_faults(file, &root())));
+    faults.extend(files.iter().flat_map(documents::audience_faults));
     let architecture = files.iter().find(|file| file.path == "ARCHITECTURE.md").unwrap();
     faults.extend(documents::invariant_faults(architecture, &sources));
     let protocols = files.iter().find(|file| file.path == "docs/reference/protocols.md").unwrap();
