@@ -182,6 +182,8 @@ impl Article {
                 }
                 // What scrolls sideways must take the keyboard's focus.
                 Event::Start(Tag::CodeBlock(_)) => Event::Html("<pre tabindex=\"0\"><code>".into()),
+                // An alignment would become an inline style, which the console's security policy forbids.
+                Event::Start(Tag::Table(_)) => Event::Start(Tag::Table(Vec::new())),
                 Event::Html(text) | Event::InlineHtml(text) => Event::Text(text),
                 other => other,
             })

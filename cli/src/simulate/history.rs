@@ -79,12 +79,27 @@ impl Scenario {
             );
         }
         reports.sort_by_key(|(at, _)| *at);
-        let weeks = (1..=days).rev().step_by(7).map(|age| Self {
-            start: self.start.minus(HOUR * 24 * age + HOUR / 2),
-            ..self.clone()
-        });
-        let reports = view.capture(&hospital, reports.into_iter());
-        merged(weeks.flat_map(move |week| week.view(view)), reports)
+        // The whole site runs once a week. Its analyser runs daily, so that a patch for it has enough history.
+        let analyser = hospital
+            .devices
+            .iter()
+            .find(|device| device.name == "poc-1")
+            .map(|device| device.host.ip.octets());
+        let scenario = self.clone();
+        let runs = (1..=days)
+            .rev()
+            .filter(move |age| (days - age).is_multiple_of(7) || *age <= 14)
+            .flat_map(move |age| {
+                let day = Self {
+                    start: scenario.start.minus(HOUR * 24 * age + HOUR / 2),
+                    ..scenario.clone()
+                };
+                let is_weekly = (days - age).is_multiple_of(7);
+                day.view(view).filter(move |(_, frame)| {
+                    is_weekly || analyser.is_some_and(|ip| frame.windows(4).any(|part| part == ip))
+                })
+            });
+        merged(runs, view.capture(&hospital, reports.into_iter()))
     }
 }
 

@@ -11,6 +11,7 @@ export const ROUTES = readdirSync(SOURCES, { recursive: true })
   .sort();
 
 function routeOf(path) {
+  if (path.startsWith("/console/help/")) return "/console/help/{*name}";
   return ROUTES.find((route) => new RegExp(`^${route.replace(/\{\w+\}/g, "[^/]+")}$`).test(path)) ?? path;
 }
 

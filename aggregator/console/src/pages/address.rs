@@ -15,7 +15,7 @@ pub(super) fn link(page: &Page, ip: &str) -> Markup {
     html! { @if ip.parse::<IpAddr>().is_ok() { a href=(period::keep(page, Link::console("/addresses").join(ip))) { (ip) } } @else { (ip) } }
 }
 
-/// The devices that have the address now, or had it at either end of the period or in its traffic.
+/// The devices that have the address now, or had it in the period's traffic or at either end of a chosen period.
 async fn holders(
     page: &Page,
     ip: &str,
@@ -26,7 +26,10 @@ async fn holders(
         Link::api("/devices").with("ip", ip).with("site", page.site()).with("expand", "detail"),
         Vec::<Value>::new(),
     );
-    let mut times = vec!["", period.value("until"), period.value("since")];
+    // An earlier inventory has no index, so it is read only for a period that the visitor chose.
+    let is_chosen = period::NAMES.iter().any(|name| !page.query(name).is_empty());
+    let mut times =
+        vec!["", period.value("until"), if is_chosen { period.value("since") } else { "" }];
     times.dedup();
     for at in times {
         holders

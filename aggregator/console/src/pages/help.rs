@@ -66,7 +66,10 @@ async fn show(page: Page, Path(name): Path<String>) -> Reply {
         ),
         text => ("Search the manual", results(text)),
     };
-    page.render(title, html! { div.inventory { (navigation(&page, article.name())) article.card.manual { (body) } } })
+    page.render(
+        title,
+        html! { div.book { (navigation(&page, article.name())) article.card.manual { (body) } } },
+    )
 }
 
 #[cfg(test)]
@@ -94,6 +97,7 @@ mod tests {
             .map(|(page, section)| (*page, manual::address(section)))
             .collect();
         for (address, html) in &pages {
+            assert!(!html.contains(" style=\""), "{address}");
             let targets = values(html, "href").into_iter().map(|to| {
                 if to.starts_with('#') { format!("{address}{to}") } else { to.to_owned() }
             });

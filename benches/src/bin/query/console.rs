@@ -19,8 +19,8 @@ use super::once;
 const STARTS: [&str; 3] =
     ["/console", "/console/devices?q=ard-123", "/console/devices?q=ward&class=printer&sort=name"];
 
-/// Links to these are downloads, or leave the console.
-const SKIPPED: [&str; 5] = ["/assets/", "/export", "/download", "/stix", "/sign-"];
+/// Links to these are downloads or pages of the manual, or leave the console.
+const SKIPPED: [&str; 6] = ["/assets/", "/help/", "/export", "/download", "/stix", "/sign-"];
 
 /// Gives every screen something to show: a policy, an equipment list, and a hunt that raises findings.
 fn furnish(node: &Node) -> anyhow::Result<()> {

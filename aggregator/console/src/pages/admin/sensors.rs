@@ -113,7 +113,7 @@ fn health(page: &Page, sensor: &Value) -> Markup {
             }
             (ui::fact("Version", sensor["version"].text()))
             @for (name, label) in counts { (ui::fact(label, ui::number(sensor[name].number()))) }
-            @for (name, count) in sensor["health"].members() { (ui::fact(&ui::label(&name.replace('.', "_")), ui::number(count.number()))) }
+            @for (name, count) in sensor["health"].members() { (ui::fact(&ui::label(&name.replace('.', "_")), if name == "bytes" { ui::bytes(count.number()) } else { ui::number(count.number()) })) }
             (ui::fact("Rejected batches", sensor["rejected"].plain()))
             (ui::fact("ID", sensor["id"].text()))
         }

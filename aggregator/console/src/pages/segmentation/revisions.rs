@@ -28,7 +28,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
         &policy,
         "revisions",
         html! {
-            div.grid { (table) (changes(&diff)) }
+            div.grid { (table) (changes(&page, &diff).await?) }
             @if page.may("DELETE", "/policies/{name}") {
                 (parts::action(&page, policy::link(&page, &policy, "delete"), "Delete policy", "Delete this policy and all its revisions?"))
             }
@@ -36,24 +36,36 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
     )
 }
 
-fn changes(diff: &Value) -> Markup {
+/// Devices that one page looks up by name.
+const NAMED_MAX: usize = 100;
+
+async fn changes(page: &Page, diff: &Value) -> Result<Markup, Failure> {
     if diff.is_null() {
-        return ui::empty(
+        return Ok(ui::empty(
             "Nothing to compare with",
             "The revision before this one is no longer kept.",
-        );
+        ));
     }
-    ui::card(
-        &format!("Changes in revision {}", diff["to"].number()),
-        html! {
-            ul.list {
-                @for (kind, tone) in [("added", Tone::Good), ("removed", Tone::Critical)] {
-                    @for line in diff[kind].items() { li { (ui::badge(tone, ui::label(kind))) " " code { (line.text()) } } }
-                }
-                @if diff["added"] == diff["removed"] { li.muted { "No rule or address changed." } }
+    let (mut lines, mut named) = (Vec::new(), 0);
+    for (kind, tone) in [("added", Tone::Good), ("removed", Tone::Critical)] {
+        for line in diff[kind].items() {
+            let mut text = page.prose(line.text());
+            if let Some(id) = line
+                .text()
+                .rsplit(' ')
+                .next()
+                .filter(|word| word.starts_with("dev_") && named < NAMED_MAX)
+            {
+                let device = page.optional(Link::api("/devices").join(id)).await?;
+                text =
+                    text.replace(id, if device.is_null() { id } else { ui::device_name(&device) });
+                named += 1;
             }
-        },
-    )
+            lines.push(html! { li { (ui::badge(tone, ui::label(kind))) " " (text) } });
+        }
+    }
+    let list = html! { ul.list { @if diff["added"] == diff["removed"] { li.muted { "No rule or address changed." } } @for line in lines { (line) } } };
+    Ok(ui::card(&format!("Changes in revision {}", diff["to"].number()), list))
 }
 
 pub(super) async fn roll_back(page: Page, Path(name): Path<String>, form: Form) -> Reply {
