@@ -14,6 +14,9 @@ use super::{Scenario, View, administration, hl7};
 
 const HOUR: Duration = Duration::from_hours(1);
 
+/// A tagged frame's IPv4 addresses begin within this many bytes.
+const ADDRESSES_END: usize = 35;
+
 /// Four pumps state whether they infuse in an hour since 1970.
 fn report_pumps(script: &mut Script<'_>, hospital: &Hospital, hours: u64) {
     let pumps = hospital.devices.iter().filter(|device| device.role == Role::Pump).take(4);
@@ -96,7 +99,10 @@ impl Scenario {
                 };
                 let is_weekly = (days - age).is_multiple_of(7);
                 day.view(view).filter(move |(_, frame)| {
-                    is_weekly || analyser.is_some_and(|ip| frame.windows(4).any(|part| part == ip))
+                    is_weekly
+                        || analyser.is_some_and(|ip| {
+                            frame.windows(4).take(ADDRESSES_END).any(|part| part == ip)
+                        })
                 })
             });
         merged(runs, view.capture(&hospital, reports.into_iter()))
