@@ -59,6 +59,7 @@ pub(crate) fn of(view: &Pinned<'_>, caller: &Principal, entry: &Deed) -> Option<
     } else {
         None
     };
+    let plain = if entry.what == "import" { of_import(plain) } else { plain };
     let is_removed = |text: &str| text.starts_with("fnd_") || text.starts_with("dev_");
     named.or_else(|| {
         let title = match entry.what.as_str() {
@@ -68,6 +69,18 @@ pub(crate) fn of(view: &Pinned<'_>, caller: &Principal, entry: &Deed) -> Option<
         };
         caller.sees_all_of(&plain.sites).then_some(Activity { title, ..plain })
     })
+}
+
+/// The entry's detail is `list NAME: COUNTS`, and a site's list is named `site:ID` or `site:ID:NAME`.
+fn of_import(plain: Activity) -> Activity {
+    let parts = plain.detail.strip_prefix("list ").and_then(|rest| rest.rsplit_once(": "));
+    let Some((list, counts)) = parts else { return plain };
+    let title = match list.strip_prefix("site:").map(|own| own.split_once(':').ok_or(own)) {
+        Some(Ok((site, name))) => format!("Equipment list {name} at {site}"),
+        Some(Err(site)) => format!("Equipment list at {site}"),
+        None => format!("Equipment list {list}"),
+    };
+    Activity { title, detail: counts.to_owned(), ..plain }
 }
 
 /// The reason of an undo is the summary of the change.

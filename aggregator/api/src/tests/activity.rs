@@ -59,3 +59,17 @@ async fn a_hand_over_has_titles_people_and_notes_within_the_readers_sites() {
         json!(["Undid a change", "Resolved 1 finding"])
     );
 }
+
+#[tokio::test]
+async fn an_import_names_its_list() {
+    let (admin, _) = Client::of(fake());
+    for (query, title) in [
+        ("site=south", "Equipment list at south"),
+        ("site=south&list=pumps", "Equipment list pumps at south"),
+        ("list=pumps", "Equipment list pumps"),
+    ] {
+        let path = format!("devices/import?{query}");
+        super::imports::send(&admin, "POST", &path, "asset_tag,model\nCE-1,Pump\n").await;
+        assert_eq!(listed(&admin, "").await[0][2], title);
+    }
+}
