@@ -54,6 +54,12 @@ fn examine(visitor: &Visitor, cluster: &Value, runtime: &Handle) -> Vec<Finding>
     findings
 }
 
+/// A detail that begins with a node's name keeps its spelling.
+fn detail(page: &Page, finding: &Finding) -> String {
+    let text = page.prose(&finding.says);
+    if finding.check == "leader" { text } else { ui::sentence(&text) }
+}
+
 fn checks(page: &Page, name: &str, findings: &[Finding]) -> Markup {
     Table::new(name).columns(&["Result", "Check", "Detail"]).empty("Every check passed", "").rows(findings, |finding| html! {
         td { @match finding.verdict {
@@ -68,7 +74,7 @@ fn checks(page: &Page, name: &str, findings: &[Finding]) -> Markup {
                 None => (finding.of),
             } }
         }
-        td { (page.prose(&finding.says)) small { (ui::advice(&ui::sentence(&finding.fix))) } }
+        td { (detail(page, finding)) small { (ui::advice(&ui::sentence(&finding.fix))) } }
     })
 }
 
