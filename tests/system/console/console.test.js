@@ -257,7 +257,8 @@ scenario("a site's administrator sees nothing of other sites, counts included", 
   const identifiers = (some) => some.flatMap((device) => [device.id, device.serial ?? device.id, ...device.macs]);
   const hidden = identifiers(foreign).filter((one) => !identifiers(own).includes(one));
   const groupTotals = new RegExp(`\\b${devices.length} devices|\\b3 (sites|sensors)`);
-  const found = await crawl(tab, { samples: 2 });
+  // The manual's fixed text has examples from the demo's sites. Its contents page is crawled.
+  const found = await crawl(tab, { samples: 2, skip: (link) => link.startsWith("/console/help/") });
   assert.ok(screens(found).length > ROUTES.length / 2);
   for (const { link, status, body } of found) {
     const leak = OTHER_SITES.exec(body) ?? groupTotals.exec(body) ?? hidden.find((one) => body.includes(one));
