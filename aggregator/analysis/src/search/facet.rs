@@ -52,10 +52,17 @@ impl<'a> Selection<'a> {
     fn breakdown(&self, by: &[Attribute], new_since: Timestamp) -> Breakdown<'a> {
         let (index, slots) = (self.index, || self.slots.iter().copied());
         let scores: Vec<_> = slots().map(|slot| index.scored(slot).score).collect();
+        let all =
+            Tally { count: self.total(), max_score: scores.iter().copied().max().unwrap_or(0) };
         let facet = |attribute: &Attribute| {
             let mut by_cell = vec![Tally::default(); index.column(*attribute).len()];
-            for (slot, score) in slots().zip(&scores) {
-                by_cell[index.code(slot, *attribute) as usize].include(1, *score);
+            if let [only] = &mut by_cell[..] {
+                *only = all;
+            } else {
+                let code = index.codes(*attribute);
+                slots()
+                    .zip(&scores)
+                    .for_each(|(slot, score)| by_cell[code(slot) as usize].include(1, *score));
             }
             self.values(*attribute, &by_cell)
         };

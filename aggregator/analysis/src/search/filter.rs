@@ -134,14 +134,15 @@ impl Search<'_> {
         // The devices of a retired site are listed for those who ask for a site.
         let names_site =
             filter.conditions.iter().any(|(attribute, _)| *attribute == Attribute::Site);
-        let mut slots = Vec::with_capacity(among.size_hint().0);
-        slots.extend(among.filter(|slot| {
-            let entry = self.entry(*slot);
-            self.has(*slot)
-                && (if entry.is_stand_in { filter.with_unseen } else { !filter.without_seen })
+        let Filter { with_unseen, without_seen, external, .. } = *filter;
+        let (entries, mut slots) = (&self.index.entries[..], Vec::from_iter(among));
+        slots.retain(|slot| {
+            let entry = &entries[*slot as usize];
+            (entry.scope == self.scope || self.has(*slot))
+                && (if entry.is_stand_in { with_unseen } else { !without_seen })
                 && (names_site || !entry.is_at_retired_site)
-                && filter.external.is_none_or(|wanted| entry.is_external == wanted)
-        }));
+                && external.is_none_or(|wanted| entry.is_external == wanted)
+        });
         if filter.without_retired {
             slots.retain(|slot| !self.scored(*slot).is_retired);
         }
@@ -175,12 +176,9 @@ impl Search<'_> {
         }
         for (attribute, tests) in &filter.conditions {
             let column = self.column(*attribute);
-            narrow_by_code(
-                &mut slots,
-                column.len(),
-                |slot| self.code(slot, *attribute),
-                |code| passes(column.get(code), tests),
-            );
+            narrow_by_code(&mut slots, column.len(), self.codes(*attribute), |code| {
+                passes(column.get(code), tests)
+            });
         }
         if let Some(query) = &filter.search {
             slots = self.search(slots, query);

@@ -64,6 +64,18 @@ impl<'a> Selection<'a> {
         self.slots.len() as u64
     }
 
+    /// The devices at each site. One at several sites counts at each.
+    pub fn totals_by_site(&self) -> BTreeMap<&'a str, u64> {
+        let (column, code) =
+            (self.index.column(Attribute::Site), self.index.codes(Attribute::Site));
+        let (mut by_cell, mut totals) = (vec![0; column.len()], BTreeMap::new());
+        self.slots.iter().for_each(|slot| by_cell[code(*slot) as usize] += 1);
+        for (cell, count) in (0..).zip(by_cell).filter(|(_, count)| *count > 0) {
+            column.get(cell).lines().for_each(|site| *totals.entry(site).or_default() += count);
+        }
+        totals
+    }
+
     /// The devices for each combination of values, most first. A device counts under each of its sites or VLANs.
     pub fn counts(self, by: &[Attribute]) -> Vec<(Vec<&'a str>, Tally)> {
         let index = self.index;

@@ -124,10 +124,13 @@ impl<'a> Search<'a> {
 
     /// The number of a device's cell in the attribute's dictionary.
     fn code(&self, slot: Slot, attribute: Attribute) -> u32 {
-        match attribute.assessed() {
-            Some(at) => self.scored(slot).cells[at],
-            None => self.index.cells[attribute as usize][slot as usize],
-        }
+        self.codes(attribute)(slot)
+    }
+
+    /// Like [`Self::code`] for many rows: the column is looked up once.
+    fn codes(&self, attribute: Attribute) -> impl Fn(Slot) -> u32 + Copy {
+        let (assessed, cells) = (attribute.assessed(), &self.index.cells[attribute as usize][..]);
+        move |slot| assessed.map_or_else(|| cells[slot as usize], |at| self.scored(slot).cells[at])
     }
 
     fn cell(&self, slot: Slot, attribute: Attribute) -> &'a str {
@@ -164,10 +167,10 @@ impl Selection<'_> {
         mut add: impl FnMut(&mut T, Slot),
     ) -> BTreeMap<Vec<u32>, T> {
         let (mut groups, mut codes) = (BTreeMap::new(), Vec::new());
-        let code = |slot: &Slot, one: &Attribute| self.index.code(*slot, *one);
-        for alike in self.slots.chunk_by(|a, b| by.iter().all(|one| code(a, one) == code(b, one))) {
+        let columns: Vec<_> = by.iter().map(|one| self.index.codes(*one)).collect();
+        for alike in self.slots.chunk_by(|a, b| columns.iter().all(|code| code(*a) == code(*b))) {
             codes.clear();
-            codes.extend(by.iter().map(|one| code(&alike[0], one)));
+            codes.extend(columns.iter().map(|code| code(alike[0])));
             let group = match groups.get_mut(&codes) {
                 Some(group) => group,
                 None => groups.entry(codes.clone()).or_default(),

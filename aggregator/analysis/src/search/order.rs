@@ -149,6 +149,10 @@ impl Selection<'_> {
         let mut best = BinaryHeap::with_capacity(limit + 1);
         let mut keys: Vec<Option<Key>> = vec![None; KEYS_CACHED];
         let count = self.slots.len();
+        let code = match order.by {
+            By::Attribute(attribute) => Some(self.index.codes(attribute)),
+            _ => None,
+        };
         // Of a full page by risk: the last device's score and ID, which rule out most others without a key.
         let bar = Cell::new((Reverse(0), DeviceId(MintedId(u128::MAX))));
         let positions = (0..count).filter_map(|at| {
@@ -161,8 +165,7 @@ impl Selection<'_> {
             }
             let cached = match order.by {
                 By::Attribute(Attribute::Risk) => keys.get_mut(usize::from(score)),
-                By::Attribute(one) => keys.get_mut(self.index.code(slot, one) as usize),
-                _ => None,
+                _ => code.and_then(|code| keys.get_mut(code(slot) as usize)),
             };
             let key = || self.key(slot, order);
             Some(Position(cached.map_or_else(key, |cached| *cached.get_or_insert_with(key)), id))
