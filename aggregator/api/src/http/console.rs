@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, Weak};
 use std::time::Duration;
 
 use axum::Router;
@@ -25,7 +25,7 @@ use super::problem::Problem;
 use super::session::{CSRF_HEADER, csrf_token, random_secret};
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::query::requester::Tolerance;
+use crate::query::requester::{Moment, Tolerance};
 
 pub(super) mod fuzzing;
 mod invitation;
@@ -136,12 +136,23 @@ async fn admit(
         api.browser(headers).cookie(WRITTEN_COOKIE).and_then(|index| index.parse().ok());
     let tolerance = Tolerance { max_age: MAX_AGE, min_index: min_index.unwrap_or(0) };
     let tolerance = request.method().is_safe().then_some(tolerance);
-    let caller =
-        Arc::new(Caller { routes, credentials, peer, tolerance, written: AtomicU64::default() });
+    // The reads of a form's handler must see its writes.
+    let shared = tolerance.map(|_| Arc::<Moment>::default());
+    let moment = shared.as_ref().map_or_else(Weak::new, Arc::downgrade);
+    let caller = Arc::new(Caller {
+        routes,
+        credentials,
+        peer,
+        tolerance,
+        moment,
+        written: AtomicU64::default(),
+    });
     request.extensions_mut().insert(Visitor::new(Arc::clone(&caller) as _, csrf));
     let _memory = api.memory.admit(&principal, &request).await?;
     let download = Export::download(request.uri());
     let mut response = next.run(request).await;
+    // Freeing the pin of a large state takes milliseconds.
+    tokio::task::spawn_blocking(move || drop(shared));
     if response.headers().contains_key(header::CONTENT_DISPOSITION) {
         api.audit_export(&principal, download).await;
     }
@@ -168,6 +179,7 @@ pub(super) async fn digest(
             credentials: HeaderMap::new(),
             peer: None,
             tolerance: None,
+            moment: Weak::new(),
             written: AtomicU64::default(),
         }),
         String::new(),
@@ -195,6 +207,7 @@ struct Caller {
     peer: Option<ConnectInfo<SocketAddr>>,
     /// The default `max_age` and `min_index` of its reads.
     tolerance: Option<Tolerance>,
+    moment: Weak<Moment>,
     /// The log index of its latest write.
     written: AtomicU64,
 }
@@ -210,6 +223,7 @@ impl wardmesh_console::Api for Caller {
         if let Some(tolerance) = self.tolerance {
             request.extensions_mut().insert(tolerance);
         }
+        request.extensions_mut().insert(Weak::clone(&self.moment));
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(peer);
         }

@@ -79,7 +79,8 @@ impl FromRequestParts<Api> for Asked {
         let parameters = Parameters(&pairs);
         parameters.check_names(&described.names)?;
         let tolerance = tolerance(&parameters, parts.extensions.get().copied())?;
-        let requester = Requester { tolerance, ..Requester::new(principal) };
+        let moment = parts.extensions.get().cloned().unwrap_or_default();
+        let requester = Requester { tolerance, moment, ..Requester::new(principal) };
         Ok(Self { requester, path, raw, pairs, limit: described.limit })
     }
 }

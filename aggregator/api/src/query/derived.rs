@@ -182,9 +182,13 @@ pub(crate) fn scope_key(Principal { tenant, sites, .. }: &Principal) -> String {
 }
 
 impl Api {
-    /// Everything that this node has applied by now, which includes what `consistency` and `min_index` waited for.
+    /// Everything that this node has applied by now, or by a page's moment. That includes what `consistency` and `min_index` waited for.
     pub(crate) fn need(&self, requester: &Requester) -> Need {
-        Need { index: self.backend.state().applied(), tolerance: requester.tolerance }
+        let shared = requester.moment.upgrade().and_then(|moment| Some(moment.get()?.applied()));
+        Need {
+            index: shared.unwrap_or_else(|| self.backend.state().applied()),
+            tolerance: requester.tolerance,
+        }
     }
 
     /// A value that meets a need. A build goes on if the caller leaves.

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use wardmesh_analysis::finding_query::FindingQuery;
-use wardmesh_analysis::search::Attribute;
+use wardmesh_analysis::search::Filter;
 use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::networks::SiteNetwork;
 use wardmesh_domain::state::profile::Category;
 use wardmesh_domain::state::work::{Origin, Progress};
@@ -174,46 +175,46 @@ fn days_to_remediate(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
     Measured { total: days.get(days.len() / 2).copied(), by_site: BTreeMap::new() }
 }
 
+/// The filter of a figure's own device list.
+fn filter_of(figure: &Figure, site: Option<&SiteId>, now: Timestamp) -> Result<Filter, Problem> {
+    let own = figure.list.split_once('?').map(|(_, query)| query.to_owned());
+    let query: Vec<_> = own.into_iter().chain(site.map(|site| format!("site={site}"))).collect();
+    let filter =
+        device_filter::read(&device_filter::stored(&query.join("&"))?.parameters(), None, now)?;
+    Ok(Filter { external: Some(false), ..filter })
+}
+
 /// Every figure in the order of [`FIGURES`], for one site or for all that the caller sees.
 pub(crate) async fn measure(
     api: &Api,
     requester: &Requester,
     site: Option<SiteId>,
 ) -> Result<Vec<Measured>, Problem> {
-    let (mut all, now) = (Vec::new(), api.view(requester).at());
-    for figure in &FIGURES {
-        all.push(match figure.source {
-            Source::Devices => {
-                let own = figure.list.split_once('?').map(|(_, query)| query.to_owned());
-                let query: Vec<_> =
-                    own.into_iter().chain(site.iter().map(|site| format!("site={site}"))).collect();
-                let mut filter = device_filter::read(
-                    &device_filter::stored(&query.join("&"))?.parameters(),
-                    None,
-                    now,
-                )?;
-                filter.external = Some(false);
-                let only = site.as_ref().map(ToString::to_string);
-                let counted = api.search(requester, move |found| {
-                    let selection = found.index.select(&filter);
-                    let total = Some(selection.total());
-                    let sites = selection.counts(&[Attribute::Site]).into_iter();
-                    let sites = sites.map(|(site, tally)| (site.concat(), tally.count));
-                    Measured {
-                        total,
-                        by_site: sites
-                            .filter(|(site, _)| only.as_ref().is_none_or(|only| only == site))
-                            .collect(),
-                    }
-                });
-                counted.await?
-            }
-            Source::State(count) => {
-                let (api, principal, chosen) =
-                    (api.clone(), requester.principal.clone(), Vec::from_iter(site.clone()));
-                aside(move || count(&api.pinned(&principal), &chosen)).await?
-            }
-        });
-    }
-    Ok(all)
+    let (reader, caller, chosen) = (api.clone(), requester.clone(), Vec::from_iter(site.clone()));
+    let (mut all, filters) = aside(move || {
+        let (view, mut all, mut filters) = (reader.pinned_for(&caller), Vec::new(), Vec::new());
+        for (place, figure) in FIGURES.iter().enumerate() {
+            all.push(match figure.source {
+                Source::State(count) => count(&view, &chosen),
+                Source::Devices => {
+                    filters.push((place, filter_of(figure, chosen.first(), view.at())?));
+                    Measured::default()
+                }
+            });
+        }
+        Ok::<_, Problem>((all, filters))
+    })
+    .await??;
+    api.search(requester, move |found| {
+        for (place, filter) in filters {
+            let selection = found.index.select(&filter);
+            let sites = selection.totals_by_site().into_iter();
+            let sites =
+                sites.filter(|(id, _)| site.as_ref().is_none_or(|only| only.as_str() == *id));
+            let by_site = sites.map(|(id, count)| (id.to_owned(), count)).collect();
+            all[place] = Measured { total: Some(selection.total()), by_site };
+        }
+        all
+    })
+    .await
 }

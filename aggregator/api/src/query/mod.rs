@@ -6,6 +6,7 @@
 //!   └────► derived: catalogue + inventory ─► assessment ─► search, survey
 //! ```
 //!
+//! The reads of one console page share its first pin, and need no derived value that is newer.
 //! Everything that outlives a request is here, so that a route only parses, authorises, calls and serialises.
 
 use crate::http::problem::{Problem, kinds};

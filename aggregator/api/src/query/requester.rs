@@ -1,6 +1,6 @@
 //! The caller of a query: its scope, the age of data that it accepts, and the age of the data that it got.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -42,6 +42,11 @@ pub(crate) struct Tolerance {
     pub(crate) min_index: u64,
 }
 
+/// The state that all reads of one console page share. Its first pin sets it, and it ends with the page.
+///
+/// Without it, each of a page's reads would wait for a new pin and for an update of the search index.
+pub(crate) type Moment = OnceLock<Arc<State>>;
+
 /// A request or a job that reads on behalf of a principal. Clones share the record of their oldest input.
 #[derive(Clone)]
 pub(crate) struct Requester {
@@ -49,12 +54,13 @@ pub(crate) struct Requester {
     /// `None` demands everything that this node has applied.
     pub(crate) tolerance: Option<Tolerance>,
     pub(crate) oldest: Oldest,
+    pub(crate) moment: Weak<Moment>,
 }
 
 impl Requester {
     /// A caller that reads only current data.
     pub(crate) fn new(principal: Principal) -> Self {
-        Self { principal, tolerance: None, oldest: Oldest::default() }
+        Self { principal, tolerance: None, oldest: Oldest::default(), moment: Weak::new() }
     }
 
     /// The same caller with a tolerance, unless it has stated one.

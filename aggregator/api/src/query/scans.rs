@@ -65,7 +65,7 @@ impl Api {
         read: impl FnOnce(&Pinned<'_>, &Asked) -> Result<T, Problem> + Send + 'static,
     ) -> Result<T, Problem> {
         let api = self.clone();
-        aside(move || read(&api.pinned(&asked.principal), &asked)).await?
+        aside(move || read(&api.pinned_for(&asked), &asked)).await?
     }
 
     /// The result of a scan, or an earlier one if the caller tolerates it. `key` names the query.

@@ -299,6 +299,17 @@ async fn the_console_waits_for_the_visitors_own_write() {
 }
 
 #[tokio::test]
+async fn the_reads_of_a_page_share_one_pin() {
+    let Hospital { client, node, .. } = hospital().await;
+    for path in ["/console", "/console/report", "/api/v1/figures"] {
+        client.fetch(path).await;
+        *node.pins.lock() = 0;
+        assert_eq!(client.fetch(path).await.status, 200);
+        assert_eq!(*node.pins.lock(), 1, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn a_campaign_is_never_read_under_the_lock() {
     let fleet = Fleet::at(&["a", "b", "c", "d"]);
     let mut feeds = [1, 2, 3, 4].map(|sensor| fleet.feed(sensor));

@@ -13,6 +13,7 @@ use wardmesh_domain::state::usage::Usage;
 use super::{Row, View};
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::query::requester::Requester;
 
 pub(crate) struct Pinned<'a>(View<'a>);
 
@@ -28,6 +29,16 @@ impl Api {
     /// A view of everything that this node has applied. Blocks.
     pub(crate) fn pinned<'a>(&'a self, principal: &'a Principal) -> Pinned<'a> {
         self.view_at(self.backend.pinned(), principal)
+    }
+
+    /// The same, or the view that the caller's page has already taken. Blocks.
+    pub(crate) fn pinned_for<'a>(&'a self, requester: &'a Requester) -> Pinned<'a> {
+        let new = || self.backend.pinned();
+        let pin = requester
+            .moment
+            .upgrade()
+            .map_or_else(new, |moment| Arc::clone(moment.get_or_init(new)));
+        self.view_at(pin, &requester.principal)
     }
 
     pub(in crate::query) fn view_at<'a>(
