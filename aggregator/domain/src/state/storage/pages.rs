@@ -1,5 +1,4 @@
-//! Rows in small pages that are copied on write: a write while a snapshot is held copies sixteen
-//! references and not all of them.
+//! Rows in small pages that are copied on write. Pages are shared in groups, so a clone copies one reference for 512 rows.
 
 use std::sync::Arc;
 
@@ -8,6 +7,11 @@ use super::record::Record;
 /// Rows in one page: 2,048 events of as many devices, right after a snapshot was begun, copy no more
 /// than 32,768 references.
 const PAGE: usize = 16;
+
+/// Pages in one group.
+const GROUP: usize = 32;
+
+type Page<T> = Arc<[Option<T>; PAGE]>;
 
 /// Where a row stands: it moves only in a table whose rows can be removed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -33,21 +37,22 @@ impl Slot {
         self.0 as usize
     }
 
-    const fn place(self) -> (usize, usize) {
-        (self.0 as usize / PAGE, self.0 as usize % PAGE)
+    /// Its group, its page in that, and its place in the page.
+    const fn place(self) -> (usize, usize, usize) {
+        (self.number() / (GROUP * PAGE), self.number() / PAGE % GROUP, self.number() % PAGE)
     }
 }
 
 /// Rows in the order in which they came.
 #[derive(Clone, Debug)]
 pub(super) struct Pages<T> {
-    pages: Vec<Arc<[Option<T>; PAGE]>>,
+    groups: Vec<Arc<[Option<Page<T>>; GROUP]>>,
     len: u32,
 }
 
 impl<T> Default for Pages<T> {
     fn default() -> Self {
-        Self { pages: Vec::new(), len: 0 }
+        Self { groups: Vec::new(), len: 0 }
     }
 }
 
@@ -57,25 +62,29 @@ impl<T: Clone> Pages<T> {
     }
 
     pub(in crate::state) fn at(&self, slot: Slot) -> Option<&T> {
-        let (page, place) = slot.place();
-        self.pages.get(page)?.get(place)?.as_ref()
+        let (group, page, place) = slot.place();
+        self.groups.get(group)?[page].as_ref()?[place].as_ref()
     }
 
-    /// Copies the row's page where a clone still holds it.
+    /// Copies the slot's group and page if a clone shares them.
+    fn cell_mut(&mut self, slot: Slot) -> Option<&mut Option<T>> {
+        let (group, page, place) = slot.place();
+        let page = &mut Arc::make_mut(self.groups.get_mut(group)?)[page];
+        Some(
+            &mut Arc::make_mut(page.get_or_insert_with(|| Arc::new([const { None }; PAGE])))[place],
+        )
+    }
+
     pub(in crate::state) fn at_mut(&mut self, slot: Slot) -> Option<&mut T> {
-        let (page, place) = slot.place();
-        Arc::make_mut(self.pages.get_mut(page)?).get_mut(place)?.as_mut()
+        self.cell_mut(slot)?.as_mut()
     }
 
     pub(in crate::state) fn push(&mut self, row: T) -> Slot {
         let slot = Slot(self.len);
-        let (page, place) = slot.place();
-        if page == self.pages.len() {
-            self.pages.push(Arc::new([const { None }; PAGE]));
+        if slot.place().0 == self.groups.len() {
+            self.groups.push(Arc::new([const { None }; GROUP]));
         }
-        if let Some(page) = self.pages.get_mut(page)
-            && let Some(free) = Arc::make_mut(page).get_mut(place)
-        {
+        if let Some(free) = self.cell_mut(slot) {
             *free = Some(row);
         }
         self.len += 1;
@@ -86,18 +95,21 @@ impl<T: Clone> Pages<T> {
     pub(super) fn swap_remove(&mut self, slot: Slot) -> Option<(T, Slot)> {
         self.at(slot)?;
         let last = Slot(self.len - 1);
-        let (page, place) = last.place();
-        let mut row = Arc::make_mut(self.pages.get_mut(page)?).get_mut(place)?.take()?;
+        let mut row = self.cell_mut(last)?.take()?;
         self.len -= 1;
-        self.pages.truncate(self.len().div_ceil(PAGE));
+        self.groups.truncate(self.len().div_ceil(GROUP * PAGE));
         if let Some(removed) = self.at_mut(slot) {
             std::mem::swap(removed, &mut row);
         }
         Some((row, last))
     }
 
+    fn pages(&self) -> impl Iterator<Item = &Page<T>> {
+        self.groups.iter().flat_map(|group| group.iter().flatten())
+    }
+
     pub(super) fn values(&self) -> impl Iterator<Item = &T> {
-        self.pages.iter().flat_map(|page| page.iter().flatten())
+        self.pages().flat_map(|page| page.iter().flatten())
     }
 
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = (Slot, &T)> {
@@ -121,8 +133,28 @@ mod tests {
         assert_eq!((before.at(slots[7]), before.len()), (Some(&7), 1_000));
         assert_eq!((pages.at(slots[7]), pages.len()), (Some(&700), 1_001));
         assert!(pages.iter().zip(before.iter()).all(|(now, then)| now.0 == then.0));
-        let pairs = pages.pages.iter().zip(&before.pages);
+        let pairs = pages.pages().zip(before.pages());
         assert_eq!(pairs.filter(|(now, then)| !Arc::ptr_eq(now, then)).count(), 2);
         assert_eq!(before.at(Slot(1_000)), None);
+    }
+
+    #[test]
+    fn shrinks_and_grows_like_a_vector_across_groups() {
+        let (mut pages, mut rows) = (Pages::default(), Vec::new());
+        for (pushed, removed) in [(1_100, 590), (3, 513), (600, 1)] {
+            for row in 0..pushed {
+                assert_eq!(pages.push(row).number(), rows.len());
+                rows.push(row);
+            }
+            let (before, held) = (pages.clone(), rows.clone());
+            for step in 0..removed {
+                let at = step * 7 % rows.len();
+                assert_eq!(
+                    pages.swap_remove(Slot::at(at).unwrap()).unwrap().0,
+                    rows.swap_remove(at)
+                );
+            }
+            assert!(pages.values().eq(&rows) && before.values().eq(&held));
+        }
     }
 }
