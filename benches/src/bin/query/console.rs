@@ -111,6 +111,10 @@ pub(super) fn measure(node: &Node, rounds: u64, report: &mut Report) -> anyhow::
             Target::AtMost(200.0),
         );
     }
+    report.section("medians over 50 ms");
+    for page in pages.iter().filter(|page| page.latencies.millis(500) > 50.0) {
+        report.figure(format!("{:.70}", page.url), page.latencies.millis(500), "ms");
+    }
     report.section("first requests that took over 200 ms");
     for page in pages.iter().filter(|page| page.first.as_millis() > 200) {
         report.figure(format!("{:.70}", page.url), page.first.as_secs_f64(), "s");
