@@ -100,18 +100,16 @@ impl Search<'_> {
     /// The devices that pass a filter.
     pub fn select(&self, filter: &Filter) -> Selection<'_> {
         let Some(addresses) = filter.addresses() else {
-            return match self.candidates(filter) {
-                Some(slots) => self.select_among(slots, filter),
-                None => self.select_among(0..self.index.entries.len() as Slot, filter),
-            };
+            let all = || Vec::from_iter(0..self.index.entries.len() as Slot);
+            return self.select_among(self.candidates(filter).unwrap_or_else(all), filter);
         };
         let slots: BTreeSet<_> =
             addresses.iter().flat_map(|one| self.index.with_address(one)).collect();
-        self.select_among(slots.into_iter(), filter)
+        self.select_among(Vec::from_iter(slots), filter)
     }
 
     /// The rows that pass one condition on a column of few values. Reading only that column is ten times as fast as reading rows.
-    fn candidates(&self, filter: &Filter) -> Option<impl Iterator<Item = Slot>> {
+    fn candidates(&self, filter: &Filter) -> Option<Vec<Slot>> {
         let size = |attribute: &Attribute| self.column(*attribute).len();
         let few = filter
             .conditions
@@ -121,30 +119,28 @@ impl Search<'_> {
         let column = self.column(*attribute);
         let verdicts =
             Vec::from_iter((0..column.len() as u32).map(|code| passes(column.get(code), tests)));
-        let cells = (0..).zip(&self.index.cells[*attribute as usize]);
-        Some(cells.filter(move |(_, code)| verdicts[**code as usize]).map(|(slot, _)| slot))
+        let (cells, verdicts) = (&self.index.cells[*attribute as usize][..], &verdicts[..]);
+        let mut slots = Vec::from_iter(0..cells.len() as Slot);
+        keep(&mut slots, |slot| verdicts[cells[slot as usize] as usize]);
+        Some(slots)
     }
 
     /// Narrows some rows by one condition at a time, so that only the tested columns are read.
-    pub(super) fn select_among(
-        &self,
-        among: impl Iterator<Item = Slot>,
-        filter: &Filter,
-    ) -> Selection<'_> {
+    pub(super) fn select_among(&self, mut slots: Vec<Slot>, filter: &Filter) -> Selection<'_> {
         // The devices of a retired site are listed for those who ask for a site.
         let names_site =
             filter.conditions.iter().any(|(attribute, _)| *attribute == Attribute::Site);
         let Filter { with_unseen, without_seen, external, .. } = *filter;
-        let (entries, mut slots) = (&self.index.entries[..], Vec::from_iter(among));
-        slots.retain(|slot| {
-            let entry = &entries[*slot as usize];
-            (entry.scope == self.scope || self.has(*slot))
-                && (if entry.is_stand_in { with_unseen } else { !without_seen })
-                && (names_site || !entry.is_at_retired_site)
-                && external.is_none_or(|wanted| entry.is_external == wanted)
+        let (entries, scope) = (&self.index.entries[..], self.scope);
+        keep(&mut slots, move |slot| {
+            let entry = &entries[slot as usize];
+            (entry.scope == scope || self.has(slot))
+                & (if entry.is_stand_in { with_unseen } else { !without_seen })
+                & (names_site | !entry.is_at_retired_site)
+                & (external != Some(!entry.is_external))
         });
         if filter.without_retired {
-            slots.retain(|slot| !self.scored(*slot).is_retired);
+            keep(&mut slots, |slot| !self.scored(slot).is_retired);
         }
         let (first, last) = (&self.index.first_seen, &self.index.last_seen);
         narrow(&mut slots, filter.vital, |slot, wanted| self.entry(slot).is_vital == wanted);
@@ -191,9 +187,20 @@ fn passes(cell: &str, tests: &[Test]) -> bool {
     cell.split('\n').any(|value| tests.iter().any(|test| test.accepts(value)))
 }
 
+/// Like `Vec::retain`, but without a branch on the verdict, which the processor could not predict.
+fn keep(slots: &mut Vec<Slot>, mut test: impl FnMut(Slot) -> bool) {
+    let (all, mut kept) = (&mut slots[..], 0);
+    for at in 0..all.len() {
+        let slot = all[at];
+        all[kept] = slot;
+        kept += usize::from(test(slot));
+    }
+    slots.truncate(kept);
+}
+
 fn narrow<T: Copy>(slots: &mut Vec<Slot>, wanted: Option<T>, test: impl Fn(Slot, T) -> bool) {
     if let Some(wanted) = wanted {
-        slots.retain(|slot| test(*slot, wanted));
+        keep(slots, |slot| test(slot, wanted));
     }
 }
 
@@ -205,11 +212,11 @@ fn narrow_by_code(
     test: impl Fn(u32) -> bool,
 ) {
     if slots.len() < count {
-        return slots.retain(|slot| test(code_of(*slot)));
+        return keep(slots, |slot| test(code_of(slot)));
     }
     let mut verdicts = vec![None; count];
-    slots.retain(|slot| {
-        let code = code_of(*slot);
+    keep(slots, |slot| {
+        let code = code_of(slot);
         *verdicts[code as usize].get_or_insert_with(|| test(code))
     });
 }

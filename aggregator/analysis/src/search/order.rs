@@ -129,7 +129,7 @@ impl Search<'_> {
             if step > STEP_MAX {
                 return self.select(filter).page(order, after, limit);
             }
-            slots.extend(self.select_among(rows.by_ref().take(step), filter).slots);
+            slots.extend(self.select_among(rows.by_ref().take(step).collect(), filter).slots);
             step *= 2;
         }
         let last = slots.get(limit).and(slots.get(limit.saturating_sub(1)));
