@@ -49,14 +49,16 @@ pub fn posture_report<E>(
 
 pub(crate) async fn gather(page: &Page, scope: ReportScope<'_>) -> Result<Evidence, Failure> {
     let mut evidence = Evidence::new(scope);
-    for (answer, link, count) in evidence.sources() {
+    let reads = evidence.sources().into_iter().map(|(answer, link, count)| async move {
         *answer = match count {
             // This answer says whether the leader confirmed the data.
             _ if link == Link::api("/sites") => page.sites.clone(),
             Some(count) => page.take(link, count).await?,
             None => page.get(link).await?,
         };
-    }
+        Ok::<_, Failure>(())
+    });
+    futures::future::try_join_all(Vec::from_iter(reads)).await?;
     Ok(evidence)
 }
 

@@ -20,12 +20,14 @@ async fn overview(page: Page) -> Reply {
     if page.sites.items().iter().all(|site| site["devices"].number() == 0) {
         return super::setup::render(&page, "Welcome to Wardmesh", &checklist).await;
     }
-    let (figures, here) =
-        (Figures::read(&page).await?, |path| Link::api(path).with("site", page.site()));
+    let here = |path| Link::api(path).with("site", page.site());
     let severe =
         findings::pending(here("/findings")).and("severity", "critical").and("severity", "high");
-    let severe = page.take(severe.with("nested", true).with("sort", "severity"), ROWS).await?;
-    let mut actions = page.take(here("/risks/actions").with("sort", "urgency"), 50).await?;
+    let (figures, severe, mut actions) = futures::try_join!(
+        Figures::read(&page),
+        page.take(severe.with("nested", true).with("sort", "severity"), ROWS),
+        page.take(here("/risks/actions").with("sort", "urgency"), 50),
+    )?;
     // Findings have their own card.
     actions["data"] = actions
         .items()
