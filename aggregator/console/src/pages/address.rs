@@ -62,6 +62,9 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
         Link::api("/flows/pairs").with("site", page.site()).with("peer", &ip),
         "-30d",
     );
+    let found =
+        page.take(Link::api("/findings").with("site", page.site()).with("q", &ip), 10).await?;
+    // This may start a scan in the background, which would slow the search down.
     let pairs = page.list(source.clone().with("max_age", "5m")).await?;
     let holders = holders(&page, &ip, &source, &pairs).await?;
     let held = |device: &Value| {
@@ -79,8 +82,6 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
         td { (ui::time(&held["first_seen"])) }
         td { (ui::time(&held["last_seen"])) }
     });
-    let found =
-        page.take(Link::api("/findings").with("site", page.site()).with("q", &ip), 10).await?;
     let connections = Table::new("Connections")
         .empty("No sensor saw its traffic in this period", "")
         .export(&source)
