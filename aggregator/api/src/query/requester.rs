@@ -63,12 +63,9 @@ impl Requester {
         Self { principal, tolerance: None, oldest: Oldest::default(), moment: Weak::new() }
     }
 
-    /// The same caller with a tolerance, unless it has stated one.
+    /// The same caller with another tolerance.
     pub(crate) fn tolerating(&self, max_age: Duration, min_index: u64) -> Self {
-        Self {
-            tolerance: self.tolerance.or(Some(Tolerance { max_age, min_index })),
-            ..self.clone()
-        }
+        Self { tolerance: Some(Tolerance { max_age, min_index }), ..self.clone() }
     }
 }
 

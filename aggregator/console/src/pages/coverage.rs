@@ -77,6 +77,11 @@ async fn read(page: &Page, path: &'static str) -> Result<Value, Failure> {
     page.all(Link::api(path).with("site", page.site())).await
 }
 
+/// Finding the protocols that a site shows takes a scan of a week's traffic, and they rarely change.
+fn detection_source(page: &Page) -> Link {
+    Link::api("/detection/coverage").with("site", page.site()).with("max_age", "1h")
+}
+
 async fn sensors(page: &Page) -> Result<Markup, Failure> {
     let (sensors, list) = (read(page, "/sensors").await?, page.link("/admin/sensors"));
     let states = [
@@ -295,7 +300,7 @@ async fn feeds(page: &Page) -> Result<Markup, Failure> {
 }
 
 async fn detection(page: &Page) -> Result<Markup, Failure> {
-    let (all, list) = (read(page, "/detection/coverage").await?, page.link("/coverage/detection"));
+    let (all, list) = (page.all(detection_source(page)).await?, page.link("/coverage/detection"));
     let parts = DETECTION.map(|(state, label, tone)| {
         (label, count(&all, |one| one["state"] == state), tone, list.clone().with("state", state))
     });
@@ -309,7 +314,7 @@ async fn detection(page: &Page) -> Result<Markup, Failure> {
 
 /// The mark beside a list of findings: how many behaviours cannot raise one at some site.
 pub(super) async fn detection_gap(page: &Page) -> Result<Markup, Failure> {
-    let all = read(page, "/detection/coverage").await?;
+    let all = page.all(detection_source(page)).await?;
     let behaviours = |state: Option<&str>| {
         let rows = all.items().iter().filter(|one| state.is_none_or(|state| one["state"] == state));
         rows.map(|one| one["behaviour"].text()).collect::<std::collections::BTreeSet<_>>().len()

@@ -89,8 +89,9 @@ pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
         Some(_) => None,
     };
     let key = format!("coverage {:?}", Vec::from_iter(sites.iter().map(|(site, _)| site)));
-    let requester =
-        request.asked.tolerating(REUSED_FOR, parameters.read("min_index")?.unwrap_or(0));
+    // The console's default waits for the visitor's latest write, which changes no traffic.
+    let max_age = parameters.span("max_age")?.unwrap_or(REUSED_FOR);
+    let requester = request.asked.tolerating(max_age, parameters.read("min_index")?.unwrap_or(0));
     let seen = match fault {
         None => {
             api.reuse(&requester, &key, scan(api.clone(), request.asked.principal.clone(), sites))

@@ -33,8 +33,7 @@ pub(super) async fn networks(page: Page) -> Reply {
 }
 
 pub(super) async fn detection(page: Page) -> Reply {
-    let (source, state) =
-        (page.forward(Link::api("/detection/coverage"), &["site"]), page.query("state"));
+    let (source, state) = (super::detection_source(&page), page.query("state"));
     let list = super::parts::list_where(&page, source.clone(), |one| {
         state.is_empty() || one["state"] == state
     })
