@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 BULK_PER_PACKET = 9
-CONCURRENT = 32
 TRANSFER_BYTES = 8 << 20
 SEGMENT_BYTES = 1460
 SYN, FIN, ACK = 0x02, 0x01, 0x10
@@ -102,22 +101,22 @@ def connection(number: int, port: int, dialogue: Dialogue) -> Iterator[bytes]:
     yield from (frame(True, FIN | ACK), frame(False, FIN | ACK), frame(True, ACK))
 
 
-def transfers() -> Iterator[bytes]:
+def transfers(concurrent: int) -> Iterator[bytes]:
     """The frames of several connections at a time, in bursts of a window."""
     data = random.Random(35).randbytes(TRANSFER_BYTES)
     dialogues = itertools.cycle([(port, build(data)) for port, build in PROTOCOLS.items()])
     waiting = (connection(number, *dialogue) for number, dialogue in enumerate(dialogues))
-    running = list(itertools.islice(waiting, CONCURRENT))
-    for turn in itertools.cycle(range(CONCURRENT)):
+    running = list(itertools.islice(waiting, concurrent))
+    for turn in itertools.cycle(range(concurrent)):
         burst = list(itertools.islice(running[turn], 12))
         yield from burst
         if not burst:
             running[turn] = next(waiting)
 
 
-def add_transfers(source: Path, output: Path) -> int:
+def add_transfers(source: Path, output: Path, concurrent: int) -> int:
     """Reads and writes little-endian pcap files. Returns the number of packets."""
-    bulk, packets = transfers(), 0
+    bulk, packets = transfers(concurrent), 0
     with source.open("rb") as old, output.open("wb") as new:
         new.write(old.read(24))
         while header := old.read(16):
