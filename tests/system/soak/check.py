@@ -5,6 +5,7 @@ Usage: check.py BINARIES [MINUTES [DEVICES]], in new network and PID namespaces.
 
 import os
 import re
+import secrets
 import shutil
 import statistics
 import subprocess
@@ -12,7 +13,8 @@ import sys
 import tempfile
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from counterparts import LISTED, Counterparts
@@ -32,6 +34,7 @@ RATE = DEVICES // 40
 SIMULATED_MINUTES = MINUTES // 15 + 1
 UPDATE_MINUTES = 3
 WORK_UNITS_MAX = 4_000
+SCANNED = 500
 
 # Memory has levelled off if the last fifth of the run needs at most this much more than the fifth before.
 GROWTH_MAX = 1.1
@@ -76,10 +79,15 @@ class Soak:
         self.sensors = [Mirror(BUILD, folder, site, [*self.nodes, self.spare]) for site in SITES]
         self.cli, self.users = Client(BUILD), list[User]()
         self.memory: dict[str, list[int]] = {}
+        self.failovers: list[tuple[float, float]] = []
 
     def start(self) -> None:
         first, url = self.nodes[0], self.counterparts.url
         run(BUILD / "wardmesh", "certs", "create", self.folder / "ca")
+        key = self.folder / "account.key"
+        key.write_text(secrets.token_hex(32))
+        for node in (*self.nodes, self.spare):
+            node.config.write_text(node.config.read_text().replace("[http]\n", f'[http]\naccount_key="{key}"\n'))
         for node in self.nodes:
             node.start(BUILD, "livez")
         seeds = ",".join(node.raft for node in self.nodes)
@@ -91,20 +99,46 @@ class Soak:
         self.cli(first, f"sinks add findings --type webhook --url {url}/findings --topic findings")
         self.cli(first, f"sinks add others --type webhook --url {url}/others --topic exposures,audit,heartbeat,work,views")
         self.cli(first, f"connectors add cmms --type list --url {url}/equipment.csv --every 5m")
-        for seed, scope in enumerate(("", "", "--site a")):
-            token = self.cli(first, f"credentials create --role analyst --for user-{seed} {scope}")["token"]
-            self.users.append(User(seed, token, lambda: self.nodes))
-            self.users[-1].start()
+        self.users = [User(seed, lambda: self.nodes) for seed in range(3)]
+        for seed, scope in enumerate(("", "--site a")):
+            invite = f"people invite user-{seed}@example.org --name user-{seed} --role analyst {scope}"
+            self.users[seed].accept(self.cli(first, invite)["path"])
+        token = self.cli(first, "credentials create --role analyst --for display")["token"]
+        self.users[2].sign_in("/console/sign-in", token=token)
+        for user in self.users:
+            user.start()
 
     def update_feeds(self) -> None:
         self.counterparts.revision += 1
         self.cli(self.nodes[0], f"advisories update --nvd-url {self.counterparts.url}/nvd/")
+        devices = self.nodes[0].get("devices", site="a", limit=SCANNED)["data"]
+        flaw, report = f"{self.counterparts.revision},CVE-2099-{1000 + self.counterparts.revision}", self.folder / "scan.csv"
+        rows = (f"{flaw},High,{ip},Invented flaw\n" for device in devices for ip in device["ips"][:1])
+        report.write_text(f"Plugin ID,CVE,Risk,Host,Name\n{''.join(rows)}")
+        self.cli(self.nodes[0], "scans import --site a", report)
 
     def plan_work(self) -> None:
         actions = self.nodes[0].get("risks/actions")["data"]
         remedy = next(action["key"] for action in actions if action["devices"] <= WORK_UNITS_MAX)
-        self.cli(self.nodes[0], "work create --owner user-0 --remedy", remedy)
+        self.cli(self.nodes[0], "work create --owner user-0@example.org --remedy", remedy)
         self.cli(self.nodes[0], "views save pumps --class infusion-pump --notify --sink others")
+
+    def segment(self) -> None:
+        self.cli(self.nodes[0], "policies learn analysers --class lab-analyser --level boundary --site a")
+        for verb in ("simulate", "approve", "confirm --format nftables"):
+            self.cli(self.nodes[0], f"policies {verb} analysers --site a")
+
+    def back_up(self) -> None:
+        self.cli(self.nodes[0], "snapshot save --max-age 26h --rollups", self.folder / "backup")
+
+    @contextmanager
+    def failover(self) -> Iterator[None]:
+        """Lasts until every node is ready and has built what its first page needs."""
+        began = time.monotonic()
+        yield
+        until("every node", lambda: all(node.probe("readyz") and node.get("figures") for node in self.nodes))
+        self.failovers.append((began, time.monotonic()))
+        print(f"all nodes answer again after {time.monotonic() - began:.0f} s")
 
     def leader(self) -> Node:
         name = f"n{self.nodes[0].get('cluster')['leader']}"
@@ -113,17 +147,14 @@ class Soak:
     def kill_leader(self) -> None:
         leader = self.leader()
         print(f"killing the leader, {leader.name}")
-        leader.kill()
-        time.sleep(20)
-        leader.start(BUILD)
+        with self.failover():
+            leader.kill()
+            time.sleep(20)
+            leader.start(BUILD)
 
     def replace_volume(self) -> None:
         lost = self.leader()
         print(f"replacing the leader, {lost.name}, with an empty node")
-        lost.kill()
-        shutil.rmtree(self.folder / lost.name)
-        self.nodes = [node for node in self.nodes if node is not lost]
-        self.spare.start(BUILD, "livez")
 
         def is_replaced() -> bool:
             try:
@@ -133,21 +164,29 @@ class Soak:
                 return False
             return True
 
-        until("the replacement", is_replaced)
-        self.nodes = [*self.nodes, self.spare]
+        with self.failover():
+            lost.kill()
+            shutil.rmtree(self.folder / lost.name)
+            self.nodes = [node for node in self.nodes if node is not lost]
+            self.spare.start(BUILD, "livez")
+            until("the replacement", is_replaced)
+            self.nodes = [*self.nodes, self.spare]
 
     def run(self) -> None:
-        steps: dict[int, Callable[[], None]] = {
-            MINUTES // 6: self.plan_work,
-            MINUTES // 4: self.kill_leader,
-            MINUTES * 2 // 5: self.replace_volume,
-        }
+        steps = [
+            (MINUTES // 6, self.plan_work),
+            (MINUTES // 4, self.kill_leader),
+            (MINUTES // 3, self.segment),
+            (MINUTES * 2 // 5, self.replace_volume),
+            (MINUTES // 2, self.back_up),
+        ]
         players, began = [sensor.play() for sensor in self.sensors], time.monotonic()
         for minute in range(1, MINUTES + 1):
             time.sleep(max(0, began + 60 * minute - time.monotonic()))
             if minute % UPDATE_MINUTES == 1:
                 self.update_feeds()
-            steps.get(minute, lambda: None)()
+            for step in (step for at, step in steps if at == minute):
+                step()
             sizes = {node.name: memory_mib(node.process) for node in self.nodes}
             sizes |= {f"sensor {sensor.site}": memory_mib(sensor.process) for sensor in self.sensors}
             for name, size in sizes.items():
@@ -177,6 +216,7 @@ class Soak:
         print(f"{len(counterparts.deliveries)} webhooks, and {repeated} repeated with the same key")
         assert [one["entries"] for one in first.rows("devices/lists")] == [LISTED]
         assert [one["status"] for one in first.rows("connectors")] in (["ok"], ["running"])
+        assert {one["key"]: one["value"] for one in first.rows("figures")}["segmented"] > 0
         self.cli(first, "audit verify")
 
     def check_users(self) -> None:
@@ -187,6 +227,9 @@ class Soak:
         statuses = sum((user.statuses for user in self.users), Counter[int]())
         print(f"console pages by status: {dict(statuses)}; p95 {statistics.quantiles(seconds, n=20)[-1]:.2f} s")
         failures = [failure for user in self.users for failure in user.failures]
+        for began, ended, what in (one for user in self.users for one in user.unanswered):
+            if not any(began < end and start < ended for start, end in self.failovers):
+                failures.append(f"{what}, after {ended - began:.0f} s and outside a failover")
         assert not failures and len(seconds) > 0.9 * statuses.total(), failures[:20]
 
     def check_memory(self) -> None:

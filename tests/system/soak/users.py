@@ -1,5 +1,7 @@
 """Console users who follow links at random."""
 
+import base64
+import hmac
 import html
 import http.client
 import random
@@ -15,16 +17,25 @@ from nodes import TIMEOUT, Node
 START = "/console"
 LINK = re.compile(r'<a [^>]*?href="(/console[^"#]*)')
 PAUSE = 3
+PASSWORD = "tin otter shelf marble"
 # A longer download is cancelled: the export of all exposures has many gigabytes.
 BYTES_MAX = 16 << 20
+
+
+def totp(key: str) -> str:
+    """The code of an authenticator app (RFC 6238)."""
+    digest = hmac.digest(base64.b32decode(key.replace(" ", "")), int(time.time() // 30).to_bytes(8), "sha1")
+    return f"{(int.from_bytes(digest[digest[-1] & 15 :][:4]) & 0x7FFFFFFF) % 10**6:06}"
 
 
 class User(threading.Thread):
     """Counts the status of each answer, with 0 for a node that is down."""
 
-    def __init__(self, seed: int, token: str, nodes: Callable[[], list[Node]]) -> None:
+    def __init__(self, seed: int, nodes: Callable[[], list[Node]]) -> None:
         super().__init__(daemon=True)
-        self.random, self.token, self.nodes = random.Random(seed), token, nodes
+        self.random, self.nodes, self.cookie = random.Random(seed), nodes, ""
+        # The start and end of each request that got no answer or 503.
+        self.unanswered: list[tuple[float, float, str]] = []
         self.statuses: Counter[int] = Counter()
         self.failures: list[str] = []
         self.seconds: list[float] = []
@@ -43,16 +54,28 @@ class User(threading.Thread):
         finally:
             connection.close()
 
+    def sign_in(self, path: str, **form: str) -> None:
+        headers = {"Content-Type": "application/x-www-form-urlencoded"}
+        status, self.cookie, page = self.request("POST", path, urllib.parse.urlencode(form), headers)
+        assert self.cookie, (status, page)
+
+    def accept(self, invitation: str) -> None:
+        """Sets a password and a second factor, which also signs in."""
+        _, _, page = self.request("GET", invitation, None, {})
+        hidden = {name: html.unescape(value) for name, value in re.findall(r'name="(token|seed)" value="([^"]*)"', page)}
+        code = totp(re.findall(r"<pre[^>]*>([A-Z2-7 ]+)</pre>", page)[0])
+        self.sign_in(invitation.partition("?")[0], password=PASSWORD, password_again=PASSWORD, code=code, **hidden)
+
     def run(self) -> None:
-        form, kind = urllib.parse.urlencode({"token": self.token}), "application/x-www-form-urlencoded"
-        _, cookie, _ = self.request("POST", "/console/sign-in", form, {"Content-Type": kind})
         path = START
         while not self.stopped.wait(PAUSE):
             began = time.monotonic()
-            status, _, page = self.request("GET", path, None, {"Cookie": cookie})
+            status, _, page = self.request("GET", path, None, {"Cookie": self.cookie})
             self.statuses[status] += 1
             if status == http.client.OK:
                 self.seconds.append(time.monotonic() - began)
-            elif status >= http.client.BAD_REQUEST and status != http.client.SERVICE_UNAVAILABLE:
+            elif status in (0, http.client.SERVICE_UNAVAILABLE):
+                self.unanswered.append((began, time.monotonic(), f"{status} {path}"))
+            elif status >= http.client.BAD_REQUEST:
                 self.failures.append(f"{status} {path}")
             path = html.unescape(self.random.choice(sorted(set(LINK.findall(page))) or [START]))
