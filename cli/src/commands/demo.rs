@@ -270,7 +270,7 @@ fn finish(
     }
 }
 
-/// The leader classifies devices after their events are committed. Waits until the inventory is stable.
+/// The leader classifies and merges devices after their events are committed. Waits until the inventory is stable.
 fn await_classification(mesh: &Mesh, stopped: &AtomicBool) -> anyhow::Result<()> {
     let (client, begun, mut last) = (mesh.nodes()[0].client(), Instant::now(), Vec::new());
     loop {
@@ -279,7 +279,9 @@ fn await_classification(mesh: &Mesh, stopped: &AtomicBool) -> anyhow::Result<()>
             let query = [("site", site.to_owned()), ("class", "infusion-pump".to_owned())];
             client.get("/api/v1/devices", &query).is_ok_and(|page| page["data"][0].is_object())
         };
-        if devices == last && SITES.iter().all(|(site, ..)| has_pump(site)) {
+        // Every simulated device shows its MAC address, so a row without one has yet to be merged.
+        let is_merged = devices.iter().all(|device| device["macs"][0].is_string());
+        if is_merged && devices == last && SITES.iter().all(|(site, ..)| has_pump(site)) {
             return Ok(());
         }
         ensure_running(stopped)?;
