@@ -74,7 +74,7 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
     rows.sort_by_cached_key(|(_, held)| std::cmp::Reverse(ui::timestamp(&held["last_seen"])));
     let table = Table::new("Holders")
         .columns(&["Device", "Site", "MAC address", "From", "Until"])
-        .empty("No sensor saw a device with this address", "");
+        .empty("No holder was found", "An earlier holder without traffic below is found only if the chosen period starts or ends while it had the address.");
     let table = table.rows(rows, |(device, held)| html! {
         td.name { (ui::device_link(device)) small { (ui::label(device["class"].or("unidentified"))) } }
         td { (page.site_titles(&device["sites"])) }
