@@ -72,6 +72,12 @@ impl Batcher {
         self.signals_in_order = true;
     }
 
+    /// Lets no event wait longer than `linger`.
+    pub(crate) fn lingering_at_most(mut self, linger: Duration) -> Self {
+        self.lanes.iter_mut().for_each(|open| open.linger = open.linger.min(linger));
+        self
+    }
+
     /// Adds an event; returns the batch that had no room for it, if one is full now.
     pub fn push(&mut self, event: Event, now: Timestamp) -> Option<Archive> {
         let in_order = self.signals_in_order && event.kind == EventKind::Signal;
@@ -110,11 +116,15 @@ impl Batcher {
         self.seal(|open| !open.builder.is_empty())
     }
 
-    /// Batches events without lingering.
-    pub(crate) fn seal_all(&mut self, events: impl IntoIterator<Item = Event>) -> Vec<Archive> {
+    /// Adds events, and returns the batches that are full or have lingered.
+    pub(crate) fn feed(
+        &mut self,
+        events: impl IntoIterator<Item = Event>,
+        now: Timestamp,
+    ) -> Vec<Archive> {
         let mut archives: Vec<_> =
-            events.into_iter().filter_map(|event| self.push(event, Timestamp::EPOCH)).collect();
-        archives.extend(std::iter::from_fn(|| self.drain()));
+            events.into_iter().filter_map(|event| self.push(event, now)).collect();
+        archives.extend(std::iter::from_fn(|| self.poll(now)));
         archives
     }
 
@@ -173,6 +183,19 @@ mod tests {
         assert_eq!(batcher.poll(at), None);
         assert_eq!(batcher.poll(at.plus(BULK_LINGER)).map(|archive| archive.events), Some(76));
         assert_eq!(batcher.deadline(), None);
+    }
+
+    #[test]
+    fn events_that_are_fed_in_turns_share_a_batch_until_the_shorter_linger_ends() {
+        let linger = Duration::from_millis(100);
+        let (mut batcher, at) = (batcher().lingering_at_most(linger), Timestamp::from_parts(10, 0));
+        let mut feed = |count, now| {
+            let archives = batcher.feed(vec![event(EventKind::Flow, 8); count], now);
+            archives.iter().map(|archive| archive.events).collect::<Vec<_>>()
+        };
+        assert!(feed(300, at).is_empty());
+        assert_eq!(feed(300, at), [512]);
+        assert_eq!(feed(0, at.plus(linger)), [88]);
     }
 
     #[test]

@@ -43,6 +43,9 @@ const FRAMES_AT_ONCE: usize = 256;
 /// Frames of an interface between two looks at how long they took.
 const FRAMES_UNTIMED: usize = 16;
 
+/// Each batch of clues wakes the sensor's main process, whose detectors wait a second for late ones.
+const CLUES_LINGER: Duration = Duration::from_millis(100);
+
 /// Takes what a reader makes.
 pub trait Outlet {
     /// Why nothing more can be taken.
@@ -149,13 +152,14 @@ impl<O: Outlet> Reader<O> {
     /// Leaves detection across flows to the outlet, because other readers share the source.
     pub(crate) fn share(&mut self, sensor: SensorId, source: &str) {
         self.pipeline.forward_clues();
-        self.clues = Some(Batcher::new(sensor, vec![source.to_owned()]));
+        let batcher = Batcher::new(sensor, vec![source.to_owned()]);
+        self.clues = Some(batcher.lingering_at_most(CLUES_LINGER));
     }
 
     fn forward_clues(&mut self) -> Result<(), O::Error> {
         let Some(batcher) = &mut self.clues else { return Ok(()) };
         batcher
-            .seal_all(self.pipeline.take_clues())
+            .feed(self.pipeline.take_clues(), (self.clock)())
             .into_iter()
             .try_for_each(|clues| self.outlet.take_clues(clues))
     }
@@ -309,6 +313,9 @@ impl<O: Outlet> Reader<O> {
 
     /// Hands over whatever is batched, full or not.
     fn drain(&mut self) -> Result<(), O::Error> {
+        while let Some(clues) = self.clues.as_mut().and_then(Batcher::drain) {
+            self.outlet.take_clues(clues)?;
+        }
         while let Some(archive) = self.batcher.drain() {
             self.outlet.take(archive)?;
         }

@@ -24,7 +24,6 @@ use wardmesh_common::telemetry::LogConfig;
 use crate::capture::live::{self, Settings};
 use crate::config::{CaptureConfig, NetflowConfig};
 use crate::intake::Losses;
-use crate::pipeline::SharedSignals;
 use crate::reader::{Outlet, Read};
 use crate::spool::SpoolError;
 
@@ -167,7 +166,7 @@ impl Ward {
             // Whatever it still does, nobody listens.
             drop(stream);
             let status = end(&mut child);
-            self.correlate(source, intake, SharedSignals::finish)?;
+            self.correlate(source, intake, &hub::Input::End)?;
             intake.settle()?;
             match heard? {
                 Some(read) => return Ok(read),
@@ -228,14 +227,14 @@ impl Ward {
                 // It finishes what it has begun.
                 let _ = stream.shutdown(std::net::Shutdown::Write);
             }
-            self.correlate(source, intake, |_| ())?;
+            self.correlate(source, intake, &hub::Input::Nothing)?;
             if !is_speaking(stream) {
                 continue;
             }
             match talk::hear(stream, self.sensor) {
                 Ok(Some(Said::Archive(archive))) => intake.take(archive)?,
                 Ok(Some(Said::Clues(clues))) => {
-                    self.correlate(source, intake, |shared| hub::feed(shared, &clues))?
+                    self.correlate(source, intake, &hub::Input::Clues(clues))?;
                 }
                 Ok(Some(Said::Settled)) => intake.settle()?,
                 Ok(Some(Said::Read(read))) => return Ok(Some(read)),

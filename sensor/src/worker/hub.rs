@@ -11,37 +11,51 @@ use crate::batch::{Archive, Batcher};
 use crate::pipeline::SharedSignals;
 use crate::reader::{Outlet, random_key};
 
-/// The shared detectors, by interface name.
-pub(crate) type Hub = Mutex<BTreeMap<String, SharedSignals>>;
+/// The shared detectors and their open batches, by interface name.
+pub(crate) type Hub = Mutex<BTreeMap<String, (SharedSignals, Batcher)>>;
+
+/// What a reader contributes.
+pub(super) enum Input {
+    /// Time has passed.
+    Nothing,
+    Clues(Archive),
+    /// The reader has ended, so nothing may be held back.
+    End,
+}
 
 /// Passes each clue of a batch to the detectors.
-pub(super) fn feed(shared: &mut SharedSignals, clues: &Archive) {
+fn feed(shared: &mut SharedSignals, clues: &Archive) {
     let Ok(batch) = v1::open(&clues.bytes, clues.events) else { return };
     (0..clues.events as usize).filter_map(|at| batch.event(at)).for_each(|clue| shared.push(clue));
 }
 
 impl Ward {
-    /// Runs `step` on the detectors of a shared interface and spools the signals that are due.
+    /// Gives `input` to the detectors of a shared interface and spools the batches that are due.
     pub(super) fn correlate<O: Outlet>(
         &self,
         source: &Source,
         intake: &mut O,
-        step: impl FnOnce(&mut SharedSignals),
+        input: &Input,
     ) -> Result<(), O::Error> {
         if !source.is_shared() {
             return Ok(());
         }
         let mut hub = self.hub.lock().unwrap_or_else(PoisonError::into_inner);
-        let shared = hub
-            .entry(source.name.clone())
-            .or_insert_with(|| SharedSignals::new(random_key(), &self.settings));
-        step(shared);
-        let signals = shared.poll(clock::now());
-        drop(hub);
-        if signals.is_empty() {
-            return Ok(());
+        let (shared, batcher) = hub.entry(source.name.clone()).or_insert_with(|| {
+            let batcher = Batcher::new(self.sensor, vec![source.name.clone()]);
+            (SharedSignals::new(random_key(), &self.settings), batcher)
+        });
+        match input {
+            Input::Nothing => {}
+            Input::Clues(clues) => feed(shared, clues),
+            Input::End => shared.finish(),
         }
-        let mut batcher = Batcher::new(self.sensor, vec![source.name.clone()]);
-        batcher.seal_all(signals).into_iter().try_for_each(|archive| intake.take(archive))
+        let now = clock::now();
+        let mut archives = batcher.feed(shared.poll(now), now);
+        if matches!(input, Input::End) {
+            archives.extend(std::iter::from_fn(|| batcher.drain()));
+        }
+        drop(hub);
+        archives.into_iter().try_for_each(|archive| intake.take(archive))
     }
 }
