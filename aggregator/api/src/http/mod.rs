@@ -40,6 +40,7 @@ pub(crate) mod session;
 mod startup;
 pub(crate) mod table;
 pub(crate) mod unpacking;
+mod unread;
 
 pub use console::fuzzing::sign_in as fuzz_sign_in;
 pub use local::LocalApi;
