@@ -2,6 +2,7 @@
 //!
 //! Knows no identity, spool or aggregator: an outlet takes what it makes.
 
+use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::ops::AddAssign;
 use std::sync::Arc;
@@ -9,11 +10,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::clock;
 use wardmesh_common::event::{Counter, Event};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
-use wardmesh_common::{clock, random};
 
 use crate::batch::{Archive, Batcher};
 use crate::capture::live::LiveCapture;
@@ -75,7 +76,9 @@ pub trait Outlet {
 /// A fresh secret for the hashes of a pipeline's tables.
 #[must_use]
 pub fn random_key() -> HashKey {
-    HashKey((u128::from(random::u64()) << 64 | u128::from(random::u64())).to_le_bytes())
+    // The standard library asks the kernel. In a static build the getrandom crate opens a file, which a reader may not.
+    let secret = RandomState::new();
+    HashKey((u128::from(secret.hash_one(0)) << 64 | u128::from(secret.hash_one(1))).to_le_bytes())
 }
 
 /// What was read.
