@@ -3,6 +3,7 @@
 import itertools
 import random
 import struct
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -125,3 +126,7 @@ def add_transfers(source: Path, output: Path, concurrent: int) -> int:
                 new.write(header[:8] + struct.pack("<II", len(frame), len(frame)) + frame)
             packets += 1 + BULK_PER_PACKET
     return packets
+
+
+if __name__ == "__main__":
+    add_transfers(Path(sys.argv[1]), Path(sys.argv[2]), concurrent=20)

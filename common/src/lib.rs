@@ -70,3 +70,6 @@ pub mod tls;
 pub mod wire;
 #[doc(hidden)]
 pub mod wording;
+
+// Makes Cargo compile this crate and its dependants again when deploy/package/build changes their profile flags.
+const _: Option<&str> = option_env!("WARDMESH_PGO_FLAGS");
