@@ -60,7 +60,7 @@ pub(crate) fn rust_sources() -> Vec<Source> {
     sources
 }
 
-/// Every text file of the repository outside `target`, `.git` and folders of captures.
+/// Every text file of the repository outside `target`, `.git` and the fuzzer's output.
 pub(crate) fn text_files() -> Vec<Source> {
     let mut found = Vec::new();
     walk(&root(), "", &mut found);
@@ -74,7 +74,9 @@ fn walk(folder: &Path, prefix: &str, found: &mut Vec<Source>) {
         let name = entry.file_name().into_string().unwrap();
         let path = format!("{prefix}{name}");
         // In a worktree .git is a file.
-        if matches!(name.as_str(), "target" | ".git") {
+        if matches!(name.as_str(), "target" | ".git")
+            || matches!(path.as_str(), "fuzz/corpus" | "fuzz/artifacts")
+        {
             continue;
         }
         if entry.file_type().unwrap().is_dir() {
