@@ -423,21 +423,22 @@ leg_planted() {
     done
 }
 
+LLVM_TOOLS=$PWD/target/llvm-tools
+
 # Makes the optimised build once for the two legs that use it.
 build_packages() {
-    local tools=$PWD/target/llvm-tools llvm
-    local PATH=$PATH:$tools/bin
+    local llvm PATH=$PATH:$LLVM_TOOLS/bin
     command -v dpkg-deb >/dev/null || { left_out 'dpkg-deb is not installed'; return; }
     llvm=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
-    [ -x "$tools/bin/llvm-profdata-$llvm" ] \
-        || micromamba create --quiet --yes --prefix "$tools" --channel conda-forge --override-channels "llvm-tools=$llvm" \
+    [ -x "$LLVM_TOOLS/bin/llvm-profdata-$llvm" ] \
+        || micromamba create --quiet --yes --prefix "$LLVM_TOOLS" --channel conda-forge --override-channels "llvm-tools=$llvm" \
         || left_out 'llvm-profdata cannot be installed: the sensor may lack profile-guided optimisation' || true
     [ -e "$scratch/packages/SHA256SUMS" ] \
         || CARGO_TARGET_DIR=$PWD/target/packages within 3600 deploy/package/build "$scratch/packages"
 }
 
 leg_packages() {
-    local flags=() PATH=$PATH:$PWD/target/llvm-tools/bin
+    local flags=() PATH=$PATH:$LLVM_TOOLS/bin
     [ "$install" = no ] || flags=(--install)
     need systemd iproute2
     build_packages && CARGO_TARGET_DIR=$PWD/target/packages within 3600 tests/system/packages "$scratch/packages" "${flags[@]}"
