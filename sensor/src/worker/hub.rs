@@ -14,7 +14,7 @@ use crate::reader::{Outlet, random_key};
 /// The shared detectors and their open batches, by interface name.
 pub(crate) type Hub = Mutex<BTreeMap<String, (SharedSignals, Batcher)>>;
 
-/// What a reader contributes.
+/// The input of the shared detectors.
 pub(super) enum Input {
     /// Time has passed.
     Nothing,
