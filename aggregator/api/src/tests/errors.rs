@@ -181,20 +181,17 @@ async fn past_the_limit_requests_are_turned_away_and_probes_are_not() {
     let mut waiting = tokio::task::JoinSet::new();
     for _ in 0..crate::http::layers::REQUESTS_MAX {
         let client = client.clone();
-        // Their bodies never come.
-        let body = Body::from_stream(futures::stream::pending::<std::io::Result<Vec<u8>>>());
+        let (reading, admitted) = tokio::sync::oneshot::channel();
+        // A request that reads its body has been admitted. The body never arrives.
+        let body = Body::from_stream(futures::stream::once(async {
+            reading.send(()).unwrap();
+            std::future::pending::<std::io::Result<Vec<u8>>>().await
+        }));
         let request = Request::post("/api/v1/sites").header("content-type", "application/json");
         waiting.spawn(async move { client.send(request.body(body).unwrap()).await });
+        admitted.await.expect("a request within the limit was refused");
     }
-    // They are under way sooner or later, however busy the machine is.
-    let answer = loop {
-        let answer = client.fetch("/api/v1/sites").await;
-        if answer.status != 200 {
-            break answer;
-        }
-        assert!(!waiting.is_empty() && waiting.try_join_next().is_none(), "nobody waits");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    };
+    let answer = client.fetch("/api/v1/sites").await;
     answer.is_problem(503, "overloaded");
     assert_eq!(answer.header("retry-after"), "1");
     assert_eq!(client.fetch("/livez").await.status, 200);
