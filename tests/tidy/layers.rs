@@ -128,6 +128,7 @@ const API: Layers = &[
 ];
 
 const NODE: Layers = &[
+    ("allocator", &[]),
     ("config", &[]),
     ("fuzzing", &[]),
     ("ingest", &[]),

@@ -64,6 +64,7 @@ impl Aggregator {
     /// # Errors
     /// As for [`start`](Self::start).
     pub async fn start_with(config: Config, extras: Extras) -> anyhow::Result<Self> {
+        crate::allocator::limit_pages_per_thread();
         let history = extras.history.clickhouse.map(History::new).transpose();
         let history =
             history.map_err(anyhow::Error::msg).context("history.clickhouse")?.map(Arc::new);

@@ -36,6 +36,7 @@
 //! ```
 
 pub mod aggregator;
+mod allocator;
 pub mod backend;
 pub mod backup;
 pub mod cli;
@@ -49,8 +50,3 @@ pub mod replica;
 pub mod tasks;
 #[cfg(test)]
 mod tests;
-
-/// Of every process that can be a node. A batch's buffers are large and live shortly, for which the C
-/// library's returns memory to the system and takes it again.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

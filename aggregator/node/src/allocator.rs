@@ -1,0 +1,16 @@
+//! The memory allocator of every process that can be a node.
+
+use mimalloc::{MiMalloc, sys};
+
+/// A batch's buffers are large and short-lived. The C library's allocator would map and unmap each one.
+#[global_allocator]
+static ALLOCATOR: MiMalloc = MiMalloc;
+
+/// Applies mimalloc's limit for thread pools to all threads.
+///
+/// By default, a thread keeps every partly used page that it frees into. After a large query or leader task,
+/// an idle thread of tokio's pool would hold free space that no other thread can use.
+pub(crate) fn limit_pages_per_thread() {
+    let limit = mimalloc::option_get(sys::mi_option_page_cross_thread_max_reclaim);
+    mimalloc::option_set(sys::mi_option_page_max_reclaim, limit);
+}
