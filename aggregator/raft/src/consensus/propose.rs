@@ -7,6 +7,7 @@ use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::receipt::Receipt;
 
 use super::node::{LEADER_POLL, Node, Route};
+use super::read::{Consistency, ReadError};
 use super::versions::upgrade_target;
 use crate::network::Peer;
 use crate::proposer::Unavailable;
@@ -72,10 +73,16 @@ impl Node {
         action: Action,
     ) -> Result<(Receipt, u64), Unavailable> {
         // The leader may itself run an older build, which does not check.
-        if let Some(version) = upgrade_target(&action)
-            && let Err(why) = self.check_upgrade(version).await
-        {
-            return Ok(self.refusal(why));
+        if let Some(version) = upgrade_target(&action) {
+            // A follower that lags would check an outdated list of members.
+            let checked = match self.read_index(Consistency::Leader).await {
+                Ok(_) => self.check_upgrade(version).await,
+                Err(ReadError::NoLeader(_)) => return Err(Unavailable::no_leader()),
+                Err(cause) => Err(format!("cannot upgrade the cluster: {cause}")),
+            };
+            if let Err(why) = checked {
+                return Ok(self.refusal(why));
+            }
         }
         let request = Request::Propose(action);
         match self.call_leader(leader, &request, GRACE).await {

@@ -36,7 +36,10 @@ async fn an_upgrade_needs_every_member_to_support_it() {
         let Receipt::Refused(why) = receipt else { panic!("{receipt:?}") };
         assert!(why.contains("node 4 (node-4") && why.contains("is unreachable"), "{why}");
 
+        // The follower has not heard of the removal when it is asked.
+        trio.halt(follower).await;
         trio.node(leader).change(Change::Remove { node: 4, force: false }).await.unwrap();
+        trio.restart(follower).await;
         assert_eq!(upgrade(trio.node(follower), newest_version()).await, Receipt::Accepted);
         for member in trio.node(leader).members().await {
             assert_eq!(member.status.unwrap().version, env!("CARGO_PKG_VERSION"));
