@@ -54,8 +54,8 @@ pub struct Catalogue {
     ids: Arc<OnceLock<SortedIds>>,
     /// The components of each SBOM.
     listed: Arc<[OnceLock<Vec<Arc<Software>>>]>,
-    /// By a device's signature, and by the software that follows from it.
-    signatures: Memo<Arc<Assessment>>,
+    /// By a device's signature. It depends on the packs alone, so it outlasts a feed update.
+    software: Arc<Memo<Arc<[Software]>>>,
     assessments: Memo<Arc<Assessment>, Vec<Software>>,
     parts: Arc<Memo<Arc<Part>, Software>>,
     checks: Memo<Check, Software>,
@@ -110,7 +110,7 @@ impl Catalogue {
             advised.rate((&exploited, has_kev), |cve| published.likelihood(tenant, cve));
         }
         let vendors = vendors::group(&knowledge, &advisories, &sboms, &recalls).into();
-        let (components, index, ids, signatures, assessments, parts, checks) = Default::default();
+        let (components, index, ids, software, assessments, parts, checks) = Default::default();
         Self {
             listed: sboms.iter().map(|_| OnceLock::new()).collect(),
             lexicon: Lexicon::of(&knowledge, "").into(),
@@ -123,7 +123,7 @@ impl Catalogue {
             components,
             index,
             ids,
-            signatures,
+            software,
             assessments,
             parts,
             checks,
@@ -143,13 +143,17 @@ impl Catalogue {
         catalogue
     }
 
-    /// Keeps the previous catalogue's matches of the advisories that have not changed.
+    /// Keeps the previous catalogue's matches of unchanged advisories, and the devices' software unless a pack has changed.
     #[doc(hidden)]
     #[must_use]
     pub fn following(self, previous: &Self) -> Self {
         let carried =
             Carried::new(previous.parts.entries(), &previous.advisories, &self.advisories);
-        Self { carried: Arc::new(carried), ..self }
+        let [own, earlier] =
+            [&self, previous].map(|one| one.knowledge.catalogues().map(std::ptr::from_ref));
+        let software =
+            Arc::clone(if own.eq(earlier) { &previous.software } else { &self.software });
+        Self { carried: Arc::new(carried), software, ..self }
     }
 
     /// The same documents and matches under another progress of imports, which decides coverage.
@@ -168,7 +172,7 @@ impl Catalogue {
             index: Arc::clone(&self.index),
             ids: Arc::clone(&self.ids),
             listed: Arc::clone(&self.listed),
-            signatures: Memo::default(),
+            software: Arc::clone(&self.software),
             assessments: Memo::default(),
             parts: Arc::clone(&self.parts),
             checks: Memo::default(),
@@ -236,8 +240,12 @@ impl Catalogue {
     }
 
     pub(super) fn assess(&self, device: &Device) -> Arc<Assessment> {
-        let assess = || self.assess_software(&device::of(&self.knowledge, device));
-        self.signatures.get(device::signature(device).as_slice(), assess)
+        self.assess_software(&self.software_of(device))
+    }
+
+    pub(super) fn software_of(&self, device: &Device) -> Arc<[Software]> {
+        let derive = || device::of(&self.knowledge, device).into();
+        self.software.get(device::signature(device).as_slice(), derive)
     }
 
     fn assess_software(&self, software: &[Software]) -> Arc<Assessment> {
@@ -321,8 +329,10 @@ impl Catalogue {
     }
 
     pub(super) fn assess_listed(&self, listed: &Listed) -> Arc<Assessment> {
-        let assess = || self.assess_software(&device::of_listed(&self.knowledge, listed));
-        self.signatures.get(device::listed_signature(listed).as_slice(), assess)
+        let derive = || device::of_listed(&self.knowledge, listed).into();
+        self.assess_software(
+            &self.software.get(device::listed_signature(listed).as_slice(), derive),
+        )
     }
 }
 

@@ -240,3 +240,29 @@ fn a_catalogue_with_other_imports_keeps_its_documents() {
     assert!(std::sync::Arc::ptr_eq(&first.advisories, &second.advisories));
     assert_eq!(second.select(" cve-a"), [0]);
 }
+
+#[test]
+fn software_is_derived_again_after_a_pack_import_but_not_after_a_feed_update() {
+    use std::sync::Arc;
+    use wardmesh_domain::classify::ImportedPack;
+
+    let mut fleet = Fleet::at(&["east"]);
+    let (mut feed, said) = (fleet.feed(1), ["dicom.implementation_version_name=OFFIS_DCMTK_362"]);
+    fleet.hear(&mut feed, &[says("02:00:00:00:00:01", 1, &said)]);
+    let device = fleet.state.devices(&tenant(), None).next().unwrap().clone();
+    let first = Catalogue::of(&fleet.state.published(), &tenant());
+    let software = first.software_of(&device);
+
+    let notice = notice("A", "OFFIS", "DCMTK", "<3.6.7");
+    fleet.apply(Action::Publish { tenant: tenant(), notice });
+    let published = fleet.state.published();
+    let updated = Catalogue::of(&published, &tenant()).following(&first);
+    let updated = updated.with_imports(published.imports(&tenant()));
+    assert!(Arc::ptr_eq(&software, &updated.software_of(&device)));
+    assert!(!first.assess(&device).has_hits() && updated.assess(&device).has_hits());
+
+    let pack = ImportedPack::compile("ours", "version = 2\nvendor = [{ name = 'Acme' }]").unwrap();
+    let knowledge = Knowledge::built_in().with(Arc::new(pack)).unwrap();
+    let extended = Catalogue::prepared(&published, &tenant(), knowledge).following(&updated);
+    assert!(!Arc::ptr_eq(&software, &extended.software_of(&device)));
+}
