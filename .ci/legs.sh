@@ -204,7 +204,12 @@ leg_simulation_long() {
     WARDMESH_SIM_SEEDS=100 run_test 900 sim seeds --nocapture
 }
 
-# Thirty days of three hospitals with their ordinary IT, and one site of 20,000 devices.
+# The tests that take minutes each, except those of the detection leg.
+leg_tests_long() {
+    run_test 900 golden --ignored --skip network::intrusion && run_test 900 it --ignored
+}
+
+# Thirty days of three hospitals with their ordinary IT, an intrusion across two, and one site of 20,000 devices.
 leg_detection() {
     run_test 3000 golden network::intrusion --ignored --nocapture
 }

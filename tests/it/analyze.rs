@@ -248,6 +248,7 @@ fn advisories_give_exposures() {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn a_large_inventory_is_complete_and_a_closed_pipe_is_no_error() {
     let workspace = Workspace::new();
     scenario("a", 1_200, 1, 1).write(&workspace.path("large.pcap")).unwrap();

@@ -149,6 +149,7 @@ const INTERRUPTIONS: &[Interruption] = &[
 const END_WITHIN: Duration = Duration::from_secs(20);
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn an_interrupted_demo_leaves_no_process_and_no_file() {
     INTERRUPTIONS.iter().for_each(interrupt);
 }

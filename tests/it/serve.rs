@@ -214,6 +214,7 @@ fn a_backup_restores_into_the_nodes_folder_and_is_refused_beside_it() {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn an_interrupted_first_start_and_replay_resume_without_duplicates() {
     let machine = Machine::new();
     scenario("a", 100, 20, 2).write(&machine.path("ward.pcap")).unwrap();

@@ -137,6 +137,7 @@ fn record(cluster: &Cluster) -> Value {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn one_foreign_observation_in_a_week_changes_nothing() {
     use Foreign::{BorrowedMac, LateAccounting, ListRow, Object, Query};
     let (mut draw, mut changed) = (Draw::new(49), Vec::new());

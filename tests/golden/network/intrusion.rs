@@ -72,6 +72,7 @@ fn a_site_of_20_000_devices_raises_nothing_high() {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn an_intrusion_across_two_sites_is_one_incident_that_opens_before_a_medical_device_is_reached() {
     let (mut cluster, mut hospitals) = ordinary(&["north", "south"], (1, 60), 11);
     let start = hospitals[0].today.start;

@@ -232,6 +232,7 @@ fn fails_at_each_request(fault: Fault) {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn a_rate_limit_at_any_point_leaves_no_unfinished_feed_current() {
     fails_at_each_request(Fault::RateLimit);
 }
