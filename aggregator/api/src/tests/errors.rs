@@ -1,9 +1,12 @@
 //! Everything that can be asked wrongly, and what goes wrong by itself.
 
-use std::time::Duration;
+use std::pin::Pin;
+use std::task::{Context, Poll};
 
-use axum::body::Body;
+use axum::body::{Body, Bytes, HttpBody};
 use axum::http::Request;
+use hyper::body::{Frame, SizeHint};
+use tokio::sync::oneshot;
 
 use super::fake::{Client, client, fake};
 use crate::backend::ProposeError;
@@ -157,7 +160,7 @@ async fn an_index_is_waited_for() {
         let client = client.clone();
         async move { client.fetch(&path).await }
     });
-    tokio::time::sleep(Duration::from_millis(30)).await;
+    tokio::time::sleep(std::time::Duration::from_millis(30)).await;
     client.post("/api/v1/sites", r#"{"site":"west","title":"West"}"#).await;
     assert_eq!(waiting.await.unwrap().json()["data"].as_array().unwrap().len(), 3);
 }
@@ -175,18 +178,36 @@ async fn a_panic_ends_one_request_only() {
     assert_eq!(fake.answered.lock().last().unwrap().0, "unmatched");
 }
 
+/// A short body that never arrives, and reports its first read. Without a length it would count as a large upload.
+struct Stalled(Option<oneshot::Sender<()>>);
+
+impl HttpBody for Stalled {
+    type Data = Bytes;
+    type Error = std::io::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+    ) -> Poll<Option<std::io::Result<Frame<Bytes>>>> {
+        if let Some(reading) = self.0.take() {
+            reading.send(()).unwrap();
+        }
+        Poll::Pending
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        SizeHint::with_exact(2)
+    }
+}
+
 #[tokio::test]
 async fn past_the_limit_requests_are_turned_away_and_probes_are_not() {
     let client = client();
     let mut waiting = tokio::task::JoinSet::new();
     for _ in 0..crate::http::layers::REQUESTS_MAX {
         let client = client.clone();
-        let (reading, admitted) = tokio::sync::oneshot::channel();
-        // A request that reads its body has been admitted. The body never arrives.
-        let body = Body::from_stream(futures::stream::once(async {
-            reading.send(()).unwrap();
-            std::future::pending::<std::io::Result<Vec<u8>>>().await
-        }));
+        let (reading, admitted) = oneshot::channel();
+        let body = Body::new(Stalled(Some(reading)));
         let request = Request::post("/api/v1/sites").header("content-type", "application/json");
         waiting.spawn(async move { client.send(request.body(body).unwrap()).await });
         admitted.await.expect("a request within the limit was refused");
