@@ -266,3 +266,18 @@ fn software_is_derived_again_after_a_pack_import_but_not_after_a_feed_update() {
     let extended = Catalogue::prepared(&published, &tenant(), knowledge).following(&updated);
     assert!(!Arc::ptr_eq(&software, &extended.software_of(&device)));
 }
+
+#[test]
+fn a_serial_number_in_a_banner_without_known_software_makes_no_profile() {
+    let mut fleet = Fleet::at(&["east"]);
+    let mut feed = fleet.feed(1);
+    let agents = ["Pump/2.4 (SN5D93DC)", "Pump/2.4 (SNCB00A4)", "Pump/2.4 OpenSSL/1.0.2k"];
+    for (at, agent) in (1..).zip(agents) {
+        let said = format!("http.user_agent={agent}");
+        fleet.hear(&mut feed, &[says(&format!("02:00:00:00:00:0{at}"), at, &[&said])]);
+    }
+    let tenant = tenant();
+    let devices = fleet.state.devices(&tenant, None);
+    let traits: Vec<_> = devices.map(|device| Equipment::Seen(device).traits()).collect();
+    assert!(traits[0] == traits[1] && traits[0] != traits[2]);
+}

@@ -1,5 +1,9 @@
 //! Finds the products that a banner names, and their versions.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::LazyLock;
+
 use super::known::{self, Known};
 use crate::advisories::identifier::Identifier;
 use crate::advisories::words::{has_digit, is_among};
@@ -44,28 +48,59 @@ pub(super) struct Mention<'a> {
     pub(super) version: Option<&'a str>,
 }
 
+/// The catalogue's banner tokens, each with its position in the catalogue, by their first byte in lower case.
+static TOKENS: LazyLock<BTreeMap<u8, Vec<Token>>> = LazyLock::new(|| {
+    let all = known::all().flat_map(|known| known.banners.iter().map(move |text| (known, text)));
+    let mut tokens = BTreeMap::<_, Vec<_>>::new();
+    for (position, (known, text)) in all.enumerate() {
+        let first = text.bytes().next().unwrap_or_default().to_ascii_lowercase();
+        tokens.entry(first).or_default().push(Token { position, known, text });
+    }
+    tokens
+});
+
+struct Token {
+    position: usize,
+    known: &'static Known,
+    text: &'static str,
+}
+
+/// The tokens that stand in a banner as whole words, each with its range.
+fn tokens(banner: &str) -> impl Iterator<Item = (Range<usize>, &'static Token)> {
+    let starts = banner.char_indices().map(|(at, _)| at);
+    starts.filter(|at| !banner[..*at].ends_with(char::is_alphanumeric)).flat_map(move |at| {
+        let candidates = TOKENS.get(&banner.as_bytes()[at].to_ascii_lowercase());
+        candidates.into_iter().flatten().filter_map(move |token| {
+            let (word, rest) = banner[at..].split_at_checked(token.text.len())?;
+            let next = rest.strip_prefix(['-', '_']).unwrap_or(rest);
+            let continues = || next.starts_with(char::is_alphabetic) && version_at(next).is_none();
+            (word.eq_ignore_ascii_case(token.text) && !continues())
+                .then(|| (at..at + word.len(), token))
+        })
+    })
+}
+
+/// Whether an attribute is a `Server` header, in which every `name/version` is a product.
+fn lists_products(key: &str) -> bool {
+    key.ends_with(".server") && key != "ssh.server"
+}
+
+/// False only if a banner has no [`mentions`]. It is fast enough for every row of a list.
+pub(super) fn may_mention(key: &str, banner: &str) -> bool {
+    lists_products(key) || tokens(banner).next().is_some()
+}
+
 /// The catalogued products in a banner. In a `Server` header, also every other `name/version`.
 pub(super) fn mentions<'a>(key: &str, banner: &'a str) -> Vec<Mention<'a>> {
-    let lower = banner.to_ascii_lowercase();
-    let mut found = Vec::new();
-    for known in known::all() {
-        for token in &known.banners {
-            for (at, _) in lower.match_indices(&token.to_ascii_lowercase()) {
-                let rest = &banner[at + token.len()..];
-                let next = rest.strip_prefix(['-', '_']).unwrap_or(rest);
-                let continues = next.starts_with(char::is_alphabetic) && version_at(next).is_none();
-                if !continues && !lower[..at].ends_with(char::is_alphanumeric) {
-                    found.push((at..at + token.len(), known, rest));
-                }
-            }
-        }
-    }
-    let is_part = |own: &std::ops::Range<usize>| {
+    let mut found: Vec<_> = tokens(banner).collect();
+    found.sort_by_key(|(_, token)| token.position);
+    let is_part = |own: &Range<usize>| {
         found
             .iter()
             .any(|(other, ..)| other != own && other.start <= own.start && own.end <= other.end)
     };
-    let mention = |(own, known, rest): &(std::ops::Range<usize>, &'static Known, &'a str)| {
+    let mention = |(own, Token { known, .. }): &(Range<usize>, &'static Token)| {
+        let rest = &banner[own.end..];
         // In `Debian GNU/Linux 12`, the number is the distribution's.
         let longer = Some(*known).filter(|one| Some(*one) == known::kernel());
         let longer = longer.and_then(|_| known::system_in(&banner[..own.end]));
@@ -79,9 +114,7 @@ pub(super) fn mentions<'a>(key: &str, banner: &'a str) -> Vec<Mention<'a>> {
         Mention { known: Some(known), name: &known.name, version }
     };
     let mut all: Vec<_> = found.iter().filter(|(own, ..)| !is_part(own)).map(mention).collect();
-    for token in
-        banner.split([' ', ',']).filter(|_| key.ends_with(".server") && key != "ssh.server")
-    {
+    for token in banner.split([' ', ',']).filter(|_| lists_products(key)) {
         let start = token.as_ptr().addr() - banner.as_ptr().addr();
         if let Some((name, rest)) = token.split_once('/')
             && name.starts_with(char::is_alphabetic)

@@ -21,6 +21,9 @@ const FIELDS: [Field; 4] = [Field::Vendor, Field::Model, Field::Software, Field:
 /// Separates the texts of a signature. It occurs in no UTF-8.
 const END: u8 = 0xff;
 
+/// The banners that can give the build or service pack of Windows.
+const WINDOWS_DETAILS: [&str; 3] = ["ntlm.os_version", "smb.native_os", "snmp.sysdescr"];
+
 struct Banner<'a> {
     key: &'static str,
     service: &'static str,
@@ -28,7 +31,10 @@ struct Banner<'a> {
     seen: Period,
 }
 
+/// The banners that can tell something about software. The others may carry a serial number or a host name,
+/// and would give each device its own signature and risk profile.
 fn banners(device: &Device) -> Vec<Banner<'_>> {
+    let platform_key = device.answer(Field::Platform).map(|answer| answer.source.as_str());
     let facts = device.believed_facts();
     let facts = facts.map(|one| (one.key(), one.value(), one.period()));
     let evidence =
@@ -37,7 +43,9 @@ fn banners(device: &Device) -> Vec<Banner<'_>> {
     let all = facts.chain(evidence).filter_map(|(key, text, seen)| {
         let (key, service) = BANNERS[BANNERS.binary_search_by_key(&key, |(key, _)| key).ok()?];
         // Browsers are not catalogued, and their many versions would give each computer its own profile.
-        (service != CLIENT || !text.starts_with("Mozilla/")).then_some(Banner {
+        let is_browser = service == CLIENT && text.starts_with("Mozilla/");
+        let has_details = Some(key) == platform_key || WINDOWS_DETAILS.contains(&key);
+        (!is_browser && (has_details || banners::may_mention(key, text))).then_some(Banner {
             key,
             service,
             text,
@@ -195,8 +203,7 @@ pub(super) fn system(text: &str, source: Source) -> Software {
 fn with_details(mut system: Software, all: &[Banner<'_>]) -> Software {
     let current = all.iter().filter(|one| one.successors(all).next().is_none());
     if let Some(windows) = system.windows {
-        let own = current
-            .filter(|one| matches!(one.key, "ntlm.os_version" | "smb.native_os" | "snmp.sysdescr"));
+        let own = current.filter(|one| WINDOWS_DETAILS.contains(&one.key));
         return Software::of_windows(
             own.fold(windows, |windows, one| windows.refined(one.text)),
             system.installed.source,
