@@ -80,7 +80,10 @@ pub(in crate::exposures) fn signature(device: &Device) -> Vec<u8> {
         .into_iter()
         .flat_map(|answers| FIELDS.map(|field| answers.get(field)))
         .flatten();
-    let all = device.believed().map(|one| (0, one)).chain(answers.map(|one| (1, one)));
+    // Evidence of a platform, such as a whole User-Agent, is read only as a label or a banner.
+    let read =
+        device.believed().filter(|one| one.field != Field::Platform || one.source.is_given());
+    let all = read.map(|one| (0, one)).chain(answers.map(|one| (1, one)));
     let all = all.chain(device.belief().conflicts.iter().map(|one| (2, one)));
     for (kind, known) in all.filter(|(_, one)| FIELDS.contains(&one.field)) {
         let is_former = known.field == Field::Software && installed::is_former(device, known);
