@@ -19,9 +19,11 @@ fn client(urls: &[&str]) -> Client {
     Client::new(servers, token, consistency, Duration::from_secs(5)).with_plain_token()
 }
 
-/// A URL where nobody listens.
+/// A URL that refuses connections. Its port stays bound, so that no other test's server gets it.
 fn nobody() -> String {
-    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let socket = Box::leak(Box::new(tokio::net::TcpSocket::new_v4().unwrap()));
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let port = socket.local_addr().unwrap().port();
     format!("http://127.0.0.1:{port}")
 }
 
