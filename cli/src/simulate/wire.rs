@@ -146,13 +146,14 @@ pub(super) fn transport_checksum(
 }
 
 /// The sum of big-endian 16-bit words, an odd last byte padded with zero.
-pub(super) fn sum_words(bytes: &[u8]) -> u64 {
-    let word = |pair: &[u8]| match *pair {
-        [high, low] => u64::from(u16::from_be_bytes([high, low])),
-        [high] => u64::from(high) << 8,
-        _ => 0,
-    };
-    bytes.chunks(2).map(word).sum()
+pub(super) fn sum_words(mut bytes: &[u8]) -> u64 {
+    // An iterator here takes over a tenth of an unoptimised simulation's time.
+    let mut sum = 0;
+    while let [high, low, rest @ ..] = bytes {
+        sum += u64::from(*high) << 8 | u64::from(*low);
+        bytes = rest;
+    }
+    sum + bytes.first().map_or(0, |high| u64::from(*high) << 8)
 }
 
 /// A sum of words as an Internet checksum (RFC 1071).
