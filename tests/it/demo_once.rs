@@ -59,6 +59,7 @@ fn once_prints_one_object_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn the_running_demo_classifies_every_medical_device_and_can_enrol_sensors() {
     let mut command = Command::new(PROGRAM);
     let mut demo = command.arg("demo").stdout(Stdio::piped()).spawn().unwrap();

@@ -243,6 +243,7 @@ fn who_runs_the_sensors_decides_which_are_served() {
 
 /// Security checklist C6: authorities are changed in three steps, and nothing is lost meanwhile.
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn authorities_change_while_a_sensor_sends() {
     let hospital = Hospital::found();
     let [machine, scout, away] = ["first", "scout", "away"].map(|name| hospital.machine(name));

@@ -8,6 +8,7 @@ use super::cluster::Cluster;
 use super::hospital::Hospital;
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn normal_days_are_quiet_and_each_attack_is_reported_once() {
     let mut cluster = Cluster::at(Scenario::of_site("north", 1).start);
     let sites = [("north", View::Routed), ("south", View::MirroredTwice), ("west", View::Routed)];

@@ -238,6 +238,7 @@ fn a_rate_limit_at_any_point_leaves_no_unfinished_feed_current() {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn a_cut_at_any_point_leaves_no_unfinished_feed_current() {
     fails_at_each_request(Fault::CutOff);
 }

@@ -154,6 +154,7 @@ fn over_ipv6(event: &Event, _: &mut SplitMix64) -> Vec<Event> {
 }
 
 #[test]
+#[ignore = "takes minutes; .ci/full runs it"]
 fn requests_ports_case_and_ip_version_do_not_change_what_is_found() {
     type Change = fn(&Event, &mut SplitMix64) -> Vec<Event>;
     let changes: [(&str, Change); 4] =
