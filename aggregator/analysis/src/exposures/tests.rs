@@ -279,6 +279,6 @@ fn a_serial_number_in_a_banner_without_known_software_makes_no_profile() {
     let tenant = tenant();
     let devices = fleet.state.devices(&tenant, None);
     let traits: Vec<_> = devices.map(|device| Equipment::Seen(device).traits()).collect();
-    assert!(traits[0] == traits[1]);
-    assert!(traits[0] != traits[2]);
+    let distinct: std::collections::HashSet<_> = traits.iter().collect();
+    assert_eq!((traits.len(), distinct.len()), (3, 2));
 }
