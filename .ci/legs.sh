@@ -204,7 +204,7 @@ leg_simulation_long() {
     WARDMESH_SIM_SEEDS=100 run_test 900 sim seeds --nocapture
 }
 
-# The tests that take minutes each, except those of the detection leg.
+# The tests that take a minute or more each, except those of the detection leg.
 leg_tests_long() {
     run_test 900 golden --ignored --skip network::intrusion && run_test 900 it --ignored
 }
