@@ -147,7 +147,7 @@ pub(super) fn transport_checksum(
 
 /// The sum of big-endian 16-bit words, an odd last byte padded with zero.
 pub(super) fn sum_words(mut bytes: &[u8]) -> u64 {
-    // An iterator here takes over a tenth of an unoptimised simulation's time.
+    // A slice pattern is faster than an iterator in the unoptimised builds that tests run.
     let mut sum = 0;
     while let [high, low, rest @ ..] = bytes {
         sum += u64::from(*high) << 8 | u64::from(*low);
