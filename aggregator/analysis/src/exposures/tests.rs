@@ -276,9 +276,7 @@ fn a_serial_number_in_a_banner_without_known_software_makes_no_profile() {
         let said = format!("http.user_agent={agent}");
         fleet.hear(&mut feed, &[says(&format!("02:00:00:00:00:0{at}"), at, &[&said])]);
     }
-    let tenant = tenant();
-    let devices = fleet.state.devices(&tenant, None);
-    let traits: Vec<_> = devices.map(|device| Equipment::Seen(device).traits()).collect();
-    let distinct: std::collections::HashSet<_> = traits.iter().collect();
-    assert_eq!((traits.len(), distinct.len()), (3, 2));
+    let traits = |at| Equipment::Seen(fleet.device(&format!("02:00:00:00:00:0{at}"))).traits();
+    assert!(traits(1) == traits(2));
+    assert!(traits(1) != traits(3));
 }
