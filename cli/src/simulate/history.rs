@@ -29,6 +29,14 @@ fn report_pumps(script: &mut Script<'_>, hospital: &Hospital, hours: u64) {
     }
 }
 
+/// Whether the CT's vendor connects in an hour since 1970, which is `age` hours before the start.
+///
+/// It connects each Tuesday at 02:00 UTC, and once about two days before the start. That session is
+/// at 01:00, 05:00 and so on, so it is never within the vendor's window of 02:00 to 04:00.
+fn has_remote_service(hours: u64, age: u32) -> bool {
+    hours % (7 * 24) == 5 * 24 + 2 || (49..53).contains(&age) && hours % 4 == 1
+}
+
 impl Scenario {
     /// The pumps' hourly reports, a second before the start.
     pub(crate) fn pump_reports(
@@ -58,15 +66,13 @@ impl Scenario {
     ) -> impl Iterator<Item = (Timestamp, Vec<u8>)> {
         let hospital = self.hospital(view.layout());
         let (mut ports, mut reports) = (vec![0; hospital.devices.len()], Vec::new());
-        for at in (1..=days * 24).rev().map(|age| self.start.minus(HOUR * age)) {
+        for age in (1..=days * 24).rev() {
+            let at = self.start.minus(HOUR * age);
             let hours = at.as_millis() / 3_600_000;
             let mut script = Script::new(at.as_nanos(), Rng::keyed(&[hours]), &mut ports);
             report_pumps(&mut script, &hospital, hours);
-            // Each Tuesday at 02:00 UTC, and once at another time.
             let desk = hospital.devices.iter().find(|device| device.name == "pc-1");
-            if let Some(desk) =
-                desk.filter(|_| hours % (7 * 24) == 5 * 24 + 2 || self.start.since(at) == HOUR * 50)
-            {
+            if let Some(desk) = desk.filter(|_| has_remote_service(hours, age)) {
                 administration::rdp(&mut script, (&desk.host, &hospital.server(Role::Ct).host));
             }
             reports.extend(
@@ -118,5 +124,19 @@ mod tests {
         let scenario = Scenario { minutes: 1, ..Scenario::of_site("a", 1) };
         let times: Vec<_> = scenario.history(View::Routed, 8, true).map(|(at, _)| at).collect();
         assert!(times.is_sorted() && times[0] < scenario.start.minus(HOUR * 24 * 8));
+    }
+
+    #[test]
+    fn one_remote_session_is_outside_the_window_at_any_start() {
+        // 1 January 1970 was a Thursday.
+        let tuesday = 5 * 24;
+        for start in 1000..1000 + 7 * 24 {
+            let sessions = (1..=7 * 24)
+                .map(|age| (start - u64::from(age), age))
+                .filter(|(hours, age)| has_remote_service(*hours, *age));
+            let (inside, outside): (Vec<_>, Vec<_>) = sessions
+                .partition(|(hours, _)| (tuesday + 2..tuesday + 4).contains(&(hours % (7 * 24))));
+            assert_eq!((inside.len(), outside.len()), (1, 1), "start in hour {start}");
+        }
     }
 }
