@@ -125,13 +125,21 @@ fn read_on_one_thread(
         (Pipeline::new(dissectors, key, Limits::default()), Vec::new());
     let truncated = loop {
         match file.next_frame() {
-            Ok(Some(frame)) => pipeline.push(&frame, &mut events),
+            Ok(Some(frame)) => {
+                while pipeline.catch_up_part(frame.at, &mut events) {
+                    writer.write(&mut events)?;
+                }
+                pipeline.push(&frame, &mut events);
+            }
             end => break end.err(),
         }
         if events.len() >= WRITTEN_AT_ONCE {
             writer.write(&mut events)?;
         }
     };
+    while pipeline.finish_part(&mut events) {
+        writer.write(&mut events)?;
+    }
     pipeline.finish(&mut events);
     writer.write(&mut events)?;
     Ok(truncated)
@@ -174,10 +182,18 @@ fn dissect(
             sender.send(mem::replace(steps, Vec::with_capacity(STEPS_AT_ONCE * 5 / 4))).ok()?;
         }
         match file.next_frame() {
-            Ok(Some(frame)) => pipeline.push(&frame, &mut unused),
+            Ok(Some(frame)) => {
+                while pipeline.catch_up_part(frame.at, &mut unused) {
+                    sender.send(mem::take(pipeline.deferred())).ok()?;
+                }
+                pipeline.push(&frame, &mut unused);
+            }
             end => break end.err(),
         }
     };
+    while pipeline.finish_part(&mut unused) {
+        sender.send(mem::take(pipeline.deferred())).ok()?;
+    }
     pipeline.finish(&mut unused);
     sender.send(mem::take(pipeline.deferred())).ok()?;
     truncated

@@ -19,6 +19,7 @@ use crate::signal::Signals;
 use crate::tally::{Counted, Noted, Tally};
 
 mod attachments;
+mod backlog;
 mod condenser;
 mod coverage;
 mod digest;
@@ -202,10 +203,15 @@ impl Pipeline {
     /// Where the clock was set back, no timeout would pass until it is where it was: what there is is reported, and
     /// followed no more.
     fn follow_clock(&mut self, at: Timestamp, out: &mut Vec<Event>) {
-        self.behind = if self.track.now < at.plus(SET_BACK) { 0 } else { self.behind + 1 };
+        self.behind = self.behind_with(at);
         if self.behind >= SET_BACK_TIMES {
             self.restart(at, out);
         }
+    }
+
+    /// The value of `behind` after a frame with this time.
+    fn behind_with(&self, at: Timestamp) -> u32 {
+        if self.track.now < at.plus(SET_BACK) { 0 } else { self.behind + 1 }
     }
 
     #[cold]
@@ -290,8 +296,15 @@ impl Track {
         self.moments.len() >= WATCHED_AT_ONCE
     }
 
-    /// Looks at the fresh events and gives out what was not said before, and what was noticed in them.
+    /// Passes on the fresh events, and then the signals and summaries that are due.
     fn watch(&mut self, out: &mut Vec<Event>) {
+        self.pass_fresh(out);
+        self.signals.settle(self.now, &mut self.noticed);
+        self.end_round(Step::Tick(self.now), out);
+    }
+
+    /// Runs the fresh events through the detectors and the condenser.
+    fn pass_fresh(&mut self, out: &mut Vec<Event>) {
         self.mark();
         if let Some(exclusion) = &mut self.exclusion {
             // A sighting comes before the observation that shows whose it is.
@@ -315,9 +328,6 @@ impl Track {
             }
             before = count;
         }
-        drop(events);
-        self.signals.settle(self.now, &mut self.noticed);
-        self.end_round(Step::Tick(self.now), out);
     }
 
     /// Passes on the signals that have waited for answers, and then `step`.

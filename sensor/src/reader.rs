@@ -241,7 +241,9 @@ impl<O: Outlet> Reader<O> {
             match capture.next_frame(PATIENCE) {
                 Ok(Some(frame)) => self.push(&frame)?,
                 Ok(None) => {
-                    self.pipeline.tick(clock::now(), &mut self.events);
+                    let now = clock::now();
+                    self.catch_up(now)?;
+                    self.pipeline.tick(now, &mut self.events);
                     return Ok(());
                 }
                 Err(cause) if cause.kind() == io::ErrorKind::NotConnected => {
@@ -261,9 +263,20 @@ impl<O: Outlet> Reader<O> {
     fn push(&mut self, frame: &Frame<'_>) -> Result<(), O::Error> {
         self.read.frames += 1;
         self.read.bytes += u64::from(frame.wire_length);
+        self.catch_up(frame.at)?;
         self.pipeline.push(frame, &mut self.events);
         // The clock is asked only where something came of it.
         if self.events.is_empty() { Ok(()) } else { self.hand_over() }
+    }
+
+    /// Hands over, part by part, the flows that a jump of the clock to `at` makes due.
+    #[inline]
+    fn catch_up(&mut self, at: Timestamp) -> Result<(), O::Error> {
+        while self.pipeline.catch_up_part(at, &mut self.events) {
+            self.forward_clues()?;
+            self.hand_over()?;
+        }
+        Ok(())
     }
 
     fn is_stopped(&self) -> bool {
@@ -306,6 +319,10 @@ impl<O: Outlet> Reader<O> {
 
     /// Ends every flow and hands over whatever is left.
     fn finish(mut self) -> Result<Read, O::Error> {
+        while self.pipeline.finish_part(&mut self.events) {
+            self.forward_clues()?;
+            self.hand_over()?;
+        }
         self.pipeline.finish(&mut self.events);
         self.forward_clues()?;
         self.hand_over()?;

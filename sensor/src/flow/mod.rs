@@ -88,6 +88,8 @@ pub struct FlowTable {
     host_names: HostNames,
     standbys: Standbys,
     timers: Timers,
+    /// The flows that [`Self::finish_some`] has yet to end, the oldest last.
+    ending: Vec<Slot>,
     held: usize,
     begun: u64,
 }
@@ -105,6 +107,7 @@ impl FlowTable {
             host_names: HostNames::new(key),
             standbys: Standbys::new(key),
             timers: Timers::default(),
+            ending: Vec::new(),
             held: 0,
             begun: 0,
         }
@@ -131,13 +134,21 @@ impl FlowTable {
     #[inline(always)]
     pub fn expire(&mut self, now: Timestamp, sink: &mut Sink<'_>) {
         // For nearly every packet there is nothing.
-        if self.timers.next().is_some_and(|deadline| deadline <= now) {
-            self.end_due(now, sink);
+        if self.has_due(now) {
+            self.expire_some(now, usize::MAX, sink);
         }
     }
 
-    fn end_due(&mut self, now: Timestamp, sink: &mut Sink<'_>) {
-        while let Some(timer) = self.timers.due(now) {
+    /// Whether a flow may have to end or report by `now`.
+    #[inline(always)]
+    pub(crate) fn has_due(&self, now: Timestamp) -> bool {
+        self.timers.next().is_some_and(|deadline| deadline <= now)
+    }
+
+    /// As [`Self::expire`], for at most `count` flows.
+    pub(crate) fn expire_some(&mut self, now: Timestamp, count: usize, sink: &mut Sink<'_>) {
+        for _ in 0..count {
+            let Some(timer) = self.timers.due(now) else { break };
             let slot = timer.slot;
             let Some((tuple, flow)) =
                 self.flows.at(slot).filter(|(_, flow)| flow.is_due_by(&timer))
@@ -243,19 +254,22 @@ impl FlowTable {
 
     /// Ends every flow, in the order of their first packets.
     pub fn finish(&mut self, sink: &mut Sink<'_>) {
-        let mut order: Vec<_> =
-            self.flows.values().map(|(slot, flow)| (flow.serial, slot)).collect();
-        order.sort_unstable();
-        for (_, slot) in order {
-            if let Some((tuple, flow)) = self.flows.at(slot) {
-                flow.end(tuple, &self.dissectors, sink);
-            }
-        }
-        while let Some(slot) = self.flows.oldest() {
-            self.flows.discard(slot);
-        }
+        self.finish_some(usize::MAX, sink);
         self.timers = Timers::default();
-        self.held = 0;
+    }
+
+    /// Ends the `count` oldest flows. No packet may follow before [`Self::finish`].
+    pub(crate) fn finish_some(&mut self, count: usize, sink: &mut Sink<'_>) {
+        if self.ending.is_empty() {
+            let mut order: Vec<_> =
+                self.flows.values().map(|(slot, flow)| (flow.serial, slot)).collect();
+            order.sort_unstable();
+            self.ending = order.into_iter().rev().map(|(_, slot)| slot).collect();
+        }
+        for _ in 0..count {
+            let Some(slot) = self.ending.pop() else { break };
+            self.end(slot, sink);
+        }
     }
 
     /// Notes that a packet is a copy of one on `original`, so that replies on its VLAN join the original's flow.

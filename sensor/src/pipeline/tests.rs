@@ -13,6 +13,7 @@ use crate::decode::Segment;
 use crate::dissect::{Dissector, Observation, Payload, Probe, Progress};
 use crate::flow::tests::{KEY, Toy, address, mac, packet, toy};
 
+mod backlog;
 mod mirror;
 mod relays;
 mod summaries;

@@ -1,0 +1,53 @@
+//! Ends flows in parts when very many are due at once: at a stop, or after a jump of the clock.
+//!
+//! A flow's report takes more memory than the flow, so the reports of a full table would take three times the
+//! reader's usual memory. The caller hands over each part's events before it asks for the next.
+
+use std::time::Duration;
+
+use wardmesh_common::event::Event;
+use wardmesh_common::time::Timestamp;
+
+use super::{Pipeline, SET_BACK_TIMES};
+use crate::flow::Sink;
+
+/// The flows in one part. A table that has no more than this needs no parts.
+pub(super) const PART_FLOWS: usize = 8_192;
+
+/// Flows that became due longer ago than this are a backlog. In steady traffic, the next frame comes sooner.
+const OVERDUE: Duration = Duration::from_millis(100);
+
+impl Pipeline {
+    /// Does a part of what a frame or tick at `at` would do first. Returns false once little is left.
+    #[inline]
+    pub(crate) fn catch_up_part(&mut self, at: Timestamp, out: &mut Vec<Event>) -> bool {
+        if self.track.flows.flows() <= PART_FLOWS {
+            return false;
+        }
+        if self.behind_with(at) >= SET_BACK_TIMES {
+            return self.finish_part(out);
+        }
+        let track = &mut self.track;
+        if !track.flows.has_due(at.minus(OVERDUE)) {
+            return false;
+        }
+        track.mark();
+        track.now = track.now.max(at);
+        let (events, tally, found) = (&mut track.fresh, &mut track.tally, &mut track.found);
+        track.flows.expire_some(track.now, PART_FLOWS, &mut Sink { events, tally, found });
+        track.pass_fresh(out);
+        true
+    }
+
+    /// Does a part of [`Pipeline::finish`], which must follow. Returns false once little is left.
+    pub(crate) fn finish_part(&mut self, out: &mut Vec<Event>) -> bool {
+        let track = &mut self.track;
+        if track.flows.flows() <= PART_FLOWS {
+            return false;
+        }
+        let (events, tally, found) = (&mut track.fresh, &mut track.tally, &mut track.found);
+        track.flows.finish_some(PART_FLOWS, &mut Sink { events, tally, found });
+        track.pass_fresh(out);
+        true
+    }
+}
