@@ -1,18 +1,23 @@
 //! `cargo bench -p wardmesh-benches`: the sensor beside other tools that read captures, and what flows and
 //! devices cost it in memory. Tools that are not installed are left out with a word.
 
+use std::convert::Infallible;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 
 use wardmesh_benches::captures::Pace;
 use wardmesh_benches::flood::Flood;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_benches::{captures, process, throng};
+use wardmesh_common::id::SensorId;
+use wardmesh_sensor::batch::Archive;
 use wardmesh_sensor::capture::CaptureFile;
 use wardmesh_sensor::dissect::DISSECTORS;
 use wardmesh_sensor::flow::HashKey;
 use wardmesh_sensor::inspect::{self, Format};
+use wardmesh_sensor::reader::{Outlet, Reader};
 
 /// Bytes of the mix of shared captures.
 const MIX_BYTES: u64 = 217 << 20;
@@ -32,14 +37,16 @@ const LONG: f64 = 5.0;
 const INSPECT: &str = "--inspect";
 const SLICE: &str = "--slice";
 const THRONG: &str = "--throng";
-const SYNS: &str = "--syns";
-const FRAGMENTS: &str = "--fragments";
+const READ: &str = "--read";
 
 /// Before the path of a `wardmesh-sensor` that is measured instead of what this program was built with.
 const SENSOR: &str = "--sensor";
 
-/// Frames of a flood: three times what the table of flows holds.
-const FLOOD: u32 = 3 << 20;
+/// Three times what the table of flows holds.
+const SYNS: u32 = 3 << 20;
+
+/// A capture of 400 MB, more than the memory target.
+const FRAGMENTS: u32 = 1 << 18;
 
 /// Another tool over a capture.
 struct Peer {
@@ -84,8 +91,7 @@ fn main() -> anyhow::Result<()> {
         [INSPECT, path] => return render(Path::new(path)),
         [SLICE, path] => return slice(Path::new(path)),
         [THRONG, devices, flows] => return crowd(devices.parse()?, flows.parse()?),
-        [SYNS] => return drown(Flood::Syns),
-        [FRAGMENTS] => return drown(Flood::Fragments),
+        [READ, path] => return read(Path::new(path)),
         _ => {}
     }
     let mut named = arguments.iter().skip_while(|argument| *argument != SENSOR);
@@ -115,13 +121,14 @@ fn main() -> anyhow::Result<()> {
         weigh(&mut report, devices, flows, mib)?;
     }
     report.section("under a flood");
-    for (what, work) in
-        [("SYNs of as many stations", SYNS), ("fragments without a first", FRAGMENTS)]
-    {
-        let (seconds, resident) = said(&[work])?;
-        report.figure(what, f64::from(FLOOD) / seconds, "packets/s");
-        let held = resident / f64::from(1 << 20);
-        report.target("resident after it", held, "MiB", Target::AtMost(256.0));
+    for (what, flood, frames) in [
+        ("SYNs of as many stations", Flood::Syns, SYNS),
+        ("fragments without a first", Flood::Fragments, FRAGMENTS),
+    ] {
+        flood.save(frames, &path)?;
+        let (seconds, peak) = said(&[READ, &path.to_string_lossy()])?;
+        report.figure(what, f64::from(frames) / seconds, "packets/s");
+        report.target("peak memory", peak / f64::from(1 << 20), "MiB", Target::AtMost(256.0));
     }
     Ok(report.print()?)
 }
@@ -224,14 +231,28 @@ fn crowd(devices: u32, flows: u32) -> anyhow::Result<()> {
     Ok(writeln!(std::io::stdout(), "{} {}", pipeline.load().0, usage.resident_bytes)?)
 }
 
-/// Takes a flood and says the seconds of time on a core and what is resident.
-fn drown(flood: Flood) -> anyhow::Result<()> {
-    let pipeline = flood.pour(FLOOD);
+/// An outlet that keeps nothing.
+struct Discard;
+
+impl Outlet for Discard {
+    type Error = Infallible;
+
+    fn take(&mut self, _: Archive) -> Result<(), Infallible> {
+        Ok(())
+    }
+
+    fn settle(&mut self) -> Result<(), Infallible> {
+        Ok(())
+    }
+}
+
+/// Runs a sensor's reader to the end of a capture, and prints its CPU-seconds and peak memory.
+fn read(path: &Path) -> anyhow::Result<()> {
+    let source = (SensorId::from_random([1; 16]), "flood");
+    let reader = Reader::new(source, HashKey([7; 16]), Discard, Arc::default());
+    reader.repeatable(CaptureFile::open(path)?)?;
     let usage = process::Usage::of(std::process::id()).unwrap_or_default();
-    let (seconds, resident) = (usage.cpu_seconds, usage.resident_bytes);
-    // What it held was there while that was looked at.
-    drop(pipeline);
-    Ok(writeln!(std::io::stdout(), "{seconds} {resident}")?)
+    Ok(writeln!(std::io::stdout(), "{} {}", usage.cpu_seconds, usage.peak_bytes)?)
 }
 
 /// The two figures that this program says of such work in a process of its own.

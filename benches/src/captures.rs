@@ -98,6 +98,16 @@ pub fn mix(captures: &[PathBuf], bytes_min: u64, pace: Pace, to: &Path) -> anyho
     Ok(series.out.flush()?)
 }
 
+/// Writes Ethernet frames to a capture file, at the rate of [`Pace::Link`].
+pub(crate) fn save(frames: impl Iterator<Item = Vec<u8>>, to: &Path) -> anyhow::Result<()> {
+    let mut series = Series::begin(to, Pace::Link)?;
+    for frame in frames {
+        series.now += GAP;
+        series.write(&frame, frame.len() as u32)?;
+    }
+    Ok(series.out.flush()?)
+}
+
 /// Captures in one file, each later than the one before.
 struct Series {
     out: BufWriter<File>,
@@ -117,6 +127,14 @@ impl Series {
         Ok(Self { out, pace, now: START })
     }
 
+    fn write(&mut self, bytes: &[u8], wire_length: u32) -> std::io::Result<()> {
+        let (seconds, nanos) = (self.now / 1_000_000_000, self.now % 1_000_000_000);
+        for word in [seconds as u32, nanos as u32, bytes.len() as u32, wire_length] {
+            self.out.write_all(&word.to_le_bytes())?;
+        }
+        self.out.write_all(bytes)
+    }
+
     /// Adds the Ethernet frames of a capture; gives their bytes. A damaged tail is left out.
     fn append(&mut self, capture: &Path) -> anyhow::Result<u64> {
         let mut file = CaptureFile::open(capture)?;
@@ -131,15 +149,7 @@ impl Series {
                 (Pace::Captured, None) => PAUSE,
                 (Pace::Captured, Some(before)) => captured.saturating_sub(before).min(PAUSE),
             };
-            for word in [
-                (self.now / 1_000_000_000) as u32,
-                (self.now % 1_000_000_000) as u32,
-                frame.bytes.len() as u32,
-                frame.wire_length,
-            ] {
-                self.out.write_all(&word.to_le_bytes())?;
-            }
-            self.out.write_all(frame.bytes)?;
+            self.write(frame.bytes, frame.wire_length)?;
             written += frame.bytes.len() as u64;
         }
         Ok(written)

@@ -1,13 +1,8 @@
 //! Floods: frames of which each begins something new that never comes to an end.
 
-use wardmesh_common::time::Timestamp;
-use wardmesh_sensor::capture::{Frame, LinkType};
-use wardmesh_sensor::dissect::DISSECTORS;
-use wardmesh_sensor::flow::{HashKey, Limits};
-use wardmesh_sensor::pipeline::Pipeline;
+use std::path::Path;
 
-/// Nanoseconds between two frames: a million a second.
-const STEP: u64 = 1_000;
+use crate::captures;
 
 /// Ethernet, IPv4 and the smallest TCP header (RFC 791, RFC 9293).
 const HEADERS: usize = 14 + 20 + 20;
@@ -26,27 +21,17 @@ pub enum Flood {
 }
 
 impl Flood {
-    /// Has a sensor's pipeline take so many frames of it; what it holds at the end stays in memory until
-    /// the pipeline is dropped.
-    #[must_use]
-    pub fn pour(self, frames: u32) -> Pipeline {
-        let mut pipeline = Pipeline::new(DISSECTORS, HashKey([7; 16]), Limits::default());
-        let mut events = Vec::new();
-        let mut bytes = self.template();
-        for number in 0..frames {
+    /// Writes a capture of this many frames.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn save(self, frames: u32, to: &Path) -> anyhow::Result<()> {
+        let frame = |number| {
+            let mut bytes = self.template();
             self.address(&mut bytes, number);
-            let at = 1_600_000_000_000_000_000 + STEP * u64::from(number);
-            let frame = Frame {
-                at: Timestamp::from_nanos(at),
-                interface: 0,
-                link: LinkType::Ethernet,
-                bytes: &bytes,
-                wire_length: bytes.len() as u32,
-            };
-            pipeline.push(&frame, &mut events);
-            events.clear();
-        }
-        pipeline
+            bytes
+        };
+        captures::save((0..frames).map(frame), to)
     }
 
     fn template(self) -> Vec<u8> {
