@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # The runner behind .ci/run and .ci/full. The leg NAME is the function leg_NAME of .ci/legs.sh.
 # A failing leg does not stop the others. A leg that prints LEFT OUT or returns 77 counts as skipped.
+# The last lines of each failed leg are repeated before the summary, so that a truncated log still has them.
 
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never} PYTHONDONTWRITEBYTECODE=1
 install=yes group='' apt_updated=''
 passed=0 failed=0 skipped=0
-summary=()
+summary=() excerpts=()
 
 # run_leg NAME: runs one leg and records its result.
 run_leg() {
@@ -24,6 +25,7 @@ run_leg() {
         verdict='LEFT OUT' skipped=$((skipped + 1))
     elif [ "$status" -ne 0 ]; then
         verdict="FAILED (exit $status)" failed=$((failed + 1))
+        excerpts+=('' "=== $name: $verdict, last lines" "$(tail -n 40 "$scratch/leg.log")")
     elif grep -q 'LEFT OUT' "$scratch/leg.log"; then
         verdict='LEFT OUT in part' skipped=$((skipped + 1))
     else
@@ -100,7 +102,7 @@ main() {
     tree_state >"$scratch/tree"
     for word in "${chosen[@]}"; do run_leg "$word"; done
 
-    printf '%s\n' '' "${summary[@]}" "total: $SECONDS s"
+    printf '%s\n' "${excerpts[@]}" '' "${summary[@]}" "total: $SECONDS s"
     printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
     [ "$failed" -eq 0 ] || return 1
     [ "$passed" -gt 0 ] || return 77
