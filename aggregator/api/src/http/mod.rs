@@ -58,8 +58,7 @@ pub fn router(backend: Arc<dyn Backend>) -> Router {
 }
 
 pub(crate) fn main_router(api: Api) -> Router {
-    let (routes, _) = openapi::described().split_for_parts();
-    let routes = fallen_back(routes.merge(docs::pages()));
+    let routes = fallen_back(openapi::routes().merge(docs::pages()));
     let routes =
         enclosed(routes.layer(from_fn_with_state(api.clone(), auth::identify)), api.clone());
     console::router(api, routes.clone()).merge(routes)
@@ -72,8 +71,7 @@ pub(crate) async fn digest(
     is_report: bool,
     query: &str,
 ) -> Result<wardmesh_console::Digest, Problem> {
-    let (routes, _) = openapi::described().split_for_parts();
-    let routes = enclosed(routes.layer(axum::Extension(principal.clone())), api.clone());
+    let routes = enclosed(openapi::routes().layer(axum::Extension(principal.clone())), api.clone());
     console::digest(routes, is_report, query)
         .await
         .map_err(|cause| Problem::new(&kinds::REFUSED, cause))

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use axum::Router;
 use axum::http::Method;
 use utoipa::openapi::path::{Operation, ParameterIn, PathItem};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
@@ -111,7 +112,7 @@ impl Described {
     /// Looks an operation up by its route's pattern.
     pub(super) fn of(method: &Method, route: &str) -> Option<&'static Self> {
         let method = if method == Method::HEAD { &Method::GET } else { method };
-        DESCRIBED.get(route)?.iter().find(|(own, _)| own == method).map(|(_, one)| one)
+        ROUTES.parameters.get(route)?.iter().find(|(own, _)| own == method).map(|(_, one)| one)
     }
 
     fn read(operation: &Operation) -> Self {
@@ -130,14 +131,29 @@ impl Described {
     }
 }
 
-static DESCRIBED: LazyLock<HashMap<String, Vec<(Method, Described)>>> = LazyLock::new(|| {
-    let paths = described().into_openapi().paths.paths.into_iter();
+struct Routes {
+    router: Router<Api>,
+    /// By a route's pattern.
+    parameters: HashMap<String, Vec<(Method, Described)>>,
+}
+
+/// Built once, because registering a route also generates all its schemas.
+static ROUTES: LazyLock<Routes> = LazyLock::new(|| {
+    let (router, description) = described().split_for_parts();
+    let paths = description.paths.paths.into_iter();
     let read = |(method, operation): (_, &mut _)| (method, Described::read(operation));
-    paths.map(|(route, mut item)| (route, operations(&mut item).map(read).collect())).collect()
+    let parameters =
+        paths.map(|(route, mut item)| (route, operations(&mut item).map(read).collect())).collect();
+    Routes { router, parameters }
 });
 
+/// All routes, without state or middleware.
+pub(super) fn routes() -> Router<Api> {
+    ROUTES.router.clone()
+}
+
 /// All routes with their description.
-pub(super) fn described() -> OpenApiRouter<Api> {
+fn described() -> OpenApiRouter<Api> {
     let mut resources =
         RESOURCES.iter().fold(OpenApiRouter::new(), |all, routes| all.merge(routes()));
     DefaultError.modify(resources.get_openapi_mut());
