@@ -1,6 +1,7 @@
 //! Who is asked what a payload is: the dissectors in their order, by what carries it.
 
 use std::iter;
+use std::sync::OnceLock;
 
 use crate::dissect::{Carrier, Dissector, Finder};
 
@@ -14,23 +15,14 @@ pub(crate) type Set = u128;
 pub(crate) struct Registry {
     all: Dissectors,
     pub(super) finders: Vec<Finder>,
-    /// By kind of carrier and first byte. Each question is a jump into code that is seldom in the cache, and a
-    /// payload is answered by one of fifty: asking all who read the carrier took a tenth of a packet's time.
-    readers: Box<[[Set; 256]; KINDS.len()]>,
+    /// By kind of carrier and first byte, filled on first use. Asking every dissector about each payload
+    /// would take a tenth of a packet's time.
+    readers: Box<[[OnceLock<Set>; 256]; 4]>,
 }
-
-/// Every kind of carrier; their numbers do not matter.
-const KINDS: [Carrier; 4] = [Carrier::Link(0), Carrier::Ip(0), Carrier::Udp, Carrier::Tcp];
 
 impl Registry {
     pub(crate) fn new(all: Dissectors) -> Self {
-        let mut readers = Box::new([[0; 256]; KINDS.len()]);
-        for (carrier, sets) in KINDS.into_iter().zip(readers.iter_mut()) {
-            for (first, set) in (0..=u8::MAX).zip(sets) {
-                let reading = all.iter().enumerate().filter(|(_, one)| one.reads(carrier, first));
-                *set = reading.fold(0, |set, (index, _)| set | bit(index));
-            }
-        }
+        let readers = Box::new([const { [const { OnceLock::new() }; 256] }; 4]);
         Self { all, finders: all.iter().filter_map(|one| one.finder()).collect(), readers }
     }
 
@@ -38,21 +30,29 @@ impl Registry {
         self.all.get(index).copied()
     }
 
-    /// Those that may read these bytes of such a carrier, without the ones in `refused`, in their order.
+    /// The dissectors that read a first byte on a kind of carrier, whatever its EtherType or protocol number.
+    fn candidates(&self, carrier: Carrier, first: u8) -> Set {
+        let [link, ip, udp, tcp] = &*self.readers;
+        let (kind, sets) = match carrier {
+            Carrier::Link(_) => (Carrier::Link(0), link),
+            Carrier::Ip(_) => (Carrier::Ip(0), ip),
+            Carrier::Udp => (carrier, udp),
+            Carrier::Tcp => (carrier, tcp),
+        };
+        *sets[usize::from(first)].get_or_init(|| {
+            let reading = self.all.iter().enumerate().filter(|(_, one)| one.reads(kind, first));
+            reading.fold(0, |set, (index, _)| set | bit(index))
+        })
+    }
+
+    /// The dissectors that may read a payload, in probe order, except those in `refused`.
     pub(crate) fn readers(
         &self,
         carrier: Carrier,
         bytes: &[u8],
         refused: Set,
     ) -> impl Iterator<Item = (usize, &'static dyn Dissector)> {
-        let [link, ip, udp, tcp] = &*self.readers;
-        let sets = match carrier {
-            Carrier::Link(_) => link,
-            Carrier::Ip(_) => ip,
-            Carrier::Udp => udp,
-            Carrier::Tcp => tcp,
-        };
-        let readers = bytes.first().map_or(0, |first| sets[usize::from(*first)]);
+        let readers = bytes.first().map_or(0, |first| self.candidates(carrier, *first));
         let (all, mut left) = (self.all, readers & !refused);
         iter::from_fn(move || {
             let index = left.trailing_zeros() as usize;
