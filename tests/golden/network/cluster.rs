@@ -2,10 +2,12 @@
 
 use std::fmt;
 use std::path::Path;
+use std::sync::OnceLock;
 
 use serde_json::Value;
 use tokio::runtime::{Builder, Runtime};
 use ureq::http::Request;
+use wardmesh_aggregator::http::LocalApi;
 use wardmesh_aggregator::offline::Offline;
 use wardmesh_aggregator::state::findings::{Severity, Status};
 use wardmesh_common::event::{Event, EventKind};
@@ -78,6 +80,7 @@ impl Sensor {
 
 pub(super) struct Cluster {
     pub(super) offline: Offline,
+    api: OnceLock<LocalApi>,
     runtime: Runtime,
 }
 
@@ -88,7 +91,12 @@ impl Cluster {
 
     pub(super) fn at(now: Timestamp) -> Self {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_time().build().unwrap();
-        Self { offline: Offline::new(KEY, now), runtime }
+        Self { offline: Offline::new(KEY, now), api: OnceLock::new(), runtime }
+    }
+
+    /// One API serves all requests, as on a node, so its derived data must follow each change.
+    fn api(&self) -> &LocalApi {
+        self.api.get_or_init(|| self.runtime.block_on(async { self.offline.api() }))
     }
 
     /// A cluster with these events at site `a`, after its periodic rules have run.
@@ -124,9 +132,8 @@ impl Cluster {
     }
 
     pub(super) fn get(&self, path: &str) -> Value {
-        let api = self.runtime.block_on(async { self.offline.api() });
         let request = Request::get(format!("/api/v1/{path}")).header("host", "localhost");
-        let response = api.call(request.body(Vec::new()).unwrap()).unwrap();
+        let response = self.api().call(request.body(Vec::new()).unwrap()).unwrap();
         let body = serde_json::from_slice(response.body()).unwrap();
         assert!(response.status().is_success(), "{path}: {body}");
         body
@@ -139,7 +146,6 @@ impl Cluster {
         line: &str,
         body: &Value,
     ) -> (u16, String) {
-        let api = self.runtime.block_on(async { self.offline.api() });
         let (method, path) = line.split_once(' ').unwrap();
         let mut request = Request::builder()
             .method(method)
@@ -150,7 +156,8 @@ impl Cluster {
         if let Some(token) = token {
             request = request.header("authorization", format!("Bearer {token}"));
         }
-        let response = api.call(request.body(body.to_string().into_bytes()).unwrap()).unwrap();
+        let response =
+            self.api().call(request.body(body.to_string().into_bytes()).unwrap()).unwrap();
         (response.status().as_u16(), String::from_utf8(response.into_body()).unwrap())
     }
 
@@ -177,21 +184,20 @@ impl Cluster {
     }
 
     pub(super) fn post(&self, path: &str, body: &Value) {
-        let api = self.runtime.block_on(async { self.offline.api() });
         let request = Request::post(format!("/api/v1/{path}"))
             .header("host", "localhost")
             .header("content-type", "application/json");
-        let response = api.call(request.body(body.to_string().into_bytes()).unwrap()).unwrap();
+        let response =
+            self.api().call(request.body(body.to_string().into_bytes()).unwrap()).unwrap();
         assert!(response.status().is_success(), "{}", String::from_utf8_lossy(response.body()));
     }
 
     /// Posts a file, and returns the answer.
     pub(super) fn upload(&self, path: &str, text: &str) -> Value {
-        let api = self.runtime.block_on(async { self.offline.api() });
         let request = Request::post(format!("/api/v1/{path}"))
             .header("host", "localhost")
             .header("content-type", "text/csv");
-        let response = api.call(request.body(text.into()).unwrap()).unwrap();
+        let response = self.api().call(request.body(text.into()).unwrap()).unwrap();
         assert!(response.status().is_success(), "{}", String::from_utf8_lossy(response.body()));
         serde_json::from_slice(response.body()).unwrap()
     }
