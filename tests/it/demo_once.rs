@@ -106,7 +106,7 @@ fn a_demo_that_fails_quotes_the_log_and_says_how_to_keep_it() {
     let temporary = tempfile::tempdir().unwrap();
     let mut demo = Command::new(PROGRAM);
     // The nodes refuse this filter.
-    demo.args(["demo", "--log", "a=b=c"]).env("TMPDIR", temporary.path());
+    demo.args(["demo", "--once", "--log", "a=b=c"]).env("TMPDIR", temporary.path());
     let output = demo.output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{said}");
