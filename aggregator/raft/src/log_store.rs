@@ -58,6 +58,8 @@ pub fn end_process() -> Fatal {
     Arc::new(|reason| {
         let next = "the next start checks every record before it takes part, and waits for room \
                     where there is none";
+        // Other threads run until the exit completes. This reentrant lock keeps the reason the last log line.
+        let _log = io::stderr().lock();
         tracing::error!(reason, next, "the node cannot go on and ends");
         std::process::exit(EXIT_IO)
     })
