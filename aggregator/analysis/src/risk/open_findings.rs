@@ -41,11 +41,14 @@ impl FindingCursor {
     }
 }
 
+/// An open finding and its sorted devices.
+type Affected = (Arc<OpenFinding>, Vec<DeviceId>);
+
 /// The open findings of each device, as callers with one scope see them.
 #[derive(Default)]
 pub struct DeviceFindings {
     by_device: BTreeMap<(DeviceId, FindingId), Arc<OpenFinding>>,
-    by_finding: HashMap<FindingId, (Arc<OpenFinding>, Vec<DeviceId>)>,
+    by_finding: HashMap<FindingId, Affected>,
 }
 
 impl DeviceFindings {
@@ -71,18 +74,54 @@ impl DeviceFindings {
             return;
         }
         let old = self.by_finding.remove(&id);
-        for (own, other) in [(&old, &new), (&new, &old)] {
-            let Some((open, devices)) = own else { continue };
-            let alike = other.as_ref().filter(|(other, _)| other == open);
-            let alike = alike.map_or(&[][..], |(_, devices)| devices);
-            changed.extend(devices.iter().filter(|device| alike.binary_search(device).is_err()));
+        for (device, _) in difference(old.as_ref(), new.as_ref()) {
+            self.by_device.remove(&(device, id));
+            changed.push(device);
         }
-        for device in old.iter().flat_map(|(_, devices)| devices) {
-            self.by_device.remove(&(*device, id));
+        for (device, open) in difference(new.as_ref(), old.as_ref()) {
+            self.by_device.insert((device, id), Arc::clone(open));
+            changed.push(device);
         }
-        if let Some((open, devices)) = new {
-            self.by_device.extend(devices.iter().map(|device| ((*device, id), Arc::clone(&open))));
-            self.by_finding.insert(id, (open, devices));
+        self.by_finding.extend(new.map(|new| (id, new)));
+    }
+}
+
+/// The devices of `own` for which `other` is not the same open finding.
+fn difference<'a>(
+    own: Option<&'a Affected>,
+    other: Option<&'a Affected>,
+) -> impl Iterator<Item = (DeviceId, &'a Arc<OpenFinding>)> {
+    own.into_iter().flat_map(move |(open, devices)| {
+        let same = other.filter(|(other, _)| other == open);
+        let mut same = same.map_or(&[][..], |(_, devices)| devices).iter().peekable();
+        devices.iter().filter_map(move |device| {
+            while same.next_if(|one| *one < device).is_some() {}
+            (same.peek() != Some(&device)).then_some((*device, open))
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use wardmesh_domain::state::findings::Severity::{Critical, High};
+
+    use super::*;
+
+    #[test]
+    fn only_devices_whose_finding_changed_differ() {
+        let affected = |severity, ids: &[u128]| {
+            let open = OpenFinding { rule: "host-scan".to_owned(), severity };
+            (Arc::new(open), ids.iter().map(|id| DeviceId(MintedId(*id))).collect())
+        };
+        let own = affected(High, &[2, 5, 6, 9]);
+        for (other, expected) in [
+            (None, &[2, 5, 6, 9][..]),
+            (Some(affected(High, &[2, 5, 6, 9])), &[]),
+            (Some(affected(High, &[1, 3, 4, 5, 6, 7])), &[2, 9]),
+            (Some(affected(Critical, &[2, 5, 6, 9])), &[2, 5, 6, 9]),
+        ] {
+            let found = difference(Some(&own), other.as_ref()).map(|(device, _)| device.0.0);
+            assert_eq!(Vec::from_iter(found), expected, "{other:?}");
         }
     }
 }
