@@ -61,10 +61,20 @@ fn a_block_that_lies_ends_early() {
     }
 }
 
-/// The kernel hands over a block every 50 ms, full or not, so this ring outlasts a three-second stall of the test.
-fn loopback(fanout: Option<u16>) -> Settings {
-    let (interface, ring_bytes, filter) = ("lo".to_owned(), 64 * BLOCK_BYTES, Filter::default());
-    Settings { interface, ring_bytes, filter, fanout }
+fn udp_socket() -> UdpSocket {
+    UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap()
+}
+
+/// Captures only what `own` sends to itself, because other tests and programs also use loopback.
+fn loopback(own: &UdpSocket, fanout: Option<u16>) -> Settings {
+    let port = u32::from(own.local_addr().unwrap().port());
+    let ports = port << 16 | port;
+    // UDP with these ports: ether[23] = 17 and ether[34:4] = PORTS
+    let filter =
+        format!("6\n48 0 0 23\n21 0 3 17\n32 0 0 34\n21 0 1 {ports}\n6 0 0 262144\n6 0 0 0");
+    // The kernel hands over a block every 50 ms, full or not, so this outlasts a three-second stall of the test.
+    let ring_bytes = 64 * BLOCK_BYTES;
+    Settings { interface: "lo".to_owned(), ring_bytes, filter: filter.parse().unwrap(), fanout }
 }
 
 /// Past the capture of what tests print: it must not pass unnoticed.
@@ -74,8 +84,9 @@ fn left_out(cause: &dyn std::fmt::Display) {
 
 #[test]
 fn each_frame_on_loopback_is_seen_once_with_its_bytes() {
+    let own = udp_socket();
     match socket() {
-        Ok(socket) => hears_all(LiveCapture::open(socket, &loopback(None)).unwrap()),
+        Ok(socket) => captures_all(LiveCapture::open(socket, &loopback(&own, None)).unwrap(), &own),
         Err(cause) => left_out(&cause),
     }
 }
@@ -87,30 +98,29 @@ fn a_readers_successor_goes_on_with_its_socket() {
         Ok(socket) => socket,
         Err(cause) => return left_out(&cause),
     };
-    let settings = loopback(Some(std::process::id() as u16));
+    let (own, other) = (udp_socket(), udp_socket());
+    let settings = loopback(&own, Some(std::process::id() as u16));
     drop(LiveCapture::open(socket.try_clone().unwrap(), &settings).unwrap());
-    hears_all(LiveCapture::open(socket, &settings).unwrap());
+    // The filter also holds between two readers, so this is not counted.
+    other.send_to(b"unrelated", other.local_addr().unwrap()).unwrap();
+    captures_all(LiveCapture::open(socket, &settings).unwrap(), &own);
 }
 
 #[track_caller]
-fn hears_all(mut capture: LiveCapture) {
-    let (from, to) = [(); 2].map(|()| UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap()).into();
+fn captures_all(mut capture: LiveCapture, own: &UdpSocket) {
+    let words: Vec<String> = (0..300).map(|n| format!("word {n}")).collect();
+    for word in &words {
+        own.send_to(word.as_bytes(), own.local_addr().unwrap()).unwrap();
+    }
     let (begun, mut seen) = (Instant::now(), Vec::new());
-    // Other tests send on loopback at the same time.
-    let own = wardmesh_common::random::u64();
-    let words: Vec<String> = (0..300).map(|n| format!("word {n} of {own}")).collect();
-    words.iter().for_each(|word| drop(from.send_to(word.as_bytes(), to.local_addr().unwrap())));
     while seen.len() < words.len() && begun.elapsed() < Duration::from_secs(10) {
         let Some(frame) = capture.next_frame(Duration::from_millis(50)).unwrap() else { continue };
         assert_eq!(frame.link, LinkType::Ethernet);
-        // Ethernet, IPv4 and UDP headers.
-        let word = frame.bytes.get(42..).unwrap_or_default();
-        if let Some(word) = words.iter().find(|sent| sent.as_bytes() == word) {
-            assert_eq!(frame.wire_length as usize, frame.bytes.len());
-            seen.push(word);
-        }
+        assert_eq!(frame.wire_length as usize, frame.bytes.len());
+        // After the Ethernet, IPv4 and UDP headers.
+        seen.push(String::from_utf8_lossy(&frame.bytes[42..]).into_owned());
     }
-    assert!(seen.iter().copied().eq(&words), "{} of {}", seen.len(), words.len());
-    let counts = capture.counts().unwrap();
-    assert!(counts.received >= 300 && counts.dropped == 0, "{counts:?}");
+    assert_eq!(seen, words);
+    // The kernel counts a loopback frame both leaving and arriving.
+    assert_eq!(capture.counts().unwrap(), Counts { received: 600, dropped: 0 });
 }
