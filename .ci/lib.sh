@@ -1,12 +1,18 @@
 # shellcheck shell=bash
 # The runner behind .ci/run and .ci/full. The leg NAME is the function leg_NAME of .ci/legs.sh.
 # A failing leg does not stop the others. A leg that prints LEFT OUT or returns 77 counts as skipped.
-# The last lines of each failed leg are repeated before the summary, so that a truncated log still has them.
+# An excerpt of each failed leg is repeated before the summary, so that a truncated log still has the cause.
 
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never} PYTHONDONTWRITEBYTECODE=1
 install=yes group='' apt_updated=''
 passed=0 failed=0 skipped=0
 summary=() excerpts=()
+
+# excerpt LOG: prints a log's last lines, and then the panic messages of its failed Rust tests.
+excerpt() {
+    tail -n 40 "$1"
+    sed -n '/^failures:$/,/^test result:/p' "$1" | grep -a -m 5 -A 8 ' panicked at ' | cut -c 1-500
+}
 
 # run_leg NAME: runs one leg and records its result.
 run_leg() {
@@ -25,7 +31,7 @@ run_leg() {
         verdict='LEFT OUT' skipped=$((skipped + 1))
     elif [ "$status" -ne 0 ]; then
         verdict="FAILED (exit $status)" failed=$((failed + 1))
-        excerpts+=('' "=== $name: $verdict, last lines" "$(tail -n 40 "$scratch/leg.log")")
+        excerpts+=('' "=== $name: $verdict, excerpt" "$(excerpt "$scratch/leg.log")")
     elif grep -q 'LEFT OUT' "$scratch/leg.log"; then
         verdict='LEFT OUT in part' skipped=$((skipped + 1))
     else
