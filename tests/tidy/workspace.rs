@@ -4,7 +4,7 @@ use crate::source::Source;
 
 const HACK: &str = "tests/workspace-hack/Cargo.toml";
 
-/// Packages that the dev profile would optimise or that lack the workspace-hack, and dependencies that it lacks.
+/// Packages that lack the workspace-hack, and dependencies that it lacks.
 pub(crate) fn faults(files: &[Source]) -> Vec<String> {
     let file = |path: &str| files.iter().find(|file| file.path == path).unwrap();
     let (root, hack) = (file("Cargo.toml"), file(HACK));
@@ -12,10 +12,6 @@ pub(crate) fn faults(files: &[Source]) -> Vec<String> {
     let is_member =
         |file: &&Source| file.path.ends_with("/Cargo.toml") && !file.text.contains("[workspace]");
     for manifest in files.iter().filter(is_member) {
-        let name = manifest.text.split('"').nth(1).unwrap();
-        if !root.text.contains(&format!("\n{name}.opt-level = 0")) {
-            faults.push(root.fault(0, &format!("the dev profile does not list {name}")));
-        }
         let has_dependencies = manifest.text.contains("[dependencies]");
         if has_dependencies && !manifest.text.contains("workspace-hack") {
             faults.push(manifest.fault(0, "workspace-hack is not a dev-dependency"));
@@ -35,15 +31,13 @@ pub(crate) fn faults(files: &[Source]) -> Vec<String> {
 
 #[test]
 fn an_unlisted_package_or_dependency_is_a_fault() {
-    let root =
-        "[workspace.dependencies]\nh2 = \"1\"\nhttp = \"1\"\n[x]\nworkspace-hack.opt-level = 0";
+    let root = "[workspace.dependencies]\nh2 = \"1\"\nhttp = \"1\"\n[x]\ny = 0";
     let files = [
         Source::of("Cargo.toml", root),
         Source::of(HACK, "name = \"workspace-hack\"\n[dependencies]\nh2.workspace = true"),
         Source::of("new/Cargo.toml", "name = \"new\"\n[dependencies]"),
     ];
     let expected = [
-        "Cargo.toml:1: the dev profile does not list new",
         "new/Cargo.toml:1: workspace-hack is not a dev-dependency",
         "tests/workspace-hack/Cargo.toml:1: http is missing",
     ];
