@@ -1,8 +1,8 @@
 //! The aggregator's released API. This crate only re-exports, under the names that the modules were released with.
 //!
 //! ```text
-//! common ─► domain ─┬─► raft ───────────────────────────────────┬─► node ─► this crate
-//!                   └─► store ─► analysis ─► connectors ─► api ─┘
+//! common ─► domain ─┬─► raft ────────────────────────────────────────────┬─► node ─► this crate
+//!                   └─► store ─► analysis ─► connectors ─► query ─► api ─┘
 //! ```
 //!
 //! | Modules | Crate |
@@ -11,7 +11,8 @@
 //! | [`raft`], [`store`] | `wardmesh-raft`, `wardmesh-store` |
 //! | [`analysis`], [`facets`], [`guides`] | `wardmesh-analysis` |
 //! | [`export`], [`history`], [`outbound`] | `wardmesh-connectors` |
-//! | [`http`], [`access`], [`metrics`], [`refusals`] | `wardmesh-api` |
+//! | [`access`], [`metrics`], [`refusals`] | `wardmesh-query` |
+//! | [`http`] | `wardmesh-api` |
 //! | [`aggregator`], [`offline`], [`config`] and the others | `wardmesh-node` |
 //!
 //! Only these paths stay compatible between releases. The paths within those crates can change.
@@ -31,9 +32,6 @@
 //! ```
 
 pub use wardmesh_analysis::{device_index as facets, exposures, guides};
-#[doc(hidden)]
-pub use wardmesh_api::backend::machine;
-pub use wardmesh_api::{denials as refusals, metrics};
 pub use wardmesh_common::quota as shares;
 pub use wardmesh_connectors::outbound;
 pub use wardmesh_domain::{correlate, packs};
@@ -45,10 +43,14 @@ pub use wardmesh_node::tasks::{
 pub use wardmesh_node::{
     aggregator, backend, backup, cli, config, ingest, listener, offline, replica,
 };
+#[doc(hidden)]
+pub use wardmesh_query::backend::machine;
+pub use wardmesh_query::{denials as refusals, metrics};
 
 /// TLS, tokens and single sign-on of the HTTP API.
 pub mod access {
-    pub use wardmesh_api::access::{AdminToken, Reread, SignInSettings, draw, oidc, tls};
+    pub use wardmesh_api::tls;
+    pub use wardmesh_query::access::{AdminToken, Reread, SignInSettings, draw, oidc};
 }
 
 /// Imports, exposures and classification.
@@ -71,11 +73,11 @@ pub mod history {
 
 /// The HTTP API.
 pub mod http {
-    pub use wardmesh_api::backend::{self, Backend};
     pub use wardmesh_api::http::{
         CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, LocalApi, metrics_router, openapi_json, router,
         serve, waiting_router,
     };
+    pub use wardmesh_query::backend::{self, Backend};
 }
 
 /// Consensus, the Raft log and snapshots.

@@ -113,18 +113,14 @@ const DOMAIN: Layers = &[
     ("profiling", &["classify", "state"]),
 ];
 
-/// `http` serves the routes and authenticates through a view. Routes and queries use its problems and parameters.
+/// `http` serves the routes, which use its problems and parameters.
 const API: Layers = &[
-    ("access", &[]),
-    ("denials", &[]),
     ("drill_scripts", &[]),
-    ("metrics", &[]),
-    ("backend", &["access", "metrics"]),
-    ("query", &["access", "backend", "http"]),
-    ("routes", &["access", "backend", "drill_scripts", "http", "metrics", "query"]),
-    ("http", &["access", "backend", "denials", "drill_scripts", "metrics", "query", "routes"]),
-    ("startup", &["access", "http"]),
-    ("shared", &["access", "backend", "http", "query"]),
+    ("tls", &[]),
+    ("routes", &["drill_scripts", "http"]),
+    ("http", &["drill_scripts", "routes", "tls"]),
+    ("startup", &["http", "tls"]),
+    ("shared", &["http"]),
 ];
 
 const NODE: Layers = &[
@@ -177,10 +173,14 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("aggregator/store/", &["common", "domain"]),
     ("aggregator/analysis/", &["common", "domain", "store"]),
     ("aggregator/connectors/", &["analysis", "common", "domain", "store"]),
-    ("aggregator/api/", &["analysis", "common", "connectors", "console", "domain", "store"]),
+    ("aggregator/query/", &["analysis", "common", "connectors", "domain", "store"]),
+    (
+        "aggregator/api/",
+        &["analysis", "common", "connectors", "console", "domain", "query", "store"],
+    ),
     (
         "aggregator/",
-        &["analysis", "api", "common", "connectors", "domain", "node", "raft", "store"],
+        &["analysis", "api", "common", "connectors", "domain", "node", "query", "raft", "store"],
     ),
     ("cli/", &["aggregator", "common", "console", "sensor"]),
 ];
@@ -308,7 +308,7 @@ fn a_use_of_a_higher_layer_is_a_fault() {
         ("sensor/src/decode/ip/v6.rs", "type F = super::super::super::flow::Flow;"),
         ("aggregator/domain/src/correlate/mod.rs", "fn f(s: &crate::state::State) {}"),
         ("aggregator/node/src/replica.rs", "use crate::tasks;"),
-        ("aggregator/api/src/query/view.rs", "use crate::routes;"),
+        ("aggregator/api/src/tls.rs", "use crate::routes;"),
         ("aggregator/src/logic.rs", ""),
         ("aggregator/domain/src/state/fleet/a.rs", "use crate::state::inventory::devices;"),
         ("aggregator/domain/src/state/fleet/a.rs", "use super::super::detection::raise;"),

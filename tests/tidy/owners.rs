@@ -11,7 +11,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("raft_log", &["aggregator/raft"]),
     ("sled", &["sensor/src/spool"]),
     ("axum", &[API, "aggregator/console"]),
-    ("utoipa", &[API]),
+    ("utoipa", &[API, "aggregator/query"]),
     ("utoipa_axum", &[API]),
     ("utoipa_swagger_ui_vendored", &["aggregator/api/build.rs"]),
     ("pcap_parser", &["sensor/src/capture"]),
@@ -22,9 +22,9 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("aho_corasick", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
     ("regex_automata", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
     ("regex_syntax", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
-    ("jsonwebtoken", &["aggregator/api/src/access"]),
-    ("argon2", &["aggregator/api/src/access"]),
-    ("totp_rs", &["aggregator/api/src/access"]),
+    ("jsonwebtoken", &["aggregator/query/src/access"]),
+    ("argon2", &["aggregator/query/src/access"]),
+    ("totp_rs", &["aggregator/query/src/access"]),
     ("age", &["cli/src/commands/snapshot"]),
     ("pulldown_cmark", &["aggregator/console/src/manual"]),
     ("landlock", &["sensor/src/confine"]),
@@ -61,7 +61,7 @@ pub(crate) fn faults(source: &Source) -> Vec<String> {
     faults
 }
 
-/// What reads or changes the state past what whoever asks may see (`aggregator/api/src/query/view.rs`).
+/// What reads or changes the state past what whoever asks may see (`aggregator/query/src/view.rs`).
 const UNSEEN: &[&str] = &["backend.state", "backend.events", "backend.event", "backend.propose"];
 
 /// Routes that could show or change what whoever asks may not see.
@@ -86,7 +86,7 @@ pub(crate) fn unsafe_faults(source: &Source) -> Vec<String> {
 fn a_route_past_the_view_is_a_fault() {
     let text = "fn f(api: &Api) { api\n    .backend\n    .state().devices() }";
     assert_eq!(unseen_faults(&Source::of("aggregator/api/src/routes/sites.rs", text)).len(), 1);
-    assert_eq!(unseen_faults(&Source::of("aggregator/api/src/query/view.rs", text)).len(), 0);
+    assert_eq!(unseen_faults(&Source::of("aggregator/query/src/view.rs", text)).len(), 0);
 }
 
 #[test]

@@ -13,7 +13,7 @@ use crate::backend::Backend;
 use crate::http::{self, LocalApi};
 use crate::query::requester::Requester;
 use crate::query::upkeep::Upkeep;
-use crate::query::{connectors, follow_up, risk_trend};
+use crate::query::{QueryApi, connectors, follow_up, risk_trend};
 
 /// The API of one node.
 #[derive(Clone)]
@@ -22,13 +22,15 @@ pub struct NodeApi(Api);
 impl NodeApi {
     /// Its readiness probe waits for the index of a large inventory, which [`Self::keep_current`] builds.
     pub fn new(backend: Arc<dyn Backend>) -> Self {
-        Self(Api { upkeep: Arc::new(Upkeep::starting()), ..Api::new(backend) })
+        let mut queries = QueryApi::new(backend);
+        queries.upkeep = Arc::new(Upkeep::starting());
+        Self(Api::over(queries))
     }
 
     /// The routers of the HTTP port and of the metrics port. The second has its own request limits.
     pub fn routers(&self) -> (Router, Router) {
-        let probes =
-            Api { upkeep: Arc::clone(&self.0.upkeep), ..Api::new(Arc::clone(&self.0.backend)) };
+        let mut probes = Api::new(Arc::clone(&self.0.backend));
+        probes.queries.upkeep = Arc::clone(&self.0.upkeep);
         (http::main_router(self.0.clone()), http::probe_router(probes))
     }
 
@@ -53,7 +55,7 @@ impl NodeApi {
 
     /// Follows work items, sends reminders and delivers saved views. A failure is logged, and the next call tries again.
     pub async fn follow_up(&self) {
-        follow_up::run(&self.0).await;
+        follow_up::run(&self.0, &self.0).await;
     }
 
     /// Measures and commits the risk of each tenant that has no measurement in this clock hour.
@@ -63,6 +65,6 @@ impl NodeApi {
 
     /// Runs a connector's sync and records its outcome.
     pub async fn sync_connector(self, connector: Connector) {
-        connectors::run(self.0, connector).await;
+        connectors::run(self.0.queries, connector).await;
     }
 }

@@ -8,8 +8,8 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use wardmesh_common::space::Space;
 
-use crate::access::tls::Tls;
 use crate::http;
+use crate::tls::Tls;
 
 /// A port on which a node that starts says so.
 pub struct Interim {

@@ -19,7 +19,7 @@ mod drills;
 mod errors;
 mod exports;
 mod exposures;
-pub(crate) mod fake;
+mod fake;
 mod feeds;
 mod figures;
 mod findings;

@@ -6,15 +6,6 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use wardmesh_analysis::device_index::Facets;
-use wardmesh_api::access::oidc::Oidc;
-use wardmesh_api::access::{AdminToken, SignInSettings};
-use wardmesh_api::backend::machine::Machine;
-use wardmesh_api::backend::{
-    Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, Consistency, EventsError,
-    Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
-    ProposeError, ReadError, Reading,
-};
-use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::link::receive_buffer_errors;
 use wardmesh_common::space::{Level, Space};
@@ -26,6 +17,15 @@ use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_query::access::oidc::Oidc;
+use wardmesh_query::access::{AdminToken, SignInSettings};
+use wardmesh_query::backend::machine::Machine;
+use wardmesh_query::backend::{
+    Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, Consistency, EventsError,
+    Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
+    ProposeError, ReadError, Reading,
+};
+use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::{self, Consensus, Status};
 use wardmesh_raft::proposer::Unavailable;
 use wardmesh_store::rollups::Rollups;

@@ -19,9 +19,9 @@ pub use delivery::DeliveryConfig;
 pub use endpoint::{EndpointConfig, RaftConfig};
 pub use file::{Extras, RollupsConfig};
 
-use wardmesh_api::access::AdminToken;
-use wardmesh_api::access::oidc::{Oidc, OidcConfig};
-use wardmesh_api::access::tls::TlsFiles;
+use wardmesh_api::tls::TlsFiles;
+use wardmesh_query::access::AdminToken;
+use wardmesh_query::access::oidc::{Oidc, OidcConfig};
 
 /// Everything that can be configured, except the [`Extras`].
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]

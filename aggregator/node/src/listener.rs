@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use quinn::crypto::rustls::{HandshakeData, QuicServerConfig};
 use quinn::{Endpoint, IdleTimeout, Incoming, ServerConfig, TransportConfig, VarInt};
-use wardmesh_api::metrics::{Handshake, Metrics};
 use wardmesh_common::link;
 use wardmesh_common::tls::keeper::Keeper;
 use wardmesh_common::tls::{ENROL_ALPN, TlsError};
+use wardmesh_query::metrics::{Handshake, Metrics};
 
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::session;

@@ -8,8 +8,6 @@ use std::time::Instant;
 
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use wardmesh_analysis::device_index::Facets;
-use wardmesh_api::backend::{Pins, renewed};
-use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;
@@ -22,6 +20,8 @@ use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::snapshot::Picture;
+use wardmesh_query::backend::{Pins, renewed};
+use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::History;
 use wardmesh_raft::log_store::LogStore;
 use wardmesh_raft::rpc::{HistoryFile, HistoryName};

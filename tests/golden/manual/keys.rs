@@ -69,7 +69,7 @@ fn the_configuration_keys_are_current() {
     let node = [
         "aggregator/node/src/config",
         "aggregator/node/src/config.rs",
-        "aggregator/api/src/access",
+        "aggregator/query/src/access",
         "aggregator/connectors/src/clickhouse",
         "common/src",
     ];

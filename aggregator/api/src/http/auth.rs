@@ -3,9 +3,8 @@
 //! A bearer token or a session cookie names the caller. With `http.trust_loopback`, a direct request from the node's own
 //! host needs neither. That is unsafe behind a proxy that adds no header, and with `kubectl port-forward`.
 
-use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::extract::OriginalUri;
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
@@ -13,12 +12,11 @@ use axum::http::Method;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Holder;
 use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::credentials::{CREDENTIALS_MAX, Credential};
+use wardmesh_domain::state::credentials::Credential;
 use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
 
@@ -30,13 +28,10 @@ use super::{basic, no_method};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::access::principal::Proof;
-use crate::denials::Refused;
+use crate::query::known::disabled;
 
 /// How exactly it is remembered when a token was used last: each time would be a write for each read.
 const USED_WITHIN: Duration = Duration::from_hours(1);
-
-/// When that is tried again where it was not agreed on.
-const NOTED_WITHIN: Duration = Duration::from_secs(60);
 
 /// Stands for the admin token among the IDs of API tokens.
 const ADMIN_TOKEN_ID: u64 = 0;
@@ -102,7 +97,7 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
         api.refuse("denied", &principal, asked);
         return problem.into_response();
     }
-    let _memory = match api.memory.admit(&principal, &request).await {
+    let _memory = match super::budget::admit(&api.memory, &principal, &request).await {
         Ok(claim) => claim,
         Err(problem) => return problem.into_response(),
     };
@@ -150,12 +145,6 @@ pub(crate) async fn without_name(mut request: Request, next: Next) -> Response {
 }
 
 impl Api {
-    /// Remembers that somebody was turned away.
-    pub(crate) fn refuse(&self, what: &'static str, principal: &Principal, about: String) {
-        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
-        self.refusals.note(Refused { tenant, what, by, from: principal.address(), about });
-    }
-
     pub(crate) async fn who(
         &self,
         headers: &HeaderMap,
@@ -192,11 +181,6 @@ impl Api {
             && self.sign_in.trusts_loopback(self.backend.founder().is_some())
     }
 
-    /// The cluster's time, by which credentials expire.
-    pub(crate) fn now(&self) -> Timestamp {
-        self.known.now(self.backend.state().at())
-    }
-
     /// The user of a JWT from the identity provider.
     pub(super) async fn oidc_user(&self, token: &[u8]) -> Result<Principal, Problem> {
         let oidc =
@@ -206,7 +190,7 @@ impl Api {
         })?;
         let user = Principal::known_elsewhere(user).showing("oidc-token", oidc.issuer());
         match Holder::of(&self.backend.state(), &user.tenant, &user.name, "") {
-            Holder::Ended => Err(disabled()),
+            Holder::Ended => Err(disabled().into()),
             _ => Ok(user),
         }
     }
@@ -265,42 +249,6 @@ impl Api {
             }
         });
     }
-}
-
-/// What this node knows of tokens beside the agreed state.
-#[derive(Debug, Default)]
-pub(crate) struct Known {
-    /// The latest agreed time, and when it was learned: it goes on where no leader is heard, so that tokens end there too.
-    time: Mutex<Option<(Timestamp, Instant)>>,
-    /// When it was last tried to have the use of a token remembered.
-    noted: Mutex<HashMap<u64, Instant>>,
-}
-
-impl Known {
-    fn now(&self, agreed: Timestamp) -> Timestamp {
-        let mut time = self.time.lock();
-        let (at, learned) = match *time {
-            Some(known) if known.0 >= agreed => known,
-            _ => *time.insert((agreed, Instant::now())),
-        };
-        at.plus(learned.elapsed())
-    }
-
-    fn is_due(&self, id: u64) -> bool {
-        let mut noted = self.noted.lock();
-        if noted.len() >= CREDENTIALS_MAX {
-            noted.clear();
-        }
-        let is_due = noted.get(&id).is_none_or(|at| at.elapsed() >= NOTED_WITHIN);
-        if is_due {
-            noted.insert(id, Instant::now());
-        }
-        is_due
-    }
-}
-
-pub(crate) fn disabled() -> Problem {
-    Problem::new(&kinds::UNAUTHORIZED, "An administrator has disabled this account in Wardmesh.")
 }
 
 fn invalid_token() -> Problem {
@@ -367,17 +315,5 @@ mod tests {
             });
             assert_eq!(is_direct(&all.collect()), *expected, "{headers:?}");
         }
-    }
-
-    #[test]
-    fn the_agreed_time_goes_on_by_itself_and_never_back() {
-        let known = Known::default();
-        let at = Timestamp::from_nanos(1_000);
-        let first = known.now(at);
-        assert!(first >= at && known.now(Timestamp::from_nanos(5)) >= first);
-        assert!(
-            known.now(first.plus(Duration::from_hours(1))) >= first.plus(Duration::from_hours(1))
-        );
-        assert!(known.is_due(7) && !known.is_due(7) && known.is_due(8));
     }
 }

@@ -13,6 +13,7 @@ use wardmesh_domain::state::packs::PACK_BYTES_MAX;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::query::propose::text;
 
 /// Bytes of a body: the largest is a list of a few addresses.
 pub(crate) const BODY_LENGTH_MAX: usize = 64 * 1024;
@@ -76,23 +77,6 @@ pub(crate) fn given<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     from: D,
 ) -> Result<Change<T>, D::Error> {
     Option::deserialize(from).map(Some)
-}
-
-/// A text to set, `null` as an empty one.
-pub(crate) fn text(
-    pointer: &str,
-    text: Change<String>,
-    length_max: usize,
-) -> Result<Option<String>, Problem> {
-    let text = text.map(Option::unwrap_or_default);
-    match text.as_ref().map(String::len).filter(|length| *length > length_max) {
-        None => Ok(text),
-        Some(length) => {
-            let detail = format!("'{pointer}' is {length} bytes long; the limit is {length_max}.");
-            let problem = Problem::new(&kinds::INVALID_BODY, detail);
-            Err(problem.over(pointer, length_max as u64, length as u64))
-        }
-    }
 }
 
 /// A file of any importable format, for [`wardmesh_analysis::files`] to read.

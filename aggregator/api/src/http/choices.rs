@@ -15,6 +15,7 @@ use wardmesh_domain::state::profile::Category;
 use wardmesh_domain::state::sinks::{Format, SinkType, Topic};
 
 use crate::backend::Consistency;
+use crate::query::device_filter;
 use crate::query::site_health::STATES;
 
 macro_rules! choices {
@@ -44,7 +45,7 @@ choices! {
     Audiences = wardmesh_analysis::guides::cards::AUDIENCES;
     Buckets = ["hour", "day"];
     Categories = Category::ALL.iter().map(|one| one.as_str());
-    CategoryFilters = Category::ALL.iter().map(|one| one.as_str()).chain(["unknown"]);
+    CategoryFilters = device_filter::categories();
     Consistencies = Consistency::ALL.map(Consistency::as_str), default "leader";
     Criticalities = Criticality::ALL.iter().map(|one| one.as_str());
     DeviceAttributes = Attribute::ALL.map(|one| one.1);
@@ -62,7 +63,7 @@ choices! {
     Ratings = wardmesh_analysis::advisories::Rating::ALL.map(|one| one.1);
     PolicyLevels = wardmesh_analysis::segmentation::level::Level::ALL.map(|one| one.as_str()), default "services";
     NeedAnswerWords = ["not-needed", "covered", "open"];
-    Assessments = ["checked", "partly_checked", "not_checked"];
+    Assessments = device_filter::ASSESSMENTS;
     Groupings = ["software"];
     RecordFilters = ["current", "stored", "none"];
     Lifecycles = Lifecycle::ALL.iter().map(|one| one.as_str());

@@ -10,12 +10,14 @@ use utoipa::IntoParams;
 use wardmesh_common::id::NodeId;
 
 use super::choices::{Consistencies, not_among};
-use super::format::{millis, time};
 use super::page::{List, Meta, Page, Rows, link};
-use super::parameters::{Asked, Parameters};
+use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;
-use crate::backend::{Consistency, Freshness, ReadError};
+use crate::backend::{Consistency, Freshness};
+use crate::query::consistency::{RETRY, WAIT_DEFAULT, WAITING_MAX, heard};
+use crate::query::format::{millis, time};
+use crate::query::parameters::Parameters;
 use crate::query::requester::Oldest;
 use crate::query::site_health::{Now, partial_sites};
 use crate::query::view::View;
@@ -24,14 +26,8 @@ pub(super) const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-a
 const LEADER: HeaderName = HeaderName::from_static("wardmesh-leader");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("wardmesh-last-contact-ms");
 
-/// How long `min_index` waits where the request does not say.
-pub(crate) const WAIT_DEFAULT: Duration = Duration::from_secs(10);
-
 /// How long it waits at most: below the time limit of a request.
 const WAIT_MAX: Duration = Duration::from_secs(25);
-
-/// How often it looks: as long as a person does not notice, and 50 looks a second cost nothing.
-const WAIT_STEP: Duration = Duration::from_millis(20);
 
 /// The parameters of every read.
 #[derive(IntoParams)]
@@ -99,56 +95,9 @@ impl Api {
                 format!("The limit of {WAITING_MAX} requests waiting for min_index is reached.");
             return Err(Problem::new(&kinds::OVERLOADED, detail).retry_after(RETRY));
         };
-        self.applied_here(wanted, wait).await.map_err(|problem| problem.at("min_index"))
-    }
-
-    /// Waits until this node has applied what was agreed on at an index.
-    pub(crate) async fn applied_here(&self, wanted: u64, wait: Duration) -> Result<(), Problem> {
-        let reached = async {
-            while self.backend.state().applied() < wanted {
-                tokio::time::sleep(WAIT_STEP).await;
-            }
-        };
-        tokio::time::timeout(wait, reached).await.map_err(|_| {
-            let applied = self.backend.state().applied();
-            let detail = format!(
-                "Timed out waiting for log index {wanted}; this node has applied {applied}."
-            );
-            Problem::new(&kinds::TIMED_OUT, detail).retry_after(WAIT_DEFAULT)
-        })
-    }
-
-    pub(crate) fn unready(&self, error: &ReadError) -> Problem {
-        let hint = "Retry with consistency=local to read the last known state.";
-        match error {
-            ReadError::NoLeader { .. } if self.backend.state().cluster().is_none() => {
-                Problem::not_initialised()
-            }
-            ReadError::NoLeader { last_contact } => {
-                let detail = format!("{error}; {}.", heard(*last_contact));
-                Problem::new(&kinds::NO_LEADER, detail).hint(hint).retry_after(RETRY)
-            }
-            ReadError::TimedOut => {
-                let detail = format!("{error}.");
-                Problem::new(&kinds::TIMED_OUT, detail).hint(hint).retry_after(RETRY)
-            }
-        }
+        Ok(self.applied_here(wanted, wait).await.map_err(|problem| problem.at("min_index"))?)
     }
 }
-
-/// When a leader was heard, in words.
-fn heard(last_contact: Option<Duration>) -> String {
-    last_contact.map_or_else(
-        || "no leader contact since this node started".to_owned(),
-        |since| format!("the last leader contact was {since:.1?} ago"),
-    )
-}
-
-/// Requests that wait for an index at a time: a part of all that are answered.
-pub(crate) const WAITING_MAX: usize = 128;
-
-/// An election takes a second or two.
-pub(crate) const RETRY: Duration = Duration::from_secs(2);
 
 fn consistency(parameters: &Parameters<'_>) -> Result<Option<Consistency>, Problem> {
     let Some(text) = parameters.one("consistency")? else { return Ok(None) };

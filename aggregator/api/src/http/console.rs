@@ -22,9 +22,11 @@ use super::idle::BACKGROUND_HEADER;
 use super::layers;
 use super::permits::permit;
 use super::problem::Problem;
-use super::session::{CSRF_HEADER, csrf_token, random_secret};
+use super::session::{CSRF_HEADER, csrf_token};
 use crate::Api;
 use crate::access::principal::Principal;
+use crate::access::random_secret;
+use crate::query::Error;
 use crate::query::requester::{Moment, Tolerance};
 
 pub(super) mod fuzzing;
@@ -61,7 +63,7 @@ const FORWARDED: [HeaderName; 2] =
     [HeaderName::from_static("x-forwarded-for"), HeaderName::from_static("x-forwarded-proto")];
 
 /// Stands in for the credential of a visitor who is trusted for being on loopback.
-static LOOPBACK_SECRET: LazyLock<Result<String, Problem>> = LazyLock::new(random_secret);
+static LOOPBACK_SECRET: LazyLock<Result<String, Error>> = LazyLock::new(random_secret);
 
 /// The console's routes, over those of the API.
 pub(super) fn router(api: Api, routes: Router) -> Router {
@@ -148,7 +150,7 @@ async fn admit(
         written: AtomicU64::default(),
     });
     request.extensions_mut().insert(Visitor::new(Arc::clone(&caller) as _, csrf));
-    let _memory = api.memory.admit(&principal, &request).await?;
+    let _memory = super::budget::admit(&api.memory, &principal, &request).await?;
     let download = Export::download(request.uri());
     let mut response = next.run(request).await;
     // Freeing the pin of a large state takes milliseconds.

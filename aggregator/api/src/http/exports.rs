@@ -4,8 +4,8 @@
 //! entry when it begins, and then one for each period with a count, so that polling cannot crowd out other entries.
 
 use super::page::LIMIT_DEFAULT;
-use super::session::hash;
 use crate::Api;
+use crate::access::hash;
 use crate::access::principal::Principal;
 use crate::query::requester::Requester;
 use axum::http::Uri;

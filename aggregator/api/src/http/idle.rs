@@ -2,8 +2,8 @@
 //!
 //! A node knows its own requests exactly, and those at other nodes from a document that is written ten times in each limit at most.
 
-use super::session::hash;
 use crate::Api;
+use crate::access::hash;
 use crate::access::principal::Principal;
 use crate::query::view::View;
 use parking_lot::Mutex;
@@ -31,17 +31,15 @@ struct LastUse {
     until: Timestamp,
 }
 
-impl View<'_> {
-    fn shared_use(&self, session: &Session) -> Timestamp {
-        self.session_activity(session).map_or(session.at, |at| at.max(session.at))
-    }
+fn shared_use(view: &View<'_>, session: &Session) -> Timestamp {
+    view.session_activity(session).map_or(session.at, |at| at.max(session.at))
 }
 
 impl Api {
     pub(crate) fn is_idle(&self, view: &View<'_>, session: &Session, now: Timestamp) -> bool {
         self.sign_in.idle_limit(session).is_some_and(|limit| {
             let own = self.last_uses.0.lock().get(&session.login.id()).map(|last| last.at);
-            now.since(view.shared_use(session).max(own.unwrap_or_default())) >= limit
+            now.since(shared_use(view, session).max(own.unwrap_or_default())) >= limit
         })
     }
 
@@ -50,7 +48,8 @@ impl Api {
         let Some(session) = self.backend.state().session(&hash(cookie)).cloned() else { return };
         let Some(limit) = self.sign_in.idle_limit(&session) else { return };
         let (now, system) = (self.now(), Principal::system(session.tenant.clone()));
-        let (shared_at, until) = (self.view_of(&system).shared_use(&session), session.login.until);
+        let (shared_at, until) =
+            (shared_use(&self.view_of(&system), &session), session.login.until);
         {
             let mut all = self.last_uses.0.lock();
             let last =

@@ -10,6 +10,8 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::middleware::{from_fn, from_fn_with_state};
+use futures::future::BoxFuture;
+use wardmesh_console::Digest;
 
 pub(crate) mod auth;
 mod basic;
@@ -23,7 +25,6 @@ mod console;
 pub(crate) mod coverage;
 pub(crate) mod docs;
 pub(crate) mod exports;
-pub(crate) mod format;
 pub(crate) mod idle;
 pub(crate) mod layers;
 mod local;
@@ -39,6 +40,7 @@ pub(crate) mod serve;
 pub(crate) mod session;
 mod startup;
 pub(crate) mod table;
+pub(crate) mod traffic;
 pub(crate) mod unpacking;
 mod unread;
 
@@ -48,7 +50,11 @@ pub use openapi::openapi_json;
 pub use serve::{CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, serve};
 pub use startup::router as waiting_router;
 
+use crate::access::principal::Principal;
 use crate::backend::Backend;
+use crate::query::Error;
+use crate::query::saved_views::{Rendered, Renderer};
+use crate::query::segmentation::refusal;
 use crate::{Api, routes};
 use problem::{Problem, kinds};
 
@@ -65,16 +71,21 @@ pub(crate) fn main_router(api: Api) -> Router {
 }
 
 /// Renders a view of devices, or the report, as the console would for a principal.
-pub(crate) async fn digest(
-    api: &Api,
-    principal: &crate::access::principal::Principal,
-    is_report: bool,
-    query: &str,
-) -> Result<wardmesh_console::Digest, Problem> {
-    let routes = enclosed(openapi::routes().layer(axum::Extension(principal.clone())), api.clone());
-    console::digest(routes, is_report, query)
-        .await
-        .map_err(|cause| Problem::new(&kinds::REFUSED, cause))
+impl Renderer for Api {
+    fn render<'a>(
+        &'a self,
+        reader: &'a Principal,
+        is_report: bool,
+        query: &'a str,
+    ) -> BoxFuture<'a, Result<Rendered, Error>> {
+        let routes =
+            enclosed(openapi::routes().layer(axum::Extension(reader.clone())), self.clone());
+        Box::pin(async move {
+            let Digest { figures, coverage, file_name, content, .. } =
+                console::digest(routes, is_report, query).await.map_err(refusal)?;
+            Ok(Rendered { figures, coverage, file_name, content })
+        })
+    }
 }
 
 /// Probes and metrics alone, for their own port.

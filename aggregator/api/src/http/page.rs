@@ -9,6 +9,7 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
+use wardmesh_analysis::search::Filter;
 use wardmesh_common::time::Timestamp;
 
 use super::consistency::Fresh;
@@ -18,7 +19,9 @@ use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
+use crate::query::device_filter;
 use crate::query::history::MissingPeriod;
+use crate::query::parameters::Parameters;
 use crate::query::requester::Requester;
 use crate::query::view::View;
 
@@ -192,6 +195,19 @@ impl Paging {
         let cursor =
             parameters.one("cursor")?.map(|text| Cursor::read(text, filter)).transpose()?;
         Ok(Self { limit: limit as usize, cursor, filter })
+    }
+
+    /// Reads the device filters. A later page keeps the `seen_since` that the first one came to.
+    pub(crate) fn device_filter(
+        &self,
+        parameters: &Parameters<'_>,
+        now: Timestamp,
+    ) -> Result<Filter, Problem> {
+        let mut filter = device_filter::read(parameters, now)?;
+        if let Some(cursor) = &self.cursor {
+            filter.seen_since = cursor.since;
+        }
+        Ok(filter)
     }
 
     /// The last item of the page before, by a reader of its key.

@@ -3,6 +3,7 @@
 //! A kind has a page under `/docs/errors`. The body is made in `layers`, which knows the request.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -10,6 +11,8 @@ use axum::http::{HeaderValue, Response, StatusCode, header};
 use axum::response::IntoResponse;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::query::{Error, ErrorKind, Fault};
 
 pub(crate) mod kinds;
 
@@ -31,29 +34,7 @@ pub(crate) type Reply = Result<axum::response::Response, Problem>;
 
 /// One occurrence of an error.
 #[derive(Clone, Debug)]
-pub(crate) struct Problem {
-    kind: &'static Kind,
-    detail: String,
-    hint: Option<Cow<'static, str>>,
-    faults: Vec<Fault>,
-    retry_after: Option<Duration>,
-    revision: Option<u64>,
-}
-
-/// A validation error in one part of the request.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub(crate) struct Fault {
-    /// The parameter's name, or a JSON pointer (RFC 6901) into the body.
-    pub(crate) pointer: String,
-    /// Description of the error.
-    pub(crate) detail: String,
-    /// Maximum allowed value, if a limit was exceeded.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) limit: Option<u64>,
-    /// Requested value, if a limit was exceeded.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) actual: Option<u64>,
-}
+pub(crate) struct Problem(Error<&'static Kind>);
 
 /// An error response (RFC 9457).
 #[derive(Debug, Serialize, ToSchema)]
@@ -85,95 +66,86 @@ pub(crate) struct ProblemBody<'a> {
     revision: Option<u64>,
 }
 
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        let kind = kinds::of(error.kind);
+        Self(error.with_kind(kind))
+    }
+}
+
+/// The constructors and builders are those of [`Error`].
 impl Problem {
     pub(crate) fn new(kind: &'static Kind, detail: impl Into<String>) -> Self {
-        let (hint, faults) = (None, Vec::new());
-        Self { kind, detail: detail.into(), hint, faults, retry_after: None, revision: None }
+        Self(Error::new(kind, detail))
     }
 
-    pub(crate) fn hint(mut self, hint: impl Into<Cow<'static, str>>) -> Self {
-        self.hint = Some(hint.into());
-        self
+    pub(crate) fn parameter(name: &str, cause: impl Display) -> Self {
+        Error::parameter(name, cause).into()
     }
 
-    pub(crate) fn retry_after(mut self, after: Duration) -> Self {
-        self.retry_after = Some(after);
-        self
+    pub(crate) fn field(pointer: &str, cause: impl Display) -> Self {
+        Error::field(pointer, cause).into()
     }
 
-    /// Names the revision that is there instead.
-    pub(crate) fn revision(mut self, revision: u64) -> Self {
-        self.revision = Some(revision);
-        self
+    pub(crate) fn no_such(thing: &str, id: impl Display) -> Self {
+        Error::no_such(thing, id).into()
     }
 
-    /// Names the part of the request that is at fault, with the same words.
-    pub(crate) fn at(mut self, pointer: &str) -> Self {
-        let (pointer, detail) = (pointer.to_owned(), self.detail.clone());
-        self.faults.push(Fault { pointer, detail, limit: None, actual: None });
-        self
-    }
-
-    /// Names a limit that was passed.
-    pub(crate) fn over(mut self, pointer: &str, limit: u64, actual: u64) -> Self {
-        let (pointer, detail) = (pointer.to_owned(), self.detail.clone());
-        self.faults.push(Fault { pointer, detail, limit: Some(limit), actual: Some(actual) });
-        self
-    }
-
-    /// A parameter's value that cannot be read.
-    pub(crate) fn parameter(name: &str, cause: impl std::fmt::Display) -> Self {
-        Self::new(&kinds::INVALID_PARAMETER, format!("{name}: {cause}.")).at(name)
-    }
-
-    /// A member of the body that cannot be read.
-    pub(crate) fn field(pointer: &str, cause: impl std::fmt::Display) -> Self {
-        Self::new(&kinds::INVALID_BODY, format!("{cause}.")).at(pointer)
-    }
-
-    /// Something that does not exist.
-    pub(crate) fn no_such(thing: &str, id: impl std::fmt::Display) -> Self {
-        Self::new(&kinds::NOT_FOUND, format!("{thing} '{id}' not found."))
-    }
-
-    /// A request that needs a cluster where none was founded yet.
     pub(crate) fn not_initialised() -> Self {
-        Self::new(&kinds::NOT_INITIALISED, "This node does not belong to an initialised cluster.")
-            .hint(
-                "To join an existing cluster, run 'wardmesh cluster add' or 'wardmesh cluster \
-                 replace' on one of its members. To create a cluster, run 'wardmesh cluster \
-                 init' (POST /api/v1/cluster/init) once, on one node.",
-            )
+        Error::not_initialised().into()
+    }
+
+    pub(crate) fn hint(self, hint: impl Into<Cow<'static, str>>) -> Self {
+        Self(self.0.hint(hint))
+    }
+
+    pub(crate) fn retry_after(self, after: Duration) -> Self {
+        Self(self.0.retry_after(after))
+    }
+
+    pub(crate) fn revision(self, revision: u64) -> Self {
+        Self(self.0.revision(revision))
+    }
+
+    pub(crate) fn at(self, pointer: &str) -> Self {
+        Self(self.0.at(pointer))
+    }
+
+    pub(crate) fn over(self, pointer: &str, limit: u64, actual: u64) -> Self {
+        Self(self.0.over(pointer, limit, actual))
     }
 
     pub(crate) fn kind(&self) -> &'static Kind {
-        self.kind
+        self.0.kind
     }
 
     pub(crate) fn detail(&self) -> &str {
-        &self.detail
+        &self.0.detail
     }
 
-    /// The detail and the hint, for a page.
     pub(crate) fn message(&self) -> String {
-        self.hint
-            .as_ref()
-            .map_or_else(|| self.detail.clone(), |hint| format!("{} {hint}", self.detail))
+        self.0.message()
+    }
+
+    /// The same failure, for a handler that runs inside a query.
+    pub(super) fn into_error(self) -> Error {
+        let kind = kinds::in_queries(self.0.kind).unwrap_or(ErrorKind::Internal);
+        self.0.with_kind(kind)
     }
 
     /// The whole answer, for a request.
     pub(crate) fn render(&self, instance: &str, request_id: &str) -> Response<Body> {
         let body = ProblemBody {
-            kind: format!("/docs/errors/{}", self.kind.code),
-            title: self.kind.title,
-            status: self.kind.status,
-            code: self.kind.code,
-            detail: &self.detail,
+            kind: format!("/docs/errors/{}", self.0.kind.code),
+            title: self.0.kind.title,
+            status: self.0.kind.status,
+            code: self.0.kind.code,
+            detail: &self.0.detail,
             instance,
             request_id,
-            hint: self.hint.as_deref(),
-            errors: &self.faults,
-            revision: self.revision,
+            hint: self.0.hint.as_deref(),
+            errors: &self.0.faults,
+            revision: self.0.revision,
         };
         let text = serde_json::to_vec(&body).unwrap_or_default();
         let mut response = Response::new(Body::from(text));
@@ -181,10 +153,10 @@ impl Problem {
         let headers = response.headers_mut();
         let json = HeaderValue::from_static("application/problem+json");
         headers.insert(header::CONTENT_TYPE, json);
-        if let Some(after) = self.retry_after {
+        if let Some(after) = self.0.retry_after {
             headers.insert(header::RETRY_AFTER, HeaderValue::from(after.as_secs().max(1)));
         }
-        if self.kind.status == 401 {
+        if self.0.kind.status == 401 {
             let scheme = HeaderValue::from_static("Bearer realm=\"wardmesh\"");
             headers.insert(header::WWW_AUTHENTICATE, scheme);
         }
@@ -192,7 +164,7 @@ impl Problem {
     }
 
     pub(super) fn status(&self) -> StatusCode {
-        StatusCode::from_u16(self.kind.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+        StatusCode::from_u16(self.0.kind.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 }
 

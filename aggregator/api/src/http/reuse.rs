@@ -6,9 +6,10 @@ use axum::response::{IntoResponse, Response};
 use serde_json::Value;
 
 use super::page::ListRequest;
-use super::problem::{Problem, kinds};
+use super::problem::Problem;
 use crate::Api;
 use crate::query::scans::Weighed;
+use crate::query::{Error, ErrorKind};
 
 struct Answer(HeaderMap, Bytes);
 
@@ -27,12 +28,12 @@ where
     F: Future<Output = Result<Response, Problem>> + Send + 'static,
 {
     let internal =
-        |cause: &dyn std::fmt::Display| Problem::new(&kinds::INTERNAL, cause.to_string());
+        |cause: &dyn std::fmt::Display| Error::new(ErrorKind::Internal, cause.to_string());
     let (requester, key) =
         (request.detach(), format!("{}?{}", request.asked.path, request.asked.raw));
     let answer = answer(api.clone(), request);
     let scan = async move {
-        let (parts, body) = answer.await?.into_parts();
+        let (parts, body) = answer.await.map_err(Problem::into_error)?.into_parts();
         Ok(Answer(
             parts.headers,
             to_bytes(body, usize::MAX).await.map_err(|cause| internal(&cause))?,

@@ -18,7 +18,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use crate::access::tls::Tls;
+use crate::tls::Tls;
 use wardmesh_common::quota::{Share, Shares};
 
 /// Open connections: a file descriptor and some 20 kB each.

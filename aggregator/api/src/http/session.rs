@@ -1,7 +1,6 @@
 //! Starts, checks and ends browser sessions.
 
 use axum::http::HeaderMap;
-use sha2::{Digest, Sha256};
 use wardmesh_domain::documents::Holder;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
@@ -9,13 +8,13 @@ use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::sessions::{Login, Session};
 
 use super::auth::{bearer, same};
-use super::consistency::{RETRY, WAIT_DEFAULT};
 use super::problem::{Problem, kinds};
-use super::propose::refused;
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::access::principal::Proof;
-use crate::access::{derive, draw};
+use crate::access::{derive, hash, random_secret};
+use crate::query::consistency::WAIT_DEFAULT;
+use crate::query::propose::refused;
 
 pub(super) const COOKIE: &str = "session";
 pub(super) const CSRF_HEADER: &str = "x-csrf-token";
@@ -23,10 +22,6 @@ pub(super) const CSRF_HEADER: &str = "x-csrf-token";
 /// The token that must accompany changes made with a credential that a browser sends by itself.
 pub(crate) fn csrf_token(credential: &str) -> String {
     derive("csrf", credential.as_bytes())
-}
-
-pub(crate) fn random_secret() -> Result<String, Problem> {
-    draw("").map_err(|cause| Problem::new(&kinds::INTERNAL, cause))
 }
 
 impl Api {
@@ -102,26 +97,6 @@ impl Api {
         Ok(find())
     }
 
-    /// Catches up with the leader for a caller who is not known yet.
-    pub(crate) async fn catch_up_anonymously(&self) -> Result<(), Problem> {
-        let _place = self.waiting_place(None)?;
-        self.catch_up().await.map_err(|problem| {
-            let is_lasting = problem.kind().code == kinds::NOT_INITIALISED.code;
-            if is_lasting { problem } else { problem.hint("Try again in a few seconds.") }
-        })
-    }
-
-    /// Keeps anonymous requests that wait for another system from taking all of the node's capacity.
-    pub(crate) fn waiting_place(
-        &self,
-        from: Option<std::net::IpAddr>,
-    ) -> Result<impl Send + use<'_>, Problem> {
-        let share = from.map_or(Some(None), |host| self.strangers.take(host).map(Some));
-        share.zip(self.waiting.try_acquire().ok()).ok_or_else(|| {
-            Problem::new(&kinds::OVERLOADED, "Too many requests are waiting.").retry_after(RETRY)
-        })
-    }
-
     /// Fails if the cluster cannot store sessions yet.
     pub(super) fn check_sessions_available(&self) -> Result<(), Problem> {
         if self.backend.state().cluster().is_none() {
@@ -170,12 +145,8 @@ impl Api {
     async fn commit_session(&self, user: &Principal, intent: Intent) -> Result<(), Problem> {
         let (tenant, by, reason) = (user.tenant.clone(), user.name.clone(), String::new());
         match self.agree(user, Action::Decide(Decision { tenant, by, reason, intent })).await? {
-            (Receipt::Accepted, index) => self.applied_here(index, WAIT_DEFAULT).await,
-            (receipt, _) => Err(refused(receipt)),
+            (Receipt::Accepted, index) => Ok(self.applied_here(index, WAIT_DEFAULT).await?),
+            (receipt, _) => Err(refused(receipt).into()),
         }
     }
-}
-
-pub(crate) fn hash(secret: &str) -> [u8; 32] {
-    Sha256::digest(secret).into()
 }

@@ -8,9 +8,9 @@ use axum::body::Bytes;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use wardmesh_analysis::files::may_expand;
 
-use super::budget::{Budget, Claim, within_wait};
 use super::problem::Problem;
 use crate::access::principal::Principal;
+use crate::query::budget::{Budget, Claim, within_wait};
 
 /// Uncompressed files up to this size need no turn.
 pub(super) const SMALL_BYTES_MAX: usize = 1 << 20;

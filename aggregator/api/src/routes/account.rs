@@ -6,6 +6,7 @@ use super::prelude::*;
 use crate::access::principal::Principal;
 use crate::access::principal::token_id;
 use crate::http::body::AnonymousBody;
+use crate::query::ErrorKind;
 use crate::query::accounts::Claimed;
 use crate::query::people::entry;
 use axum::http::HeaderMap;
@@ -69,10 +70,12 @@ async fn confirm(
 ) -> Result<Principal, Problem> {
     let Principal { tenant, name: address, from, .. } = asked.principal.clone();
     let claimed = Claimed { tenant, address, password, code, from, is_known_browser: true };
-    api.authenticate(claimed).await.map_err(|problem| match problem.kind().status {
-        401 => Problem::new(&kinds::INVALID_BODY, "The current password or the code is wrong.")
-            .hint("A code works once: wait for the next one."),
-        _ => problem,
+    api.authenticate(claimed).await.map_err(|problem| match problem.kind {
+        ErrorKind::Unauthorized => {
+            Problem::new(&kinds::INVALID_BODY, "The current password or the code is wrong.")
+                .hint("A code works once: wait for the next one.")
+        }
+        _ => problem.into(),
     })
 }
 

@@ -1,9 +1,9 @@
 //! `/activity`: who changed what, for every role.
 
 use super::prelude::*;
-use crate::http::format::given;
 use crate::http::page::take;
 use crate::query::activity::{self, Activity};
+use crate::query::format::given;
 use std::collections::BTreeSet;
 
 /// Audit entries that one page looks at.

@@ -3,8 +3,8 @@
 use wardmesh_analysis::summary::display_name;
 use wardmesh_domain::state::audit::Deed;
 
-use crate::http::format::given;
 use crate::http::page::take;
+use crate::query::format::given;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 

@@ -17,7 +17,7 @@ use wardmesh_store::rollups::Bundle;
 use super::members::built;
 use crate::backend::Backup;
 use crate::http::body;
-use crate::http::consistency::RETRY;
+use crate::query::consistency::RETRY;
 use crate::query::traffic::rebuilding;
 use crate::routes::prelude::*;
 
@@ -59,7 +59,7 @@ async fn save(api: Api, asked: Asked) -> Reply {
 async fn save_rollups(api: Api, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Local).await?;
     if api.rollups()?.is_rebuilding() {
-        return Err(rebuilding());
+        return Err(rebuilding().into());
     }
     let (permit, node, index) = (api.scanner()?, api.clone(), api.view(&asked).applied());
     let cluster = api.view(&asked).cluster().ok_or_else(Problem::not_initialised)?;

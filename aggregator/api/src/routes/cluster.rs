@@ -8,9 +8,9 @@ use wardmesh_domain::state::digest::{DIGESTS_MAX, Digest};
 use wardmesh_domain::state::retired_nodes::RetiredNode;
 
 use crate::backend::{ClusterStatus, InitError, InitRequest, Member, MemberStatus};
-use crate::http::consistency::RETRY;
-use crate::http::format::{hex, millis};
 use crate::http::page::{LIMIT_MAX, Page};
+use crate::query::consistency::RETRY;
+use crate::query::format::{hex, millis};
 use crate::routes::prelude::*;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {

@@ -257,7 +257,7 @@ async fn preview(
             format!("Node {node} cannot sync connector '{name}': {cause}."),
         )
     };
-    connectors::preview(api, connector).await.map(Json).map_err(failed)
+    connectors::preview(api.queries, connector).await.map(Json).map_err(failed)
 }
 
 /// Request a sync

@@ -18,6 +18,7 @@ mod change;
 mod classification;
 mod facets;
 mod fields;
+pub(super) mod filter;
 mod history;
 pub(super) mod import;
 mod label_rules;

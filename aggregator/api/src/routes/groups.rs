@@ -147,7 +147,7 @@ async fn commit(api: &Api, asked: &Asked, change: GroupChange, why: &str) -> Res
     let (receipt, index) =
         api.decide(asked, reason(why, false)?, Intent::ChangeGroup(change)).await?;
     decided(receipt, "site or device group", "named in the request")?;
-    api.applied_here(index, WAIT_DEFAULT).await.map(|_| index)
+    Ok(api.applied_here(index, WAIT_DEFAULT).await.map(|_| index)?)
 }
 
 fn answer(

@@ -90,8 +90,13 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     })
     .await?;
     tokio::spawn(
-        Runner { api, principal: Principal { sites, ..asked.principal.clone() }, is_v1, keys }
-            .run(scan, permit),
+        Runner {
+            api: api.queries,
+            principal: Principal { sites, ..asked.principal.clone() },
+            is_v1,
+            keys,
+        }
+        .run(scan, permit),
     );
     Ok(applied_at(id, (StatusCode::ACCEPTED, Json(view)).into_response()))
 }

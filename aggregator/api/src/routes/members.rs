@@ -7,8 +7,8 @@ use super::cluster::MemberView;
 use crate::backend::{
     ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole, ProposeError,
 };
-use crate::http::consistency::RETRY;
 use crate::http::problem::Kind;
+use crate::query::consistency::RETRY;
 use crate::routes::prelude::*;
 
 /// How long a snapshot is waited for: below the time limit of a request.
@@ -172,7 +172,7 @@ pub(super) async fn built<T>(
         Problem::new(&kinds::TIMED_OUT, detail).retry_after(RETRY)
     };
     let built = tokio::time::timeout(SNAPSHOT_PATIENCE, building).await.map_err(late)?;
-    built.map_err(|error| api.failed(&error))
+    Ok(built.map_err(|error| api.failed(&error))?)
 }
 
 /// Result of a cluster upgrade.

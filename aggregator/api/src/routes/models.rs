@@ -44,7 +44,7 @@ fn named(parameters: &Parameters<'_>) -> Result<Named, Problem> {
 async fn review(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let named = named(&parameters)?;
-    let firmware = crate::http::propose::label("firmware", parameters.one("firmware")?)?;
+    let firmware = crate::query::propose::label("firmware", parameters.one("firmware")?)?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let review = models::review(&api, &asked, named, firmware).await?;
     Ok(fresh.one(api.view(&asked).applied(), review))

@@ -5,7 +5,7 @@ use super::prelude::*;
 use crate::access::AccountKey;
 use crate::access::principal::Principal;
 use crate::http::choices::Roles;
-use crate::http::format::given;
+use crate::query::format::given;
 use crate::query::invitations::{LIFETIME, Link};
 use crate::query::people::{describe, entry, read_address, read_name, read_teams};
 use axum::http::HeaderMap;

@@ -4,7 +4,8 @@ use wardmesh_analysis::oui_registry;
 use wardmesh_domain::state::oui::BLOCKS_PER_COMMAND_MAX;
 
 use crate::http::body::Table;
-use crate::http::table::{TableLayout, TableParameters};
+use crate::http::table::TableParameters;
+use crate::query::table::TableLayout;
 use crate::routes::prelude::*;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {

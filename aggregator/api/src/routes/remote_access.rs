@@ -9,7 +9,7 @@ use super::flows::view::{HostView, Hosts, direction};
 use super::flows::{span, wanted};
 use crate::http::choices::{RemoteTools, SessionStatuses};
 use crate::http::reuse::reused;
-use crate::query::traffic::{SpanParameters, ranked, searched};
+use crate::http::traffic::{SpanParameters, ranked, searched};
 use crate::routes::prelude::*;
 
 mod vendors;

@@ -7,7 +7,7 @@ use wardmesh_analysis::search::{Order, Position};
 use crate::http::choices::ActionOrders;
 use crate::http::coverage::CoverageView;
 use crate::http::page::{Paging, Rows};
-use crate::query::device_filter::{self, FilterParameters};
+use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 mod rates;
@@ -29,8 +29,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 
 fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
     let parameters = asked.parameters();
-    let mut filter =
-        device_filter::read(&parameters, paging.cursor.as_ref(), api.view(asked).at())?;
+    let mut filter = paging.device_filter(&parameters, api.view(asked).at())?;
     filter.external.get_or_insert(false);
     let seen = parameters.read::<bool>("seen")?;
     (filter.with_unseen, filter.without_seen) = (seen != Some(true), seen == Some(false));

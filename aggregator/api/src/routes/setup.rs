@@ -84,21 +84,11 @@ async fn change_machine(
     let machine = machine.ok_or_else(|| {
         Problem::new(&kinds::REFUSED, "Only 'wardmesh serve' can be set up this way.")
     })?;
-    let about = match &mut change {
-        MachineChange::Capture { interfaces } => {
-            format!("capture on {:.200}", interfaces.join(", "))
-        }
-        MachineChange::UpdateFeeds => "update the feeds".to_owned(),
-        MachineChange::DailyFeeds { enabled } => format!("daily feeds: {enabled}"),
-        MachineChange::Backups { dir, recipient } => {
-            format!("back up to {dir:.200} for {:.100}", recipient.as_deref().unwrap_or("no key"))
-        }
-        MachineChange::Secret { name, .. } => {
-            let checked = api.backend.delivery().secret_name(&asked.principal.tenant, name);
-            *name = checked.map_err(|cause| Problem::field("/name", cause))?;
-            format!("write the secret {name}")
-        }
-    };
+    if let MachineChange::Secret { name, .. } = &mut change {
+        let checked = api.backend.delivery().secret_name(&asked.principal.tenant, name);
+        *name = checked.map_err(|cause| Problem::field("/name", cause))?;
+    }
+    let about = change.about();
     api.note(&asked, "setup", about).await?;
     let changed = aside(move || machine.change(change).map(|()| machine.status())).await?;
     changed.map(Json).map_err(|cause| Problem::new(&kinds::INVALID_BODY, cause))

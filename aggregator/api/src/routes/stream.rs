@@ -17,11 +17,11 @@ use wardmesh_domain::state::sinks::{Filter, Format, SinkType, Topic};
 
 use super::sinks::{choice, filter};
 use crate::access::principal::Principal;
-use crate::http::budget::{Budget, Claim};
 use crate::http::choices::{Severities, StreamFormats, Topics};
-use crate::http::consistency::RETRY;
 use crate::http::permits::permit;
 use crate::http::serve::Draining;
+use crate::query::budget::{Budget, Claim};
+use crate::query::consistency::RETRY;
 use crate::routes::prelude::*;
 
 /// Leaves most of the node's connections to other requests.

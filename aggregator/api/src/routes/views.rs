@@ -6,8 +6,8 @@ use wardmesh_domain::state::views::{Listing, SavedView, Schedule, Settings};
 
 use super::sinks::choice;
 use crate::http::choices::Listings;
-use crate::http::parameters::StoredQuery;
 use crate::query::device_filter;
+use crate::query::parameters::StoredQuery;
 use crate::query::saved_views::{deliver, filters};
 use crate::routes::prelude::*;
 
@@ -119,11 +119,11 @@ fn check_query(api: &Api, asked: &Asked, listing: Listing, query: &str) -> Resul
     };
     let parameters = stored.parameters();
     match listing {
-        Listing::Devices => drop(device_filter::read(&parameters, None, now)?),
+        Listing::Devices => drop(device_filter::read(&parameters, now)?),
         Listing::Findings => drop(super::findings::query(&parameters, None, now)?),
         Listing::Report => drop(parameters.one("site")?),
     }
-    parameters.all("site").try_for_each(|site| api.site_named(asked, site).map(drop))
+    Ok(parameters.all("site").try_for_each(|site| api.site_named(asked, site).map(drop))?)
 }
 
 /// Fails for an unknown class, column or order, which would give an empty or broken list later.
@@ -309,7 +309,7 @@ async fn save(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<
     decided(receipt, "view", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
     if api.view(&asked).lacks_baseline(&name) {
-        deliver(&api, asked.principal.tenant.clone(), &name).await?;
+        deliver(&api, &api, asked.principal.tenant.clone(), &name).await?;
     }
     Ok(applied_at(index, Json(find(&api, &asked, &name)?).into_response()))
 }

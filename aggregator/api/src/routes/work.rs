@@ -6,7 +6,7 @@ use wardmesh_analysis::work::SELECTION_PREFIX;
 use wardmesh_domain::state::work::{Progress, WorkItem};
 
 use crate::http::choices::WorkStatuses;
-use crate::http::format::given;
+use crate::query::format::given;
 use crate::query::work;
 use crate::routes::prelude::*;
 

@@ -10,6 +10,7 @@ use super::fake::{Client, fake};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::query::risk_trend::record_due;
+use crate::query::saved_views::Renderer;
 
 const DAY: u64 = 86_400;
 
@@ -34,8 +35,7 @@ async fn the_overview_the_lists_the_report_and_the_mail_agree() {
         let figures = list(&admin, &format!("figures?{site}")).await;
         let overview = admin.fetch(&format!("/console?{site}")).await.text;
         let report = admin.fetch(&format!("/console/report?{site}")).await.text;
-        let mail =
-            crate::http::digest(&api, &Principal::system(tenant()), true, site).await.unwrap();
+        let mail = api.render(&Principal::system(tenant()), true, site).await.unwrap();
         assert_eq!(mail.figures.len(), 7);
         for (title, count) in &mail.figures {
             let figure = figures.iter().find(|figure| figure["title"] == *title).unwrap();

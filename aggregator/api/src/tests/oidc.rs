@@ -19,9 +19,9 @@ use super::fake::{Answer, Client, Fake, fake};
 use super::sessions::status;
 use super::sessions::{advance, cookie_of, csrf, get, post};
 use crate::access::SignInSettings;
+use crate::access::hash;
 use crate::access::oidc::testing::Issuer;
 use crate::access::oidc::{self, Oidc, OidcConfig, OidcOptions};
-use crate::http::session::hash;
 
 const SECOND_ISSUER: &str = "http://adfs.example/adfs/services/trust";
 

@@ -13,7 +13,8 @@ use wardmesh_domain::state::testkit::{Fleet, tenant};
 
 use super::fake::{Answer, Client, Fake, TOKEN, client, fake};
 use crate::access::SignInSettings;
-use crate::http::session::{csrf_token, hash};
+use crate::access::hash;
+use crate::http::session::csrf_token;
 
 const SIGN_IN: &str = "/console/sign-in";
 const SITE: &str = r#"{"site":"west","title":"West"}"#;

@@ -5,12 +5,12 @@
 
 use sha2::{Digest, Sha256};
 use tokio::sync::Mutex;
-use wardmesh_api::access::{AdminToken, draw};
-use wardmesh_api::backend::{Founded, InitError, InitRequest};
 use wardmesh_common::id::ClusterId;
 use wardmesh_common::map::HashKey;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_query::access::{AdminToken, draw};
+use wardmesh_query::backend::{Founded, InitError, InitRequest};
 use wardmesh_raft::consensus::{self, Consensus, Consistency};
 
 use crate::replica::Replica;

@@ -1,6 +1,8 @@
 //! Changes of the membership between the routes' words and consensus'.
 
-use wardmesh_api::backend::{ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole};
+use wardmesh_query::backend::{
+    ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole,
+};
 use wardmesh_raft::consensus::{Change, ChangeError, Changed, Consensus, Role};
 
 /// Has consensus carry a change out.

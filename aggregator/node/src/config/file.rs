@@ -1,9 +1,9 @@
 //! The whole configuration file. [`Config`] is a released struct, so newer sections are carried beside it in [`Extras`].
 
 use serde::Deserialize;
-use wardmesh_api::access::SignInSettings;
 use wardmesh_common::config::{ConfigError, Layers};
 use wardmesh_common::telemetry::LogConfig;
+use wardmesh_query::access::SignInSettings;
 
 use super::history::HistoryConfig;
 use super::http::HttpSection;
@@ -57,7 +57,7 @@ pub struct Extras {
     pub captures: Option<std::path::PathBuf>,
     /// Set by `serve`: what the console may change on its machine.
     #[doc(hidden)]
-    pub machine: Option<std::sync::Arc<dyn wardmesh_api::backend::machine::Machine>>,
+    pub machine: Option<std::sync::Arc<dyn wardmesh_query::backend::machine::Machine>>,
 }
 
 impl Extras {

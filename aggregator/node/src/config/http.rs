@@ -8,13 +8,13 @@ use std::time::Duration;
 use ipnet::IpNet;
 use serde::Deserialize;
 use url::Url;
-use wardmesh_api::access::AccountKey;
-use wardmesh_api::access::SignInSettings;
-use wardmesh_api::access::oidc::{self, Client, OidcConfig, OidcOptions};
-use wardmesh_api::access::tls::TlsFiles;
+use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::time::span;
 use wardmesh_connectors::outbound::Trust;
 use wardmesh_domain::state::credentials::Role;
+use wardmesh_query::access::AccountKey;
+use wardmesh_query::access::SignInSettings;
+use wardmesh_query::access::oidc::{self, Client, OidcConfig, OidcOptions};
 
 use super::{Fault, HttpConfig};
 

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
-use wardmesh_api::denials::{Refusals, Refused};
 use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::link::{Connection, Sender, Stream};
 use wardmesh_common::quota::Shares;
@@ -28,6 +27,7 @@ use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::enrolment::{Redeem, Rekey};
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::{Admitted, Receipt};
+use wardmesh_query::denials::{Refusals, Refused};
 use wardmesh_raft::consensus::Consistency;
 
 use super::Ingest;

@@ -8,10 +8,10 @@
 
 use std::sync::Arc;
 
-use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::message::Reason;
+use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::Consensus;
 
 pub mod admission;

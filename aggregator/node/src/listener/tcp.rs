@@ -10,11 +10,11 @@ use rustix::process::{Resource, getrlimit};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
-use wardmesh_api::metrics::{Handshake, Metrics};
 use wardmesh_common::link::Connection;
 use wardmesh_common::link::tcp::TcpLink;
 use wardmesh_common::quota::{Share, Shares};
 use wardmesh_common::tls::ENROL_ALPN;
+use wardmesh_query::metrics::{Handshake, Metrics};
 
 use super::handshake_limit::Turnstile;
 use super::{CONNECTIONS_MAX, HANDSHAKE_PATIENCE, complete, tls};

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use wardmesh_api::backend::{
-    Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency, EventsError,
-    Founded, Freshness, InitError, InitRequest, MemberChange, MemberChanged, MemberStatus,
-    ProposeError, ReadError, Reading,
-};
 use wardmesh_common::id::{NodeId, TenantId};
 use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_query::backend::{
+    Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency, EventsError,
+    Founded, Freshness, InitError, InitRequest, MemberChange, MemberChanged, MemberStatus,
+    ProposeError, ReadError, Reading,
+};
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{EventPage, EventQuery, EventRef, StoredEvent};
 

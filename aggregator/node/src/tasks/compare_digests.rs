@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::digest::Digest;
+use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::Consensus;
 
 use crate::replica::Replica;

@@ -7,11 +7,11 @@ use std::time::Duration;
 use anyhow::Context;
 use quinn::Endpoint;
 use tokio::sync::watch;
-use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::NodeId;
 use wardmesh_common::tls::keeper::Keeper;
 use wardmesh_common::tls::{Principal, Validity};
 use wardmesh_common::{clock, offload, random};
+use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::{Consensus, known_node};
 
 use crate::config::{Config, EndpointConfig};

@@ -11,13 +11,13 @@ use anyhow::Result;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::sleep;
-use wardmesh_api::metrics::Metrics;
 use wardmesh_common::id::{ClusterId, TenantId};
 use wardmesh_connectors::clickhouse::lag::{self, Lag};
 use wardmesh_connectors::clickhouse::{self, History, coverage};
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::shipped::Span;
+use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::{Consensus, Consistency};
 use wardmesh_store::StoreError;
 

@@ -14,6 +14,7 @@ use crate::access::principal::Principal;
 use crate::http::problem::Problem;
 use crate::http::problem::Reply;
 use crate::query::invitations::{Enrolment, Open, PAGE};
+use crate::query::{Error, ErrorKind};
 
 pub(super) fn routes() -> Router<Api> {
     Router::new().route(PAGE, get(show).post(accept))
@@ -24,12 +25,12 @@ fn text<'a>(visit: &'a Visit, name: &str) -> &'a str {
 }
 
 async fn open(api: &Api, visit: &Visit) -> Result<Open, Problem> {
-    api.open_invitation(text(visit, "token")).await.inspect_err(|problem| {
-        if problem.kind().status == 401 {
+    Ok(api.open_invitation(text(visit, "token")).await.inspect_err(|problem| {
+        if problem.kind == ErrorKind::Unauthorized {
             let stranger = Principal { from: visit.from, ..Principal::anyone() };
             api.refuse("unauthorized", &stranger, "invitation".to_owned());
         }
-    })
+    })?)
 }
 
 fn form(api: &Api, visit: &Visit, open: &Open, problem: Option<&Problem>) -> Reply {
@@ -61,11 +62,11 @@ async fn accept(State(api): State<Api>, visit: Visit) -> Reply {
             )
             .await
         }
-        false => Err(Problem::field("/password_again", "The two passwords differ")),
+        false => Err(Error::field("/password_again", "The two passwords differ")),
     };
     let (user, codes) = match accepted {
         Ok(accepted) => accepted,
-        Err(problem) => return form(&api, &visit, &open, Some(&problem)),
+        Err(problem) => return form(&api, &visit, &open, Some(&problem.into())),
     };
     // The codes are shown only now, so also if no session could be started.
     let mut response = enrolment::recovery_codes(&codes).into_response();

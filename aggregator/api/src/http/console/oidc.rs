@@ -18,8 +18,8 @@ use crate::Api;
 use crate::access::oidc::Redeemed;
 use crate::access::oidc::{Flow, Oidc};
 use crate::access::principal::Principal;
+use crate::access::random_secret;
 use crate::http::problem::{Problem, kinds};
-use crate::http::session::random_secret;
 
 pub(super) const START: &str = "/console/sign-in/oidc";
 const CALLBACK: &str = "/console/sign-in/callback";
@@ -127,7 +127,8 @@ async fn back_channel_logout(State(api): State<Api>, visit: Visit) -> Response {
         let token = visit.field("logout_token").unwrap_or_default();
         let logout = provider.read_logout(token, api.now()).await.map_err(rejected)?;
         let caller = Principal { from: visit.from, ..Principal::admin("identity provider") };
-        api.end_from_provider(caller.showing("logout-token", provider.issuer()), &logout).await
+        let caller = caller.showing("logout-token", provider.issuer());
+        api.end_from_provider(caller, &logout).await.map_err(Problem::from)
     };
     match attempt.await {
         Ok(()) => StatusCode::OK.into_response(),

@@ -1,6 +1,7 @@
 //! The kinds of errors. A code is a promise: it is never given another meaning.
 
 use super::Kind;
+use crate::query::ErrorKind;
 
 macro_rules! kinds {
     ($($name:ident = $status:literal $code:literal, $title:literal, $page:literal;)*) => {
@@ -134,4 +135,41 @@ kinds! {
     UNAVAILABLE = 503 "unavailable", "Temporarily unavailable",
         "The data cannot be read at the moment, for example because of a disk error. Retry after \
          the delay in the Retry-After header, or use another node.";
+}
+
+macro_rules! of_queries {
+    ($($variant:ident = $name:ident;)*) => {
+        /// The kind of a query's error.
+        pub(super) const fn of(kind: ErrorKind) -> &'static Kind {
+            match kind {
+                $(ErrorKind::$variant => &$name,)*
+            }
+        }
+
+        /// The reverse. `None` for a kind that only HTTP has.
+        pub(super) fn in_queries(kind: &Kind) -> Option<ErrorKind> {
+            [$(ErrorKind::$variant),*].into_iter().find(|one| of(*one).code == kind.code)
+        }
+    };
+}
+
+of_queries! {
+    InvalidParameter = INVALID_PARAMETER;
+    UnknownParameter = UNKNOWN_PARAMETER;
+    InvalidCursor = INVALID_CURSOR;
+    InvalidBody = INVALID_BODY;
+    Unauthorized = UNAUTHORIZED;
+    Forbidden = FORBIDDEN;
+    NotFound = NOT_FOUND;
+    Refused = REFUSED;
+    Stale = STALE;
+    Throttled = THROTTLED;
+    BodyTooLarge = BODY_TOO_LARGE;
+    Internal = INTERNAL;
+    NoLeader = NO_LEADER;
+    NotInitialised = NOT_INITIALISED;
+    TimedOut = TIMED_OUT;
+    Overloaded = OVERLOADED;
+    DiskFull = DISK_FULL;
+    Unavailable = UNAVAILABLE;
 }

@@ -7,7 +7,7 @@ use wardmesh_analysis::exposures::{Advised, Vector};
 use wardmesh_domain::state::advisories::AdvisedProduct;
 use wardmesh_domain::state::publications::{ProductDetails, Remediation};
 
-use crate::http::format::cvss;
+use crate::query::format::cvss;
 use crate::routes::prelude::*;
 
 /// Publication data. Null for advisories imported before the cluster's upgrade to apply version 2.

@@ -7,9 +7,10 @@ use wardmesh_common::advisory;
 use wardmesh_domain::state::descriptions::Descriptions;
 
 use super::import::{Imported, publish};
-use crate::http::body::{text, web_link};
+use crate::http::body::web_link;
 use crate::http::choices::Ratings;
-use crate::http::propose::label;
+use crate::query::propose::label;
+use crate::query::propose::text;
 use crate::routes::exposures::read_model;
 use crate::routes::prelude::*;
 

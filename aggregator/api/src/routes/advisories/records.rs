@@ -59,7 +59,7 @@ async fn extend(api: &Api, asked: &Asked) -> Result<(), Problem> {
 async fn stored(api: &Api, asked: &Asked) -> Result<WatchList, Problem> {
     api.backend.ready_to_read(Consistency::Leader).await.map_err(|cause| api.unready(&cause))?;
     let (published, tenant) = (api.view(asked).published(), asked.principal.tenant.clone());
-    aside(move || WatchList::of(&published, &tenant)).await
+    Ok(aside(move || WatchList::of(&published, &tenant)).await?)
 }
 
 /// The CSAF advisories of an archive.

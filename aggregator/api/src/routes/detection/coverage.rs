@@ -7,19 +7,13 @@ use wardmesh_analysis::behaviours::coverage::{RECENT, Seen, Sight};
 use wardmesh_store::rollups::{Grain, Query};
 
 use crate::access::principal::Principal;
-use crate::query::scans::Weighed;
+use crate::query::Error;
 use crate::routes::prelude::*;
 
 /// The default `max_age`.
 const REUSED_FOR: Duration = Duration::from_mins(10);
 
 type SeenBySite = BTreeMap<SiteId, Seen>;
-
-impl Weighed for SeenBySite {
-    fn bytes(&self) -> usize {
-        self.len() << 10
-    }
-}
 
 /// Whether one behaviour can be detected at one site.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -43,7 +37,7 @@ async fn scan(
     api: Api,
     principal: Principal,
     sites: Vec<(SiteId, Option<Timestamp>)>,
-) -> Result<SeenBySite, Problem> {
+) -> Result<SeenBySite, Error> {
     let mut all = SeenBySite::new();
     for (site, last) in sites {
         let since = last.map(|last| last.minus(RECENT));

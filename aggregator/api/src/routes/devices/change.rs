@@ -8,11 +8,13 @@ use wardmesh_domain::state::undo::DEVICES_MAX;
 
 use super::detail;
 use super::view::DeviceDetail;
-use crate::http::body::{Change, given, text};
+use crate::http::body::{Change, given};
 use crate::http::choices::{Categories, Criticalities, LifecycleLabels, not_among};
 use crate::http::conditional::expected;
 use crate::http::problem::ProblemBody;
-use crate::query::device_filter::{self, FilterParameters};
+use crate::query::device_filter;
+use crate::query::propose::text;
+use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 /// Manual labels as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null` removes

@@ -6,7 +6,7 @@ use wardmesh_analysis::search::{Attribute, Breakdown};
 use wardmesh_store::rollups::DAY;
 
 use crate::http::choices::DeviceAttributes;
-use crate::query::device_filter::{self, FilterParameters};
+use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 /// Counts of the devices that pass the filters.
@@ -75,7 +75,7 @@ pub(super) async fn facets(api: Api, request: ListRequest) -> Reply {
     let (by, names): (Vec<_>, Vec<_>) =
         Attribute::ALL.into_iter().filter(|one| wanted.contains(&one.1)).unzip();
     let now = api.view(&asked).at();
-    let mut filter = device_filter::read(&parameters, paging.cursor.as_ref(), now)?;
+    let mut filter = paging.device_filter(&parameters, now)?;
     filter.external.get_or_insert(false);
     let counting = api.search(&asked, move |found| {
         DeviceFacets::of(found.index.breakdown(&filter, &by, now.minus(DAY)), &names, paging.limit)

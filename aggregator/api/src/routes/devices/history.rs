@@ -3,7 +3,7 @@
 use wardmesh_domain::state::devices::Device;
 
 use super::find;
-use crate::http::format::moment;
+use crate::query::format::moment;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 

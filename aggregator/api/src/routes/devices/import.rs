@@ -38,5 +38,5 @@ pub(super) async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply
         choices: TableParameters::read(&parameters)?,
     };
     let (index, view) = run(&api, &asked, request, bytes, Removals::All).await?;
-    aside(move || applied_at(index, Json(view).into_response())).await
+    Ok(aside(move || applied_at(index, Json(view).into_response())).await?)
 }

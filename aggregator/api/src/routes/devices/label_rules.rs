@@ -8,7 +8,7 @@ use wardmesh_analysis::annotations::tag;
 use wardmesh_domain::state::annotations::{LabelRule, Values};
 
 use super::annotations::values;
-use crate::http::propose::label;
+use crate::query::propose::label;
 use crate::routes::prelude::*;
 
 /// Labels for the devices that meet all of its conditions, now or later. A device's own label outranks them.

@@ -10,8 +10,8 @@ use super::row::{DeviceRow, ROW_LENGTH_MAX};
 use super::view::DeviceDetail;
 use crate::http::choices::{DeviceAttributes, Expansions};
 use crate::http::page::Rows;
-use crate::query::device_filter::{self, FilterParameters};
 use crate::query::search::{Found, PageQuery};
+use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 /// Attributes of one count. Those with several values multiply.
@@ -40,10 +40,7 @@ pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
     let is_detailed = !parameters.all_of("expand", &Expansions::words())?.is_empty();
     let order: Order = parameters.read("sort")?.unwrap_or_default();
     let now = api.view(&asked).at();
-    let (filter, at) = (
-        device_filter::read(&parameters, paging.cursor.as_ref(), now)?,
-        parameters.time("at", now)?,
-    );
+    let (filter, at) = (paging.device_filter(&parameters, now)?, parameters.time("at", now)?);
     let (since, mut rows) = (filter.seen_since, Rows::with_room(limit * 2 * ROW_LENGTH_MAX));
     let write =
         move |rows: &mut Rows, view: &View<'_>, device: &Device, risk: &Risk<'_>| match is_detailed
@@ -98,8 +95,7 @@ pub(super) async fn counts(api: Api, request: ListRequest) -> Reply {
     if by.len() > GROUPS_MAX {
         return Err(Problem::parameter("by", format!("takes at most {GROUPS_MAX} attributes")));
     }
-    let mut filter =
-        device_filter::read(&parameters, paging.cursor.as_ref(), api.view(&asked).at())?;
+    let mut filter = paging.device_filter(&parameters, api.view(&asked).at())?;
     filter.external.get_or_insert(false);
     let counted = api.search(&asked, move |found| {
         let groups = (0_u64..).zip(found.index.select(&filter).counts(&by));

@@ -56,5 +56,5 @@ pub(in crate::routes) async fn known_classes(
             counts.into_iter().flat_map(|(class, _)| class).filter(|class| !class.is_empty());
         packs.knowledge.class_names().chain(used).chain([UNKNOWN]).map(str::to_owned).collect()
     });
-    classes.await
+    Ok(classes.await?)
 }

@@ -14,7 +14,7 @@ use wardmesh_domain::state::profile::Category;
 use wardmesh_domain::state::surroundings::Surroundings;
 
 use super::attachments::AttachmentView;
-use crate::http::format::{displayed, displayed_all, moment};
+use crate::query::format::{displayed, displayed_all, moment};
 use crate::routes::prelude::*;
 use crate::routes::risks::RiskView;
 

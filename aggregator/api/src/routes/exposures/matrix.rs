@@ -9,7 +9,7 @@ use wardmesh_analysis::exposures::{Counts, Lead, Selection, Standing, Survey, Ta
 use super::super::advisories::severity;
 use super::view::GroupView;
 use crate::http::choices::Groupings;
-use crate::http::format::cvss;
+use crate::query::format::cvss;
 use crate::routes::prelude::*;
 
 /// Devices at one site, by how they stand to an advisory; those without any are left out.

@@ -10,7 +10,7 @@ use wardmesh_domain::state::dispositions::Target;
 use super::super::advisories::AdvisedView;
 use super::EquipmentView;
 use super::software::ClaimView;
-use crate::http::format::cvss;
+use crate::query::format::cvss;
 use crate::routes::prelude::*;
 
 /// A match between a device and an advisory.

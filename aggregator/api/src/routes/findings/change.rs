@@ -7,10 +7,11 @@ use wardmesh_domain::state::findings::{ASSIGNEE_LENGTH_MAX, NOTE_LENGTH_MAX, Sta
 
 use super::view::FindingView;
 use super::{find, read_id};
-use crate::http::body::{Change, given, text};
+use crate::http::body::{Change, given};
 use crate::http::choices::{FindingStatuses, not_among};
 use crate::http::conditional::expected;
 use crate::http::problem::ProblemBody;
+use crate::query::propose::text;
 use crate::routes::prelude::*;
 
 /// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`

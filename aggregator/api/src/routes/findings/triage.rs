@@ -8,7 +8,7 @@ use wardmesh_domain::state::receipt::Receipt;
 use super::change::{FindingChange, check_ownership};
 use crate::http::body::{Change, given};
 use crate::http::choices::{FindingStatuses, Verdicts, not_among};
-use crate::http::propose::refused;
+use crate::query::propose::refused;
 use crate::routes::prelude::*;
 
 /// A change to several findings. Omitted fields are unchanged.
@@ -81,7 +81,7 @@ pub(super) async fn triage(api: Api, asked: Asked, Body(body): Body<BulkTriage>)
     };
     let (receipt, index) = api.decide(&asked, String::new(), intent).await?;
     if receipt != Receipt::Accepted {
-        return Err(refused(receipt));
+        return Err(refused(receipt).into());
     }
     api.applied_here(index, WAIT_DEFAULT).await?;
     Ok(applied_at(index, Json(Triaged { updated }).into_response()))

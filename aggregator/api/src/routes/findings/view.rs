@@ -10,7 +10,7 @@ use wardmesh_domain::state::findings::Finding;
 use wardmesh_domain::state::notes::Note;
 
 use super::packets::FindingPackets;
-use crate::http::format::given;
+use crate::query::format::given;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 

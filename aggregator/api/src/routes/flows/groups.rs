@@ -12,8 +12,9 @@ use super::view::{HostView, Hosts, direction};
 use crate::access::principal::Principal;
 use crate::http::choices::FlowAxes;
 use crate::http::page::Meta;
+use crate::http::traffic::{SpanParameters, ranked, searched};
+use crate::query::Error;
 use crate::query::scans::Weighed;
-use crate::query::traffic::{SpanParameters, ranked, searched};
 use crate::routes::prelude::*;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {
@@ -125,7 +126,7 @@ async fn scan_matrix(
     axis: Axis,
     query: Query,
     meta: Meta,
-) -> Result<ScannedMatrix, Problem> {
+) -> Result<ScannedMatrix, Error> {
     let key = api.view_of(&principal).hash_key();
     let folding = api.fold_traffic(
         &principal,

@@ -12,7 +12,7 @@ use super::span;
 use super::view::{HostView, Hosts};
 use crate::http::choices::FlowAxes;
 use crate::http::reuse::reused;
-use crate::query::traffic::{SpanParameters, ranked, searched};
+use crate::http::traffic::{SpanParameters, ranked, searched};
 use crate::routes::prelude::*;
 
 /// The flows that one host opened to another.

@@ -32,7 +32,7 @@ pub(in crate::routes) async fn matching(
     query: &str,
 ) -> Result<BTreeMap<DeviceId, Candidate>, Problem> {
     let stored = device_filter::stored(query)?;
-    let mut filter = device_filter::read(&stored.parameters(), None, api.view(requester).at())?;
+    let mut filter = device_filter::read(&stored.parameters(), api.view(requester).at())?;
     filter.external = Some(false);
     let names = stored.parameters().names();
     let found = api.search(requester, move |found| {
@@ -45,7 +45,9 @@ pub(in crate::routes) async fn matching(
     });
     let found = found.await?;
     match found.len() > MEMBERS_MAX {
-        true => Err(refusal(format!("more than {MEMBERS_MAX} devices match: narrow the filter"))),
+        true => {
+            Err(refusal(format!("more than {MEMBERS_MAX} devices match: narrow the filter")).into())
+        }
         false => Ok(found),
     }
 }

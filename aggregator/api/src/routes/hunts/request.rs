@@ -9,7 +9,7 @@ use wardmesh_common::time::span;
 use wardmesh_domain::state::hunts::{LIST_BYTES_MAX, NewSearch, Options};
 use wardmesh_domain::state::v1::hunts::{INDICATORS_MAX, Quarry};
 
-use crate::http::parameters::moment_of;
+use crate::query::parameters::moment_of;
 use crate::routes::prelude::*;
 
 const WATCH_DEFAULT: Duration = Duration::from_hours(30 * 24);

@@ -3,7 +3,7 @@
 use wardmesh_domain::documents::ModelSupport;
 use wardmesh_domain::state::documents::Change;
 
-use crate::http::propose::label;
+use crate::query::propose::label;
 use crate::routes::exposures::read_model;
 use crate::routes::prelude::*;
 

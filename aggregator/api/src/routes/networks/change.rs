@@ -3,7 +3,7 @@
 use wardmesh_analysis::networks::list::Draft;
 use wardmesh_domain::state::networks::NetworkChange;
 
-use crate::http::propose::refused;
+use crate::query::propose::refused;
 use crate::routes::prelude::*;
 
 /// The caller's sites, with their display names in lower case.
@@ -24,7 +24,7 @@ impl Sites {
         let state = api.view(asked);
         if let Some(refusal) = state.needs_upgrade(Intent::ChangeNetworks(NetworkChange::default()))
         {
-            return Err(refused(refusal));
+            return Err(refused(refusal).into());
         }
         let all = state.sites().map(|site| (site.id.clone(), site.title.to_lowercase())).collect();
         let sites = Self { all, default: None };

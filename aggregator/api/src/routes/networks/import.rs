@@ -8,8 +8,9 @@ use wardmesh_domain::state::bindings::{AddressTable, ENTRIES_PER_COMMAND_MAX};
 
 use super::change::{Sites, difference};
 use crate::http::body::Table;
-use crate::http::table::{TableLayout, TableParameters};
+use crate::http::table::TableParameters;
 use crate::query::networks::commit;
+use crate::query::table::TableLayout;
 use crate::routes::prelude::*;
 
 /// Result of a network import.

@@ -9,7 +9,7 @@ use wardmesh_domain::state::switches::{Poll, SwitchLocation};
 use super::change::Sites;
 use super::import::SkippedEntry;
 use crate::http::body::Table;
-use crate::http::propose::label;
+use crate::query::propose::label;
 use crate::routes::prelude::*;
 
 /// A switch, router, wireless controller or access point that is polled or has a location.

@@ -110,7 +110,8 @@ async fn combine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
                     left_out.join(". ")
                 )
                 .trim_end(),
-            ));
+            )
+            .into());
         }
     }
     let format = request.format;

@@ -47,7 +47,7 @@ async fn at_site<T: Send + 'static>(
     let work = move |histories: &[History<'_>]| {
         work(&policy, histories.first().ok_or("the site no longer exists")?)
     };
-    api.study(asked, extent, move |site| site.subjects(&selecting.content), work).await
+    Ok(api.study(asked, extent, move |site| site.subjects(&selecting.content), work).await?)
 }
 
 /// The parameters of every export.

@@ -136,7 +136,8 @@ fn assess(catalogue: &Catalogue, wanted: &str) -> Result<(String, Vec<String>), 
             Err(refusal(format!(
                 "several advisories name {wanted}; choose one of {}",
                 ids.join(", ")
-            )))
+            ))
+            .into())
         }
     }
 }

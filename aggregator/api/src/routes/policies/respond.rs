@@ -31,7 +31,8 @@ async fn finding_at_site(api: &Api, asked: &Asked, id: &str) -> Result<(Finding,
         [site] => Ok((Finding::clone(&finding), site.clone())),
         _ => Err(refusal(
             "this needs a finding at exactly one site: for a campaign, use its linked findings",
-        )),
+        )
+        .into()),
     }
 }
 

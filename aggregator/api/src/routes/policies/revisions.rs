@@ -89,7 +89,7 @@ async fn roll_back(
     api.prepare_policies(&asked).await?;
     let latest = api.policy(&asked, &name, None)?.number;
     if latest == 1 {
-        return Err(refusal(format!("'{name}' has no earlier revision")));
+        return Err(refusal(format!("'{name}' has no earlier revision")).into());
     }
     let old = api.policy(&asked, &name, to.revision.or(Some(latest - 1)))?;
     let draft =

@@ -41,7 +41,7 @@ pub(super) async fn enforceable(
     })?;
     let simulation = &mut approval.simulation;
     if let Some(missing) = unbound(&policy.content.definition, &simulation.resolution, site) {
-        return Err(refusal(missing));
+        return Err(refusal(missing).into());
     }
     simulation.warnings = api.view(asked).answered_warnings(&policy.name, id, simulation);
     simulation.resolution = refreshed(simulation.resolution.clone(), site);
@@ -51,7 +51,7 @@ pub(super) async fn enforceable(
         return Err(refusal(format!(
             "revision {number} affects life-support devices at {id}, so a second person must approve it, \
             and one approver needs the role clinical-engineer"
-        )));
+        )).into());
     }
     Ok(approval)
 }
@@ -122,7 +122,7 @@ async fn approve(
         None if simulated.is_empty() => {
             return Err(refusal(format!(
                 "revision {revision} was not simulated on any traffic: run 'wardmesh policies simulate'"
-            )));
+            )).into());
         }
         None => simulated.iter().map(|one| one.site.clone()).collect(),
     };
@@ -130,7 +130,7 @@ async fn approve(
     if sites.is_empty() {
         return Err(refusal(format!(
             "revision {revision} covers no device: each one is exempt or has no current address, as the simulation's warnings say"
-        )));
+        )).into());
     }
     let is_clinical = asked
         .principal
@@ -175,7 +175,7 @@ fn check_answers(
     if answers.is_empty() {
         Ok(())
     } else {
-        api.check_version(asked, asked.principal.write_documents(Vec::new()))
+        Ok(api.check_version(asked, asked.principal.write_documents(Vec::new()))?)
     }
 }
 
@@ -226,7 +226,7 @@ async fn confirm(
         .transpose()
         .map_err(|cause| Problem::field("/format", cause))?;
     if policy.content.target.is_expired(api.view(&asked).at()) {
-        return Err(refusal(format!("'{name}' has expired")));
+        return Err(refusal(format!("'{name}' has expired")).into());
     }
     let site = api.inventory_at(&asked, &loaded.site).await?;
     let mut resolution = enforceable(&api, &asked, &policy, &site).await?.simulation.resolution;
@@ -234,7 +234,7 @@ async fn confirm(
     if resolution.devices.is_empty() {
         return Err(refusal(
             "the approved rules cover no current device address: check --network, or simulate and approve again",
-        ));
+        ).into());
     }
     let mut not_mitigated = Vec::new();
     if let Some(advisory) = &policy.content.target.advisory {

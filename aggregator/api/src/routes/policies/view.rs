@@ -12,7 +12,7 @@ use wardmesh_domain::state::segmentation::{
 };
 
 use crate::http::choices::NeedAnswerWords;
-use crate::http::format::given;
+use crate::query::format::given;
 use crate::routes::prelude::*;
 
 /// The longest port range that `allowed` lists port by port.

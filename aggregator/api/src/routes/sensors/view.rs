@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use wardmesh_domain::state::receipt::Watermark;
 use wardmesh_domain::state::sensors::{Fork, Seen, Sensor};
 
-use crate::http::format::hex;
+use crate::query::format::hex;
 use crate::query::site_health::Now;
 use crate::routes::prelude::*;
 

@@ -13,9 +13,10 @@ use wardmesh_domain::state::work::{Edit, NewWork, Origin, Progress, Task, UNITS_
 use super::selection;
 use super::{WorkView, find, number};
 use crate::http::body::web_link;
-use crate::http::body::{Change, given, text};
-use crate::http::format::deadline;
-use crate::http::propose::{label, refused};
+use crate::http::body::{Change, given};
+use crate::query::format::deadline;
+use crate::query::propose::text;
+use crate::query::propose::{label, refused};
 use crate::query::segmentation::refusal;
 use crate::query::work::remedy_filter;
 use crate::query::work::within_sites;
@@ -299,19 +300,23 @@ pub(super) async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>)
             "{} units need this work, and one item takes {UNITS_MAX}.",
             units.len()
         ))
-        .hint("Create an item for each site."));
+        .hint("Create an item for each site.")
+        .into());
     } else if units.is_empty() && origin != Origin::Finding {
         let hint = "Devices without a known model or version cannot be matched; see `wardmesh exposures list`.";
         return Err(refusal(format!(
             "No known equipment at these sites needs work for {}.",
             task.subject
         ))
-        .hint(hint));
+        .hint(hint)
+        .into());
     }
     let (receipt, index) = api
         .decide(&asked, String::new(), Intent::CreateWork(Box::new(NewWork { task, units, edit })))
         .await?;
-    let Receipt::Updated { revision: number } = receipt else { return Err(refused(receipt)) };
+    let Receipt::Updated { revision: number } = receipt else {
+        return Err(refused(receipt).into());
+    };
     api.applied_here(index, WAIT_DEFAULT).await?;
     Ok(applied_at(index, (StatusCode::CREATED, Json(find(&api, &asked, number)?)).into_response()))
 }
@@ -356,7 +361,8 @@ pub(super) async fn update(
         } else if edit.closes == Some(true) && open > 0 && edit.note.is_none() {
             return Err(refusal(format!(
                 "Units still open: {open}. Add a note that says why the item is closed."
-            )));
+            ))
+            .into());
         }
         WorkChange { number, sites: item.task.sites.clone(), edit }
     };

@@ -1,0 +1,357 @@
+//! Imports an equipment list: reads the file, matches its rows to devices and commits the differences.
+
+use super::requester::Requester;
+use crate::access::principal::Principal;
+use crate::aside;
+use crate::backend::Consistency;
+use crate::consistency::{RETRY, WAIT_DEFAULT};
+use crate::propose::decided;
+use crate::scans::visible_devices;
+use crate::table::TableLayout;
+use crate::{Error, ErrorKind, QueryApi};
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::cmms::import::{Plan, changed_values, emptied_fields};
+use wardmesh_analysis::cmms::list::{Line, Reader};
+use wardmesh_analysis::cmms::matching::Known;
+use wardmesh_analysis::cmms::systems::Dates;
+use wardmesh_analysis::files::Choices;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::state::annotations::Values;
+use wardmesh_domain::state::assets::ASSETS_MAX;
+use wardmesh_domain::state::cmms::Lists;
+use wardmesh_domain::state::cmms::{DEFAULT_LIST, ListChange};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::intents::Decision;
+use wardmesh_domain::state::intents::Intent;
+
+/// Result of a CMMS inventory import.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ImportView {
+    /// Whether this was a dry run that changed nothing.
+    dry_run: bool,
+    /// Name of the list.
+    list: String,
+    /// Number of rows matched to a device.
+    pub matched: usize,
+    /// Number of rows with no matching device.
+    pub unmatched: usize,
+    /// Number of rejected rows.
+    pub refused: usize,
+    /// Number of rows with remarks.
+    pub(crate) remarked: usize,
+    /// Number of new entries.
+    pub added: usize,
+    /// Number of entries with changed values.
+    pub updated: usize,
+    /// Number of entries that already had these values.
+    pub unchanged: usize,
+    /// Number of rows whose tags or custom fields changed.
+    #[serde(skip_serializing_if = "is_zero")]
+    annotated: usize,
+    /// The entries that a connector keeps although they are not in the file.
+    #[serde(skip)]
+    pub kept: usize,
+    /// Number of entries that are not in the file and are removed from the list.
+    pub removed: usize,
+    /// Asset tag, serial number or MAC address of each removed entry.
+    pub removed_entries: Vec<String>,
+    #[serde(flatten)]
+    pub layout: TableLayout,
+    /// Result for each row.
+    pub rows: Vec<RowView>,
+}
+
+/// Import result for one row.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ImportedRow)]
+pub struct RowView {
+    /// Line in the file, counted from 1.
+    pub line: u64,
+    /// Result: `matched`, `unmatched` (no such device was observed) or `refused`.
+    status: &'static str,
+    /// Identifier that matched: `serial`, `asset_tag`, `mac`, `hostname` or `ip`.
+    matched_by: Option<&'static str>,
+    /// ID of the matched device.
+    pub device: Option<String>,
+    /// Reasons for rejecting the row.
+    pub errors: Vec<String>,
+    /// Ignored cells and doubts, if there are any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remarks: Vec<String>,
+}
+
+/// How much of the stored list an import may remove.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Removals {
+    All,
+    /// A tenth of the entries, and no whole field. A half-written export or a lost permission looks like more.
+    Few,
+    None,
+}
+
+/// Imports a file. Returns a log index that includes the changes, and the result.
+pub async fn run(
+    api: &QueryApi,
+    asked: &Requester,
+    request: Request,
+    bytes: bytes::Bytes,
+    removals: Removals,
+) -> Result<(u64, ImportView), Error> {
+    // This node may not have the latest list yet, or the latest devices.
+    let current = api.backend.ready_to_read(Consistency::Linearizable).await;
+    current.map_err(|cause| api.unready(&cause))?;
+    if request.list != DEFAULT_LIST {
+        api.check_version(asked, Intent::ChangeList(ListChange::default()))?;
+    }
+    let (packs, reader, principal) =
+        (api.packs(asked).await?, api.clone(), asked.principal.clone());
+    let (view, intents) =
+        aside(move || request.prepare(&reader, &principal, &packs.knowledge, &bytes, removals))
+            .await??;
+    Ok((commit(api, asked, intents).await?, view))
+}
+
+const fn is_zero(count: &usize) -> bool {
+    *count == 0
+}
+
+/// The options of an import.
+pub struct Request {
+    pub dry_run: bool,
+    pub site: Option<SiteId>,
+    /// The list's full name, from [`list_name`](wardmesh_analysis::cmms::import::list_name).
+    pub list: String,
+    /// Rows in the result.
+    pub max_rows: usize,
+    pub choices: Choices,
+}
+
+impl Request {
+    /// The response, and the commands that make it true.
+    fn prepare(
+        self,
+        api: &QueryApi,
+        principal: &Principal,
+        knowledge: &Knowledge,
+        bytes: &[u8],
+        removals: Removals,
+    ) -> Result<(ImportView, Vec<Intent>), Error> {
+        let (state, tenant) = (|| api.view_of(principal), &principal.tenant);
+        let sites: Vec<_> =
+            state().sites().map(|site| (site.id.clone(), site.title.clone())).collect();
+        if let Some(site) =
+            self.site.as_ref().filter(|site| sites.iter().all(|(id, _)| id != *site))
+        {
+            return Err(Error::no_such("site", site)
+                .hint("Add it with 'wardmesh sites add', or use --list."));
+        }
+        let has_fields = state().apply_version() >= 3;
+        let custom = has_fields.then(|| state().custom_fields());
+        let reader = Reader {
+            knowledge,
+            sites: &sites,
+            site: self.site.as_ref(),
+            custom: custom.as_deref(),
+        };
+        let (mut lines, mut layout) =
+            reader.read(bytes, &self.choices).map_err(|faults| Error::field("", faults))?;
+        let lists = state().lists();
+        let is_v1 = state().apply_version() < 2;
+        Known::new(visible_devices(api, principal), lists.items(tenant), |id| state().whole_of(id))
+            .assign(&self.list, &mut lines);
+        let published = state().published();
+        let dates = Dates::of(&published, tenant).map_err(unreadable)?;
+        dates.defer((&lists, tenant), &self.list, &mut lines);
+        let mut dated = Vec::new();
+        if lines.iter().any(Line::is_accepted) {
+            dated = date_intents(principal, dates.changes(&self.list, &lines));
+        }
+        if dated.first().is_some_and(|intent| state().needs_upgrade(intent.clone()).is_some()) {
+            dated.clear();
+            layout.remarks.push(
+                "until 'wardmesh cluster upgrade', the rows' dates are not stored".to_owned(),
+            );
+        }
+        if !lines.iter().any(Line::is_accepted) {
+            layout.remarks.push("no row can be imported, so the list is unchanged".to_owned());
+        } else if let fields @ [_, ..] = &emptied_fields(&lists, tenant, &self.list, &lines)[..] {
+            let lost = format!("no row has a value for {} any more", fields.join(", "));
+            if removals != Removals::All {
+                let detail = format!(
+                    "{lost}, so nothing was changed; if that is intended, sync with --allow-removals"
+                );
+                return Err(Error::new(ErrorKind::Refused, detail));
+            }
+            layout.remarks.push(format!("{lost}: the import removes the stored values"));
+        }
+        if is_v1 && lines.iter().any(|line| line.shares_name) {
+            layout.remarks.push(
+                "until 'wardmesh cluster upgrade', only the last row with each tag is listed"
+                    .to_owned(),
+            );
+        }
+        let [matched, unmatched, refused] = ["matched", "unmatched", "refused"]
+            .map(|status| lines.iter().filter(|line| line.status() == status).count());
+        let remarked = lines.iter().filter(|line| !line.remarks.is_empty()).count();
+        let rows = RowView::select(&lines, self.max_rows);
+        let (annotated, values) = changed_values(&lines, |key| state().listed_values(key));
+        let mut plan = if is_v1 {
+            Plan::version_1(&lists, tenant, lines)
+        } else {
+            Plan::new(&lists, tenant, &self.list, lines)
+        };
+        let missing = plan.removed.len();
+        let may_remove = match removals {
+            Removals::All => true,
+            Removals::Few => missing <= ((missing + plan.updated + plan.unchanged) / 10).max(1),
+            Removals::None => false,
+        };
+        if !may_remove {
+            plan.removed.clear();
+        }
+        let cleared = plan
+            .removed_values((&lists, tenant), &self.list, |key| has_values(api, principal, key));
+        let room = state().room_in_lists();
+        if plan.added > room + plan.removed.len() {
+            let detail = format!(
+                "Cannot add {} entries: all lists together hold at most {ASSETS_MAX}.",
+                plan.added
+            );
+            return Err(Error::new(ErrorKind::Refused, detail));
+        }
+        let view = ImportView {
+            dry_run: self.dry_run,
+            list: self.list,
+            matched,
+            unmatched,
+            refused,
+            remarked,
+            added: plan.added,
+            updated: plan.updated,
+            unchanged: plan.unchanged,
+            annotated,
+            kept: missing - plan.removed.len(),
+            removed: plan.removed.len(),
+            removed_entries: plan
+                .removed
+                .iter()
+                .take(self.max_rows)
+                .map(|key| key.trim_end().to_owned())
+                .collect(),
+            layout: layout.into(),
+            rows,
+        };
+        let intents = match (self.dry_run, is_v1) {
+            (true, _) => Vec::new(),
+            (false, true) => plan.version_1_intents(state().next_list()),
+            (false, false) => plan.intents(
+                &ListChange { site: self.site, ..template(&lists, tenant, &view.list) },
+                room,
+            ),
+        };
+        Ok((
+            view,
+            intents
+                .into_iter()
+                .chain([cleared, values, dated].into_iter().flatten().filter(|_| !self.dry_run))
+                .collect(),
+        ))
+    }
+}
+
+pub fn unreadable(cause: String) -> Error {
+    Error::new(ErrorKind::Unavailable, format!("The document {cause}."))
+}
+
+fn date_intents(principal: &Principal, changes: Vec<Change>) -> Vec<Intent> {
+    changes.into_iter().map(|change| principal.write_documents(vec![change])).collect()
+}
+
+fn has_values(api: &QueryApi, principal: &Principal, key: &str) -> bool {
+    api.view_of(principal).listed_values(key) != Values::default()
+}
+
+/// The commands that delete a list with its tags, custom fields and dates.
+pub fn removal(
+    api: &QueryApi,
+    principal: &Principal,
+    lists: &Lists,
+    name: &str,
+) -> Result<Vec<Intent>, Error> {
+    let (tenant, published) = (&principal.tenant, api.view_of(principal).published());
+    let plan = Plan::removal(lists, tenant, name);
+    let cleared = plan.removed_values((lists, tenant), name, |key| has_values(api, principal, key));
+    let dates = Dates::of(&published, tenant).map_err(unreadable)?.changes(name, &[]);
+    // The entries go last, so that an interrupted removal can be repeated.
+    Ok([cleared, date_intents(principal, dates), plan.intents(&template(lists, tenant, name), 0)]
+        .concat())
+}
+
+impl RowView {
+    fn select(lines: &[Line], most: usize) -> Vec<Self> {
+        let mut lines: Vec<_> = lines.iter().collect();
+        lines.sort_by_key(|line| (line.errors.is_empty(), line.remarks.is_empty()));
+        lines.truncate(most);
+        lines.sort_by_key(|line| line.line);
+        let view = |line: &Line| Self {
+            line: line.line as u64,
+            status: line.status(),
+            matched_by: line.matched_by,
+            device: line.listed.device.map(|device| device.to_string()),
+            errors: line.errors.clone(),
+            remarks: line.remarks.clone(),
+        };
+        lines.into_iter().map(view).collect()
+    }
+}
+
+/// Retries for all parts of one import, enough to outlast a change of leader.
+const TRIES: u32 = 30;
+
+/// An empty change to the list as it is in `lists`.
+pub fn template(lists: &Lists, tenant: &TenantId, name: &str) -> ListChange {
+    let (site, base) =
+        lists.list(tenant, name).map(|list| (list.site.clone(), list.revision)).unwrap_or_default();
+    let import = getrandom::u64().unwrap_or(base);
+    ListChange { list: name.to_owned(), site, import, base, ..ListChange::default() }
+}
+
+/// Commits every part, even if the caller disconnects. Returns a log index that includes them.
+pub async fn commit(api: &QueryApi, asked: &Requester, intents: Vec<Intent>) -> Result<u64, Error> {
+    let task = tokio::spawn(propose_all(api.clone(), asked.principal.clone(), intents));
+    let index =
+        task.await.map_err(|cause| Error::new(ErrorKind::Internal, cause.to_string()))??;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(index)
+}
+
+async fn propose_all(
+    api: QueryApi,
+    principal: Principal,
+    intents: Vec<Intent>,
+) -> Result<u64, Error> {
+    let (mut index, mut tries) = (api.view_of(&principal).applied(), 0);
+    for (done, intent) in intents.into_iter().enumerate() {
+        let (tenant, by) = (principal.tenant.clone(), principal.name.clone());
+        let action = Action::Decide(Decision { tenant, by, reason: String::new(), intent });
+        let receipt;
+        (receipt, index) = loop {
+            match api.agree(&principal, action.clone()).await {
+                Err(problem) if problem.kind.is_node_fault() && tries < TRIES => tries += 1,
+                Err(problem) if done > 0 => {
+                    return Err(
+                        problem.hint("Part of the change was made. Repeat the request to finish.")
+                    );
+                }
+                agreed => break agreed?,
+            }
+            tokio::time::sleep(RETRY).await;
+        };
+        decided(receipt, "import", "")?;
+    }
+    Ok(index)
+}

@@ -1,0 +1,83 @@
+//! The exposures within a caller's scope, grouped from the inventory's profiles.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use wardmesh_analysis::exposures::{Survey, Surveyor};
+use wardmesh_domain::state::State;
+
+use super::assessment::Assessment;
+use super::derived::{Dated, Pin, Recipe, Version, scope_key};
+use super::inventory::listed;
+use super::requester::{Requester, Stamp};
+use crate::access::principal::Principal;
+use crate::{Error, QueryApi};
+
+struct SurveyFor {
+    principal: Principal,
+    assessment: Dated<Assessment>,
+    /// The inventory's revision, read before the build.
+    revision: u64,
+}
+
+impl Recipe for SurveyFor {
+    type Value = Survey;
+    const NAME: &str = "survey";
+    /// Short, because a survey keeps its catalogue in memory.
+    const KEPT_FOR: Option<Duration> = Some(Duration::from_mins(1));
+
+    fn key(&self) -> String {
+        scope_key(&self.principal)
+    }
+
+    fn inputs(&self) -> Option<Stamp> {
+        Some(self.assessment.stamp)
+    }
+
+    fn version(&self, _: &QueryApi, state: &State) -> Version {
+        Version::of((self.assessment.serial, self.revision, state.lists_print()))
+    }
+
+    fn build(
+        &self,
+        _: &QueryApi,
+        pin: Pin<'_>,
+        _: Option<Arc<Survey>>,
+    ) -> Result<Arc<Survey>, Error> {
+        let (principal, assessment) = (&self.principal, &self.assessment.value);
+        let (tenant, assessor) = (&principal.tenant, &assessment.assessor);
+        let mut surveyor = Surveyor::new(&assessor.catalogue, &assessor.treatments);
+        assessment.read(principal, |index| index.survey(&mut surveyor))?;
+        let pin = pin();
+        let is_seen = |id| {
+            let device = pin.device(tenant, pin.whole_of(id)).and_then(|device| pin.shown(device));
+            device.is_some_and(|device| {
+                principal.sites.is_none() || device.sites.iter().any(|at| principal.sees(&at.site))
+            })
+        };
+        for (_, item) in listed(&pin.lists(), principal) {
+            if !item.listed.device.is_some_and(is_seen) {
+                surveyor.look_unseen(tenant, &item);
+            }
+        }
+        Ok(Arc::new(surveyor.finish()))
+    }
+
+    fn bytes(survey: &Survey) -> usize {
+        survey.bytes()
+    }
+}
+
+impl QueryApi {
+    /// The exposures that follow from the caller's sites' part of each device.
+    pub async fn survey(&self, requester: &Requester) -> Result<Arc<Survey>, Error> {
+        let (principal, need) = (requester.principal.clone(), self.need(requester));
+        self.upkeep.note_use(&principal.tenant);
+        let assessment = self.assessment_of(&principal, need).await?;
+        let revision = assessment.value.inventory.revision();
+        Ok(self
+            .derive(SurveyFor { principal, assessment, revision }, need)
+            .await?
+            .read_by(requester))
+    }
+}

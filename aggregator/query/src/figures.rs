@@ -1,0 +1,218 @@
+//! The headline figures. Each has one definition here, which the console, the CLI, the report and mail all show.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use wardmesh_analysis::finding_query::FindingQuery;
+use wardmesh_analysis::search::Filter;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::networks::SiteNetwork;
+use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::work::{Origin, Progress};
+
+use super::view::Pinned;
+use super::{aside, device_filter, work};
+use crate::requester::Requester;
+use crate::{Error, QueryApi};
+
+pub mod history;
+
+/// The days that stand for a quarter.
+pub const QUARTER_DAYS: u64 = 91;
+
+#[derive(Clone, Copy)]
+enum Source {
+    /// The length of the device list that the figure's own query selects.
+    Devices,
+    State(fn(&Pinned<'_>, &[SiteId]) -> Measured),
+}
+
+pub struct Figure {
+    pub key: &'static str,
+    pub title: &'static str,
+    /// The page under `/console` that lists what it counts.
+    pub list: &'static str,
+    /// Whether it is a part of the medical devices, and so has a rate.
+    pub is_share: bool,
+    source: Source,
+}
+
+impl Figure {
+    const fn count(
+        key: &'static str,
+        title: &'static str,
+        list: &'static str,
+        source: Source,
+    ) -> Self {
+        Self { key, title, list, is_share: false, source }
+    }
+
+    const fn share(
+        key: &'static str,
+        title: &'static str,
+        list: &'static str,
+        source: Source,
+    ) -> Self {
+        Self { key, title, list, is_share: true, source }
+    }
+}
+
+/// The only figure that is no count, so the sum of several sites' values means nothing.
+pub const DAYS_TO_REMEDIATE: &str = "days_to_remediate";
+
+#[rustfmt::skip]
+pub const FIGURES: [Figure; 14] = [
+    Figure::count("severe_findings", "Severe findings", "/findings?severity=critical&severity=high", Source::State(severe_findings)),
+    Figure::count("overdue_work", "Overdue work", "/work-items/all?status=overdue", Source::State(overdue_work)),
+    Figure::count("vulnerable_life_support", "Vulnerable life support", "/devices?vital=true&exposed=yes", Source::Devices),
+    Figure::count("blind_spots", "Blind spots", "/coverage/networks?blind_spot=true", Source::State(blind_spots)),
+    Figure::count("high_risk", "Devices at high risk", "/devices?risk=critical&risk=high", Source::Devices),
+    Figure::count("devices", "Devices", "/devices", Source::Devices),
+    Figure::count("medical_devices", "Medical devices", "/devices?category=medical", Source::Devices),
+    Figure::share("vulnerable", "Vulnerable", "/devices?category=medical&exposed=yes", Source::Devices),
+    Figure::share("exploited", "With a known exploited flaw", "/devices?category=medical&exposed=exploited", Source::Devices),
+    Figure::share("unchecked", "Not fully checked", "/devices?category=medical&assessment=partly_checked&assessment=not_checked", Source::Devices),
+    Figure::share("without_model", "Model unknown", "/devices?category=medical&model=unknown", Source::Devices),
+    Figure::share("unlisted", "Not in the CMMS", "/devices?category=medical&listed=false", Source::Devices),
+    Figure::share("segmented", "Segmented", "/segmentation", Source::State(segmented)),
+    Figure::count(DAYS_TO_REMEDIATE, "Median days to remediate", "/work-items/all?status=any", Source::State(days_to_remediate)),
+];
+
+/// The value of one figure.
+#[derive(Debug, Default)]
+pub struct Measured {
+    /// `None` for a median of nothing.
+    pub total: Option<u64>,
+    /// What is at several sites counts at each.
+    pub by_site: BTreeMap<String, u64>,
+}
+
+impl Measured {
+    /// Counts things by their sites. An empty `chosen` stands for all sites.
+    fn of<S: IntoIterator<Item = SiteId>>(
+        things: impl Iterator<Item = S>,
+        chosen: &[SiteId],
+    ) -> Self {
+        let (mut total, mut by_site) = (0, BTreeMap::new());
+        for sites in things {
+            let here: BTreeSet<_> = sites
+                .into_iter()
+                .filter(|site| chosen.is_empty() || chosen.contains(site))
+                .collect();
+            total += u64::from(chosen.is_empty() || !here.is_empty());
+            here.iter().for_each(|site| *by_site.entry(site.to_string()).or_default() += 1);
+        }
+        Self { total: Some(total), by_site }
+    }
+}
+
+/// Pending findings of high or critical severity. A campaign or an incident counts once, with its parts.
+fn severe_findings(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
+    let query = FindingQuery {
+        sites: chosen.to_vec(),
+        severities: vec!["critical", "high"],
+        statuses: vec!["open", "ack", "in_progress"],
+        nested: true,
+        ..FindingQuery::default()
+    };
+    Measured::of(view.select_findings(&query).map(|finding| finding.sites.clone()), chosen)
+}
+
+fn overdue_work(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
+    let (all, now) = (Vec::from_iter(view.sites().map(|site| site.id.clone())), view.at());
+    let sites = view.work_items().filter(|item| item.is_overdue(now)).map(|item| {
+        let is_left = |site: &&SiteId| work::is_left_at(&item, std::slice::from_ref(site));
+        all.iter().filter(is_left).cloned().collect::<Vec<_>>()
+    });
+    Measured::of(sites, chosen)
+}
+
+fn blind_spots(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
+    let blind = view.rows::<SiteNetwork>().filter(|row| view.is_blind_spot(row) == Some(true));
+    Measured::of(blind.map(|row| [row.network.site.clone()]), chosen)
+}
+
+/// Medical devices under the current revision of a deployed policy that has not drifted.
+fn segmented(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
+    let mut protected = BTreeMap::<_, Vec<_>>::new();
+    for policy in view.latest_policies().iter().filter(|one| one.content.target.kind() == "policy")
+    {
+        for rollout in view.rollouts(&policy.name).iter() {
+            let deployed = rollout
+                .deployment
+                .iter()
+                .filter(|one| !one.drifted && one.revision == policy.number);
+            for id in deployed.flat_map(|one| &one.protected) {
+                protected.entry(view.whole_of(*id)).or_default().push(rollout.site.clone());
+            }
+        }
+    }
+    protected.retain(|id, _| {
+        view.device(*id).is_some_and(|device| device.category() == Some(Category::Medical))
+    });
+    Measured::of(protected.into_values(), chosen)
+}
+
+/// From the creation of work to the completion of a unit, for the units of the last quarter. A started day counts.
+fn days_to_remediate(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
+    let (since, mut days) = (view.at().minus(Duration::from_hours(24 * QUARTER_DAYS)), Vec::new());
+    for item in view.work_items().filter(|item| item.task.origin != Origin::Finding) {
+        let done = item
+            .units
+            .iter()
+            .filter(|unit| matches!(unit.progress, Progress::Fixed | Progress::Done));
+        let here = done.filter(|unit| {
+            chosen.is_empty() || unit.site.as_ref().is_some_and(|site| chosen.contains(site))
+        });
+        days.extend(
+            here.filter(|unit| unit.at >= since)
+                .map(|unit| unit.at.since(item.created.0).as_secs().div_ceil(86_400)),
+        );
+    }
+    days.sort_unstable();
+    Measured { total: days.get(days.len() / 2).copied(), by_site: BTreeMap::new() }
+}
+
+/// The filter of a figure's own device list.
+fn filter_of(figure: &Figure, site: Option<&SiteId>, now: Timestamp) -> Result<Filter, Error> {
+    let own = figure.list.split_once('?').map(|(_, query)| query.to_owned());
+    let query: Vec<_> = own.into_iter().chain(site.map(|site| format!("site={site}"))).collect();
+    let filter = device_filter::read(&device_filter::stored(&query.join("&"))?.parameters(), now)?;
+    Ok(Filter { external: Some(false), ..filter })
+}
+
+/// Every figure in the order of [`FIGURES`], for one site or for all that the caller sees.
+pub async fn measure(
+    api: &QueryApi,
+    requester: &Requester,
+    site: Option<SiteId>,
+) -> Result<Vec<Measured>, Error> {
+    let (reader, caller, chosen) = (api.clone(), requester.clone(), Vec::from_iter(site.clone()));
+    let (mut all, filters) = aside(move || {
+        let (view, mut all, mut filters) = (reader.pinned_for(&caller), Vec::new(), Vec::new());
+        for (place, figure) in FIGURES.iter().enumerate() {
+            all.push(match figure.source {
+                Source::State(count) => count(&view, &chosen),
+                Source::Devices => {
+                    filters.push((place, filter_of(figure, chosen.first(), view.at())?));
+                    Measured::default()
+                }
+            });
+        }
+        Ok::<_, Error>((all, filters))
+    })
+    .await??;
+    api.search(requester, move |found| {
+        for (place, filter) in filters {
+            let selection = found.index.select(&filter);
+            let sites = selection.totals_by_site().into_iter();
+            let sites =
+                sites.filter(|(id, _)| site.as_ref().is_none_or(|only| only.as_str() == *id));
+            let by_site = sites.map(|(id, count)| (id.to_owned(), count)).collect();
+            all[place] = Measured { total: Some(selection.total()), by_site };
+        }
+        all
+    })
+    .await
+}

@@ -1,0 +1,362 @@
+//! Finds the medical devices that would lose a server, switch or access point, and their use at that time.
+
+use super::requester::Requester;
+use crate::access::principal::Principal;
+use crate::aside;
+use crate::format::time;
+use crate::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
+use crate::{Error, ErrorKind, QueryApi};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+use utoipa::ToSchema;
+use wardmesh_analysis::flows::dependents::Dependents;
+use wardmesh_analysis::search::{Attribute, Filter, Search, Test, UNKNOWN};
+use wardmesh_analysis::summary::display_name;
+use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, WEEK_HOURS};
+use wardmesh_analysis::utilisation::{Slot, is_observed_enough};
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::classify::{Category, Knowledge};
+use wardmesh_domain::profiling::explain;
+use wardmesh_domain::state::attachments::Attachment;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_store::rollups::Query;
+
+const LISTED_MAX: usize = 5_000;
+
+/// What an outage would interrupt.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Impact {
+    /// Name of the server, switch or access point.
+    name: String,
+    /// Its device ID, if it is in the inventory.
+    device: Option<String>,
+    /// Time of the outage.
+    at: String,
+    /// Its local hour of the week, such as `Tue 14:00`.
+    hour: String,
+    /// Time zone of `hour` and `quietest`.
+    tz: String,
+    /// Start of the history.
+    since: String,
+    /// Medical devices that would lose it.
+    medical_devices: usize,
+    /// Those that support life.
+    life_support: usize,
+    /// Those that are usually in use at that hour.
+    usually_in_use: f64,
+    /// Those whose use at that hour is unknown.
+    unknown: u32,
+    /// The quietest spans. A device of unknown use counts as in use.
+    quietest: Vec<QuietWindow>,
+    /// The first 5,000 medical devices: life support first, then the busiest.
+    devices: Vec<Affected>,
+    /// The first 5,000 dependent hosts without a specific class, which may be medical.
+    unidentified: Vec<NamedUnit>,
+    /// What could not be checked.
+    not_checked: Vec<String>,
+    /// A warning to show with the answer.
+    caution: &'static str,
+}
+
+/// A medical device that would lose a server, switch or access point.
+#[derive(Debug, Serialize, ToSchema)]
+struct Affected {
+    #[serde(flatten)]
+    device: NamedUnit,
+    /// Device class.
+    class: String,
+    /// Its location.
+    location: Option<String>,
+    /// Whether it supports life.
+    life_support: bool,
+    /// `attached`, `traffic`, or `reported` for a unit whose messages it sends on.
+    through: &'static str,
+    /// The share of observed weeks in which it was in use at that hour, from 0 to 1; null if it was observed too little.
+    usually_in_use: Option<f64>,
+}
+
+/// The server, switch or access point.
+struct Subject {
+    device: Option<DeviceId>,
+    name: String,
+    /// In lower case.
+    aliases: BTreeSet<String>,
+    site: Option<SiteId>,
+    /// It is used on patients, so the hosts that it reports to do not depend on it.
+    is_equipment: bool,
+}
+
+impl Subject {
+    fn new(
+        name: &str,
+        device: Option<&Device>,
+        site: Option<SiteId>,
+        knowledge: &Knowledge,
+    ) -> Self {
+        let own = device.into_iter().flat_map(|device| {
+            let names = [display_name(device)]
+                .into_iter()
+                .chain(device.value(Field::Hostname).map(str::to_owned));
+            names
+                .chain(device.macs().map(|mac| mac.to_string()))
+                .chain(device.ips.iter().map(|one| one.ip.to_string()))
+        });
+        Self {
+            device: device.map(|device| device.id),
+            name: device.map_or_else(|| name.to_owned(), display_name),
+            aliases: own.chain([name.to_owned()]).map(|name| name.to_lowercase()).collect(),
+            site,
+            is_equipment: device.is_some_and(|device| Signal::of(device, knowledge).is_some()),
+        }
+    }
+
+    fn holds(&self, (site, place): (&SiteId, &Attachment)) -> bool {
+        let short = place.switch.split('.').next().unwrap_or_default();
+        self.site.as_ref().is_none_or(|own| own == site)
+            && [&place.switch, short, &place.switch_address, &place.access_point]
+                .iter()
+                .any(|name| self.aliases.contains(&name.to_lowercase()))
+    }
+}
+
+/// The devices that depend on the subject.
+#[derive(Default)]
+struct Reach {
+    affected: Vec<Affected>,
+    units: Vec<Unit>,
+    unidentified: usize,
+    unidentified_hosts: Vec<NamedUnit>,
+    is_attachment: bool,
+    without_attachment: usize,
+}
+
+/// The devices that may be attached to the subject or reported through it, and the medical devices without a port.
+fn candidates(index: &Search<'_>, subject: &Subject) -> (BTreeSet<DeviceId>, usize) {
+    let select = |conditions| {
+        index.select(&Filter { conditions, external: Some(false), ..Filter::default() }).ids()
+    };
+    let names = || subject.aliases.iter().cloned().map(Test::IsHost).collect();
+    let attached = [Attribute::Switch, Attribute::AccessPoint]
+        .into_iter()
+        .flat_map(|one| select(vec![(one, names())]));
+    let is = |attribute, value: &str| (attribute, vec![Test::Is(value.to_owned())]);
+    let places =
+        [Attribute::Switch, Attribute::Port, Attribute::AccessPoint].map(|one| is(one, UNKNOWN));
+    let unplaced = select(
+        [is(Attribute::Category, Category::Medical.as_str())].into_iter().chain(places).collect(),
+    );
+    (
+        attached.chain(index.described_in_hl7()).collect(),
+        unplaced.iter().filter(|id| Some(**id) != subject.device).count(),
+    )
+}
+
+fn reach(
+    api: &QueryApi,
+    principal: &Principal,
+    (mut candidates, without_attachment): (BTreeSet<DeviceId>, usize),
+    knowledge: &Knowledge,
+    subject: &Subject,
+    calendar: &Calendar,
+) -> Result<Reach, Error> {
+    let mut reach = Reach { without_attachment, ..Reach::default() };
+    let (mut peers, mut senders) = (BTreeSet::new(), BTreeSet::new());
+    if let Some(server) = subject.device {
+        let mut all =
+            Dependents { server, with_contacted: !subject.is_equipment, found: BTreeMap::new() };
+        let query = Query {
+            devices: Some(vec![server]),
+            since: Some(calendar.start(0)),
+            ..Query::all(principal.tenant.clone())
+        };
+        api.traffic(principal, query, |row| all.add(row))?;
+        peers.extend(all.found.values().filter_map(|one| one.end.device));
+        reach.unidentified = all.found.values().filter(|one| one.end.device.is_none()).count();
+        senders.insert(server);
+    }
+    let mut reported = Vec::new();
+    candidates.extend(&peers);
+    for id in candidates.into_iter().filter(|id| Some(*id) != subject.device) {
+        let view = api.view_of(principal);
+        let Some(device) = view.device(id).filter(|whole| whole.id == id && whole.is_counted())
+        else {
+            continue;
+        };
+        let (around, class) =
+            (view.surroundings(&device), device.value(Field::Class).unwrap_or_default());
+        let is_attached = around.attachment.is_some_and(|place| subject.holds(place));
+        let (traits, is_peer) = (knowledge.class(class), peers.contains(&device.id));
+        reach.is_attachment |= is_attached;
+        senders.extend(is_attached.then_some(device.id));
+        if traits.category != Some(Category::Medical) {
+            if (is_attached || is_peer) && (traits.generic || traits.category.is_none()) {
+                reach.unidentified += 1;
+                reach.unidentified_hosts.extend(
+                    (reach.unidentified_hosts.len() < LISTED_MAX).then(|| NamedUnit::of(&device)),
+                );
+            }
+            continue;
+        }
+        let through = if is_attached {
+            "attached"
+        } else if is_peer {
+            "traffic"
+        } else {
+            "reported"
+        };
+        let reporters = view.reporters_of(&device);
+        if is_peer && class == "device-gateway" && !subject.is_equipment {
+            senders.insert(device.id);
+        } else if !is_attached && !is_peer && reporters.is_empty() {
+            continue;
+        }
+        let affected = Affected {
+            device: NamedUnit::of(&device),
+            class: class.to_owned(),
+            location: around.label(&device, Field::Location).map(str::to_owned),
+            life_support: explain(knowledge, &device).life_support,
+            through,
+            usually_in_use: None,
+        };
+        reported.push((reporters, affected, Unit::of(&view, &device, knowledge)));
+    }
+    // A unit behind a gateway loses whatever its gateway loses.
+    reported.retain(|(reporters, one, _)| {
+        one.through != "reported" || reporters.iter().any(|id| senders.contains(id))
+    });
+    (reach.affected, reach.units) =
+        reported.into_iter().map(|(_, affected, unit)| (affected, unit)).unzip();
+    Ok(reach)
+}
+
+impl Reach {
+    fn gaps(&self, subject: &Subject) -> Vec<String> {
+        let gaps = [
+            (
+                subject.is_equipment,
+                "its own use: it is medical equipment, and may be treating a patient".to_owned(),
+            ),
+            (
+                subject.device.is_some(),
+                "traffic that no sensor saw, or that is older than the history".to_owned(),
+            ),
+            (
+                self.unidentified > 0,
+                format!(
+                    "{} dependent hosts that are not identified, and may be medical",
+                    self.unidentified
+                ),
+            ),
+            (
+                true,
+                "devices that only pass through it, such as those on a switch behind it".to_owned(),
+            ),
+            (
+                self.without_attachment > 0,
+                format!(
+                    "what is plugged into it among the medical devices without a known port ({})",
+                    self.without_attachment
+                ),
+            ),
+        ];
+        gaps.into_iter().filter(|(applies, _)| *applies).map(|(_, gap)| gap).collect()
+    }
+}
+
+/// A planned outage.
+pub struct Outage<'a> {
+    /// A device's ID, name or address, or a switch or access point as attachments name it.
+    pub name: &'a str,
+    pub site: Option<SiteId>,
+    pub at: Timestamp,
+    /// Hours of a quiet window.
+    pub length: usize,
+    pub calendar: Calendar,
+}
+
+/// The devices that an outage would interrupt, and the quietest times for it.
+pub async fn assess(
+    api: &QueryApi,
+    asked: &Requester,
+    outage: Outage<'_>,
+) -> Result<Impact, Error> {
+    let Outage { name, site, at, length, calendar } = outage;
+    let preferred = Vec::from_iter(site.as_ref().map(SiteId::as_str));
+    let (resolved, packs) =
+        (api.resolve_device_at(asked, name, &preferred).await, api.packs(asked).await?);
+    let subject = {
+        let view = api.view(asked);
+        if let Some(site) =
+            site.as_ref().filter(|site| view.sites().all(|known| known.id != **site))
+        {
+            return Err(Error::no_such("site", site));
+        }
+        let device = resolved.as_ref().ok().and_then(|id| view.device(*id));
+        let device = device.filter(|device| site.as_ref().is_none_or(|site| device.is_at(site)));
+        Subject::new(name, device.as_deref(), site, &packs.knowledge)
+    };
+    let (api, principal) = (api.clone(), asked.principal.clone());
+    let found = api.look_up(asked, move |index| (candidates(index, &subject), subject));
+    let (found, subject) = found.await?;
+    let answer = aside(move || {
+        let mut reach = reach(&api, &principal, found, &packs.knowledge, &subject, &calendar)?;
+        if subject.device.is_none() && !reach.is_attachment {
+            let place = subject.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
+            let missing = || {
+                Error::new(
+                    ErrorKind::NotFound,
+                    format!(
+                        "No device, switch or access point{place} is named '{:.80}'.",
+                        subject.name
+                    ),
+                )
+            };
+            return Err(resolved
+                .err()
+                .filter(|problem| problem.kind != ErrorKind::NotFound)
+                .unwrap_or_else(missing));
+        }
+        let (slot, mut loads) = (calendar.slot_at(at), [Load::default(); WEEK_HOURS]);
+        api.hours_of_use(&principal, &calendar, &reach.units, |unit, hours, _| {
+            let week = if is_observed_enough(hours) {
+                calendar.week(hours)
+            } else {
+                [Slot::default(); WEEK_HOURS]
+            };
+            loads.iter_mut().zip(week).for_each(|(load, slot)| load.add(slot));
+            let own = week[slot];
+            reach.affected[unit].usually_in_use = own.share().map(rounded);
+        })?;
+        let (not_checked, mut devices) = (reach.gaps(&subject), reach.affected);
+        let rank =
+            |one: &Affected| (one.life_support, (one.usually_in_use.unwrap_or(0.5) * 100.0) as u32);
+        devices.sort_by(|one, other| {
+            rank(other)
+                .cmp(&rank(one))
+                .then_with(|| one.device.display_name.cmp(&other.device.display_name))
+        });
+        let (medical_devices, life_support) =
+            (devices.len(), devices.iter().filter(|one| one.life_support).count());
+        devices.truncate(LISTED_MAX);
+        Ok(Impact {
+            name: subject.name,
+            device: subject.device.map(|id| id.to_string()),
+            at: time(at),
+            hour: format!("{} {}", DAYS[slot / 24], calendar.clock(slot)),
+            since: time(calendar.start(0)),
+            medical_devices,
+            life_support,
+            usually_in_use: rounded(loads[slot].in_use),
+            unknown: loads[slot].unknown,
+            quietest: windows(&calendar, &loads, medical_devices as u32, length),
+            tz: calendar.zone,
+            devices,
+            unidentified: reach.unidentified_hosts,
+            not_checked,
+            caution: BEDSIDE,
+        })
+    });
+    answer.await?
+}

@@ -1,0 +1,451 @@
+//! Brings an inventory up to date: finds the devices that may have changed, and writes their rows.
+//!
+//! An update that is no larger than a page reads the locked state, since a pin would cost more than the update.
+
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use parking_lot::RwLockWriteGuard;
+use wardmesh_analysis::exposures::{Catalogue, Unseen};
+use wardmesh_analysis::risk::{DeviceFindings, FindingCursor, Named, OpenFinding, ProfileKey};
+use wardmesh_analysis::search::{Index, Row, Scope};
+use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::correlate::has_parts;
+use wardmesh_domain::documents::{Kind, ScanImport};
+use wardmesh_domain::profiling::Compiled;
+use wardmesh_domain::state::cmms::{Item, Lists};
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::networks::{Network, SiteNetwork};
+use wardmesh_domain::state::{State, Stored};
+
+use super::{Inventory, SCOPES_MAX, stand_ins};
+use crate::QueryApi;
+use crate::access::principal::Principal;
+use crate::backend::{Reading, renewed};
+use crate::view::View;
+
+/// Devices that are written under one lock, in about a millisecond.
+const STEP: usize = 32;
+
+/// An update with more devices or findings than these reads a pin.
+const LOCKED_DEVICES_MAX: usize = 1_024;
+const LOCKED_FINDINGS_MAX: usize = 64;
+
+/// The callers with one scope.
+struct Audience {
+    scope: Scope,
+    principal: Principal,
+    findings: DeviceFindings,
+}
+
+/// The inputs that an inventory was last updated from.
+pub(super) struct Writer {
+    /// The packs and the apply version. A change of either affects every row.
+    pub(super) foundation: (u64, u16),
+    journal: Option<u64>,
+    tenant: TenantId,
+    /// The whole tenant comes first.
+    audiences: Vec<Audience>,
+    last_scope: u32,
+    /// A catalogue without documents, for the classes of listed models.
+    products: Catalogue,
+    named: Named,
+    findings: FindingCursor,
+    devices: u64,
+    prints: Prints,
+    merges: u64,
+    swept: (Option<DeviceId>, Instant),
+}
+
+/// The inputs whose change needs a scan of a table.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Prints {
+    configuration: u64,
+    /// With the scans, which follow merged devices.
+    dispositions: u64,
+    suppressions: u64,
+    lists: u64,
+}
+
+impl Prints {
+    fn of(state: &State, tenant: &TenantId) -> Self {
+        let scans = state.documents_print(tenant, ScanImport::NAME);
+        Self {
+            configuration: configuration(state, tenant),
+            dispositions: state.hash_key().hash_one((
+                state.treatments().print(),
+                scans,
+                (scans.0 > 0).then(|| state.merge_print()),
+            )),
+            suppressions: state.suppression_print(),
+            lists: state.lists_print(),
+        }
+    }
+}
+
+/// Changes with the networks and label rules, which may affect any device.
+pub(super) fn configuration(state: &State, tenant: &TenantId) -> u64 {
+    let mut hasher = state.hash_key().build_hasher();
+    state.surroundings_hash().hash(&mut hasher);
+    for row in SiteNetwork::all(state).filter(|row| row.configured && row.tenant == *tenant) {
+        let Network { site, prefix, vlan, zone, shared, .. } = &row.network;
+        (site, prefix, vlan, zone, shared).hash(&mut hasher);
+    }
+    hasher.finish()
+}
+
+/// A device's row as a view shows it.
+pub(crate) fn row_of<'a>(
+    view: &'a View<'_>,
+    scope: Scope,
+    device: &'a Device,
+    findings: Vec<Arc<OpenFinding>>,
+    named: &Named,
+) -> Row<'a> {
+    Row {
+        scope,
+        is_shared: false,
+        device,
+        unseen: None,
+        network: view.network_of(device),
+        around: view.surroundings(device),
+        profile: ProfileKey::of(device, None, findings, named, view.at()),
+    }
+}
+
+impl Writer {
+    pub(super) fn new(tenant: &TenantId, foundation: (u64, u16), packs: &Compiled) -> Self {
+        let principal = Principal::system(tenant.clone());
+        Self {
+            foundation,
+            journal: None,
+            tenant: tenant.clone(),
+            audiences: vec![Audience {
+                scope: Scope::TENANT,
+                principal,
+                findings: DeviceFindings::default(),
+            }],
+            last_scope: Scope::TENANT.0,
+            products: Catalogue::prepared(
+                &State::new().published(),
+                tenant,
+                packs.knowledge.clone(),
+            ),
+            named: Named::default(),
+            findings: FindingCursor::default(),
+            devices: 0,
+            prints: Prints::default(),
+            merges: 0,
+            swept: (None, Instant::now()),
+        }
+    }
+
+    /// The tenant's devices that changed since the last call; `None` if the journal lacks some.
+    pub(super) fn read_journal(&mut self, api: &QueryApi) -> Option<Vec<DeviceId>> {
+        let changes = api.backend.facets()?.changes(&mut self.journal)?;
+        Some(
+            changes
+                .into_iter()
+                .filter(|(tenant, _)| *tenant == self.tenant)
+                .map(|(_, id)| id)
+                .collect(),
+        )
+    }
+
+    /// `changed` has the devices that need new rows, or is `None` for all. `scopes` must be present afterwards.
+    pub(super) fn update(
+        &mut self,
+        api: &QueryApi,
+        inventory: &Inventory,
+        changed: Option<Vec<DeviceId>>,
+        mut scopes: Vec<Vec<SiteId>>,
+    ) {
+        scopes.retain(|sites| {
+            self.audiences.iter().all(|one| one.principal.sites.as_ref() != Some(sites))
+        });
+        let (state, findings) =
+            self.read_state(api, changed.as_deref().filter(|_| scopes.is_empty()));
+        let old = std::mem::replace(&mut self.prints, Prints::of(&state, &self.tenant));
+        let all = || state.devices(&self.tenant, None).map(|device| device.id).collect::<Vec<_>>();
+        // Networks and label rules may affect any device, and a sighting changes at least its times.
+        let since = std::mem::replace(&mut self.devices, state.device_cursor());
+        let (mut changed, mut doubtful) = match changed {
+            None => (all(), Vec::new()),
+            Some(changed) if old.configuration != self.prints.configuration => (changed, all()),
+            Some(changed) => {
+                let written =
+                    state.devices_written_since(since).filter(|row| row.tenant == self.tenant);
+                (changed, written.map(|row| state.whole_of(row.id)).collect())
+            }
+        };
+        self.follow_findings(
+            &state,
+            findings,
+            old.suppressions != self.prints.suppressions,
+            &mut changed,
+        );
+        let affects_stand_ins = old.dispositions != self.prints.dispositions
+            && self.follow_dispositions(&state, inventory, &mut changed);
+        let added: Vec<_> = scopes
+            .into_iter()
+            .filter_map(|sites| self.add_scope(&state, inventory, sites, &mut changed))
+            .collect();
+        changed.extend(self.sweep(&state, api.backend.sweep_per_second()));
+        let needs_lists = old.lists != self.prints.lists || affects_stand_ins || !added.is_empty();
+        let (lists, now) = (needs_lists.then(|| Arc::new(state.lists())), state.at());
+        drop(state);
+        changed.sort_unstable();
+        changed.dedup();
+        doubtful.retain(|id| changed.binary_search(id).is_err());
+        self.write_all(api, inventory, &changed, &doubtful);
+        if let Some(lists) = lists {
+            let is_stale = |scope| affects_stand_ins || added.iter().any(|(_, new)| *new == scope);
+            self.write_stand_ins(api, inventory, (lists, now), is_stale);
+        }
+        inventory.revision.store(inventory.index.read().revision(), Ordering::Release);
+        inventory
+            .scopes
+            .lock()
+            .extend(added.into_iter().map(|(sites, scope)| (sites, scope, Instant::now())));
+    }
+
+    /// The locked state if the update is small, or else a pin, with the findings that have changed up to it.
+    fn read_state<'a>(
+        &mut self,
+        api: &'a QueryApi,
+        changed: Option<&[DeviceId]>,
+    ) -> (Reading<'a>, Vec<FindingId>) {
+        let mut findings = Vec::new();
+        if changed.is_some_and(|changed| changed.len() <= LOCKED_DEVICES_MAX) {
+            let state = api.backend.state();
+            findings = self.findings.advance(&state);
+            // A campaign has as many parts as there are findings, and a merge may concern one.
+            let is_campaign = |id: &FindingId| {
+                state.finding(&self.tenant, *id).is_some_and(|one| has_parts(&one.rule))
+            };
+            if findings.len() <= LOCKED_FINDINGS_MAX
+                && !findings.iter().any(is_campaign)
+                && self.merges == state.merge_print()
+                && self.prints == Prints::of(&state, &self.tenant)
+                && state.devices_written_since(self.devices).nth(LOCKED_DEVICES_MAX).is_none()
+            {
+                return (state, findings);
+            }
+        }
+        let pin = api.backend.pinned();
+        findings.extend(self.findings.advance(&pin));
+        (Box::new(pin), findings)
+    }
+
+    /// Queries and `apply` run between the steps. A row may therefore be newer than the update, but never older.
+    fn write_all(
+        &self,
+        api: &QueryApi,
+        inventory: &Inventory,
+        changed: &[DeviceId],
+        doubtful: &[DeviceId],
+    ) {
+        let (pins, is_small) = (
+            renewed(|| api.backend.pinned()),
+            changed.len() + doubtful.len() <= LOCKED_DEVICES_MAX,
+        );
+        for (ids, is_changed) in [(changed, true), (doubtful, false)] {
+            for step in ids.chunks(STEP) {
+                let pin = (!is_small).then(&pins);
+                // Queries lock the index before the state, too.
+                let mut index = inventory.index.write();
+                let state: Reading<'_> =
+                    pin.map_or_else(|| api.backend.state(), |pin| Box::new(pin));
+                let views: Vec<_> = self
+                    .audiences
+                    .iter()
+                    .map(|one| api.view_in(&**state, &one.principal))
+                    .collect();
+                step.iter().for_each(|id| self.write(&mut index, &views, *id, is_changed));
+                RwLockWriteGuard::unlock_fair(index);
+            }
+        }
+    }
+
+    fn write_stand_ins(
+        &self,
+        api: &QueryApi,
+        inventory: &Inventory,
+        (lists, now): (Arc<Lists>, Timestamp),
+        is_stale: impl Fn(Scope) -> bool,
+    ) {
+        let describe = |id, item: &Item<'_>| {
+            let (device, unseen) = (
+                stand_ins::stand_in(api, &self.products, &self.tenant, id, item)?,
+                Unseen::of(item),
+            );
+            let profile = ProfileKey::of(&device, Some(&unseen), Vec::new(), &self.named, now);
+            Some((device, unseen, profile))
+        };
+        let known = inventory.lists.lock().clone();
+        for Audience { scope, principal, .. } in &self.audiences {
+            stand_ins::update(
+                inventory,
+                (*scope, principal),
+                (known.as_deref(), &lists),
+                is_stale(*scope),
+                describe,
+            );
+        }
+        *inventory.lists.lock() = Some(lists);
+    }
+
+    /// Writes a device's rows. Unless it is known to have changed, a row that looks the same only gets new times.
+    fn write(&self, index: &mut Index, views: &[View<'_>], id: DeviceId, is_changed: bool) {
+        let mut all = self.audiences.iter().zip(views);
+        let Some((tenant, view)) = all.next() else { return };
+        let Some(device) = view.device(id).filter(|whole| whole.id == id) else {
+            return index.retain(id, |_| false);
+        };
+        let mut row = row_of(view, Scope::TENANT, &device, tenant.findings_of(id), &self.named);
+        let concerned =
+            all.filter(|(one, _)| device.sites.iter().any(|at| one.principal.sees(&at.site)));
+        let is_shared = is_of_one_site(&row)
+            && concerned.clone().all(|(one, _)| one.has_findings_of(tenant, id));
+        row.is_shared = is_shared;
+        let mut put = |row: Row<'_>| {
+            if is_changed || !index.refresh(&row) {
+                index.put(row);
+            }
+        };
+        put(row);
+        let mut own = vec![Scope::TENANT];
+        for (one, view) in concerned.filter(|_| !is_shared) {
+            if let Some(part) = view.device(id) {
+                put(row_of(view, one.scope, &part, one.findings_of(id), &self.named));
+                own.push(one.scope);
+            }
+        }
+        index.retain(id, |scope| own.contains(&scope));
+    }
+
+    /// Updates the open findings of every scope, and adds the devices whose findings differ now.
+    fn follow_findings(
+        &mut self,
+        state: &State,
+        mut ids: Vec<FindingId>,
+        is_all: bool,
+        changed: &mut Vec<DeviceId>,
+    ) {
+        if is_all {
+            ids.extend(state.findings(&self.tenant, None).map(|finding| finding.id));
+        }
+        if std::mem::replace(&mut self.merges, state.merge_print()) != self.merges {
+            let findings = self.audiences.iter().map(|one| &one.findings);
+            ids.extend(
+                findings
+                    .flat_map(|all| changed.iter().flat_map(|id| all.of(*id)))
+                    .map(|(id, _)| id),
+            );
+        }
+        ids.sort_unstable();
+        ids.dedup();
+        for id in ids {
+            let finding = state.finding(&self.tenant, id);
+            for Audience { principal, findings, .. } in &mut self.audiences {
+                findings.update(state, principal.sites.as_deref(), (id, finding), changed);
+            }
+        }
+    }
+
+    /// Adds the devices that dispositions or scans have begun or ceased to name. Returns whether that may include listed equipment.
+    fn follow_dispositions(
+        &mut self,
+        state: &State,
+        inventory: &Inventory,
+        changed: &mut Vec<DeviceId>,
+    ) -> bool {
+        let old = std::mem::replace(&mut self.named, Named::of(state, &self.tenant));
+        let (units, sites) =
+            (&old.units ^ &self.named.units, Vec::from_iter(&old.sites ^ &self.named.sites));
+        changed.extend(&units);
+        changed.extend(old.scanned.differences(&self.named.scanned));
+        if !sites.is_empty() {
+            changed.extend(inventory.index.read().devices_at(&sites).map(|(id, _)| id));
+        }
+        !sites.is_empty() || units.iter().any(|id| state.device(&self.tenant, *id).is_none())
+    }
+
+    /// Starts on a site scope unless it is known, and adds the devices that need a row of its own.
+    fn add_scope(
+        &mut self,
+        state: &State,
+        inventory: &Inventory,
+        sites: Vec<SiteId>,
+        changed: &mut Vec<DeviceId>,
+    ) -> Option<(Vec<SiteId>, Scope)> {
+        if self.audiences.iter().any(|one| one.principal.sites.as_ref() == Some(&sites)) {
+            return None;
+        }
+        if self.audiences.len() > SCOPES_MAX {
+            self.evict_scope(inventory);
+        }
+        self.last_scope += 1;
+        let principal =
+            Principal { sites: Some(sites.clone()), ..Principal::system(self.tenant.clone()) };
+        let mut new = Audience {
+            scope: Scope(self.last_scope),
+            principal,
+            findings: DeviceFindings::default(),
+        };
+        for finding in state.findings(&self.tenant, None) {
+            new.findings.update(state, Some(&sites), (finding.id, Some(finding)), &mut Vec::new());
+        }
+        let (index, tenant) = (inventory.index.read(), self.audiences.first()?);
+        let differing = index
+            .devices_at(&sites)
+            .filter(|(id, is_shared)| !is_shared || !new.has_findings_of(tenant, *id));
+        changed.extend(differing.map(|(id, _)| id));
+        self.audiences.push(new);
+        Some((sites, Scope(self.last_scope)))
+    }
+
+    fn evict_scope(&mut self, inventory: &Inventory) {
+        let mut index = inventory.index.write();
+        let mut scopes = inventory.scopes.lock();
+        let Some(&(_, oldest, _)) = scopes.iter().min_by_key(|(.., used_at)| *used_at) else {
+            return;
+        };
+        scopes.retain(|(_, scope, _)| *scope != oldest);
+        drop(scopes);
+        self.audiences.retain(|one| one.scope != oldest);
+        index.remove_scope(oldest);
+    }
+
+    fn sweep(&mut self, state: &State, per_second: f32) -> Vec<DeviceId> {
+        let (after, at) = self.swept;
+        let count = (at.elapsed().as_secs_f32().min(1.0) * per_second) as usize;
+        if count == 0 {
+            return Vec::new();
+        }
+        let ids: Vec<_> =
+            state.devices(&self.tenant, after).take(count).map(|one| one.id).collect();
+        self.swept = (ids.last().copied().filter(|_| ids.len() == count), Instant::now());
+        ids
+    }
+}
+
+impl Audience {
+    fn findings_of(&self, id: DeviceId) -> Vec<Arc<OpenFinding>> {
+        self.findings.of(id).map(|(_, open)| Arc::clone(open)).collect()
+    }
+
+    fn has_findings_of(&self, other: &Self, id: DeviceId) -> bool {
+        self.findings.of(id).eq(other.findings.of(id))
+    }
+}
+
+/// Whether a device, all its evidence and its network belong to one site.
+fn is_of_one_site(Row { device, network, .. }: &Row<'_>) -> bool {
+    let [here] = device.sites.as_slice() else { return false };
+    device.is_within(std::slice::from_ref(&here.site))
+        && network.is_none_or(|one| one.site == here.site)
+}

@@ -1,0 +1,245 @@
+//! Reviews a model: its units, advisories, recalls and SBOMs, whether or not the hospital owns it.
+
+use super::requester::Requester;
+use crate::format::cvss;
+use crate::{Error, QueryApi};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+use utoipa::ToSchema;
+use wardmesh_analysis::exposures::{Equipment, Matcher, Standing, Unseen};
+use wardmesh_analysis::feeds::freshness::iso_date;
+use wardmesh_analysis::search::{Attribute, Filter, Test};
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::assets::Listed;
+use wardmesh_domain::state::cmms::Item;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::unseen;
+
+/// The most urgent advisories that an answer lists.
+const ADVISORIES_MAX: usize = 200;
+
+#[derive(Clone)]
+pub struct Named {
+    pub vendor: String,
+    pub model: String,
+}
+
+impl Named {
+    pub fn filter(&self, with_unseen: bool) -> Filter {
+        let named = [(Attribute::Model, &self.model), (Attribute::Vendor, &self.vendor)];
+        let conditions = named
+            .into_iter()
+            .filter(|(_, text)| !text.is_empty())
+            .map(|(attribute, text)| (attribute, vec![Test::Is(text.clone())]));
+        Filter {
+            conditions: conditions.collect(),
+            with_unseen,
+            without_retired: true,
+            ..Filter::default()
+        }
+    }
+}
+
+/// A model's units, advisories, recalls and SBOMs.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub struct ModelReview {
+    /// Manufacturer, as given or as the units have it.
+    vendor: Option<String>,
+    /// Model name.
+    model: String,
+    /// Device class.
+    class: Option<String>,
+    /// Units that sensors have seen, by site and firmware.
+    units: Vec<ModelUnits>,
+    /// Number of those units. One that was seen at several sites counts once.
+    seen: u64,
+    /// Listed units that no sensor has seen.
+    unseen: u64,
+    /// The ID of one unit that a sensor has seen.
+    example: Option<String>,
+    /// The firmware versions that were assessed; an empty one stands for an unknown version.
+    versions: BTreeSet<String>,
+    /// Up to 200 matching advisories, the most urgent first.
+    advisories: Vec<ModelAdvisory>,
+    /// Number of matching advisories.
+    advisory_count: usize,
+    /// Numbers of the matching recalls.
+    recalls: BTreeSet<String>,
+    /// IDs of the SBOMs that describe it.
+    sboms: BTreeSet<String>,
+    /// The end of support of each operating system that its units run, if that has passed.
+    end_of_support: BTreeMap<String, String>,
+    /// The last day of the model's own support, if it was entered.
+    support_ends: Option<String>,
+    /// The source of that date.
+    support_source: Option<String>,
+    /// Why the answer may be incomplete.
+    limits: BTreeSet<String>,
+}
+
+/// The units of a model with one firmware at one site.
+#[derive(Debug, Serialize, ToSchema)]
+struct ModelUnits {
+    /// Site.
+    site: String,
+    /// Firmware; null if it is unknown.
+    firmware: Option<String>,
+    /// Number of units.
+    count: u64,
+}
+
+/// An advisory that names a model.
+#[derive(Debug, Serialize, ToSchema)]
+struct ModelAdvisory {
+    /// Advisory ID.
+    id: String,
+    /// Title.
+    title: String,
+    /// Highest CVSS base score.
+    cvss: Option<f64>,
+    /// Whether one of its CVEs is known to be exploited.
+    known_exploited: bool,
+    /// Version that fixes it.
+    fixed_version: Option<String>,
+    /// The worst status of each firmware, before any disposition.
+    #[schema(value_type = BTreeMap<String, String>)]
+    versions: BTreeMap<String, &'static str>,
+    #[serde(skip)]
+    worst: BTreeMap<String, Standing>,
+}
+
+impl ModelReview {
+    fn add(
+        &mut self,
+        advisories: &mut BTreeMap<u32, ModelAdvisory>,
+        firmware: &str,
+        assessed: &wardmesh_analysis::exposures::Assessed<'_>,
+    ) {
+        self.versions.insert(firmware.to_owned());
+        self.recalls.extend(assessed.recalls().map(|recall| recall.id.clone()));
+        self.sboms.extend(assessed.sboms());
+        if let Some(support) = assessed.model_support() {
+            self.support_ends = Some(iso_date(support.ends_at));
+            self.support_source = Some(support.source.clone()).filter(|text| !text.is_empty());
+        }
+        for rated in assessed.exposures() {
+            let row = advisories.entry(rated.hit.advisory).or_insert_with(|| {
+                let matched = rated.matched();
+                ModelAdvisory {
+                    id: rated.advisory.notice.id.clone(),
+                    title: rated.advisory.notice.title.clone(),
+                    cvss: matched.cvss.map(cvss),
+                    known_exploited: !rated.advisory.exploited.is_empty(),
+                    fixed_version: matched.fixed_version.clone(),
+                    versions: BTreeMap::new(),
+                    worst: BTreeMap::new(),
+                }
+            });
+            let worst = row.worst.entry(firmware.to_owned()).or_insert(rated.hit.standing);
+            *worst = rated.hit.standing.min(*worst);
+        }
+    }
+}
+
+/// Assesses the units that the caller may see, and one unit of a further firmware that need not exist.
+pub async fn review(
+    api: &QueryApi,
+    requester: &Requester,
+    named: Named,
+    firmware: String,
+) -> Result<ModelReview, Error> {
+    let tenant = requester.principal.tenant.clone();
+    let found = api.search(requester, move |found| {
+        let filter = named.filter(true);
+        let (mut review, mut advisories) =
+            (ModelReview { model: named.model.clone(), ..ModelReview::default() }, BTreeMap::new());
+        let seen = Filter { with_unseen: false, ..filter.clone() };
+        let counts =
+            found.index.select(&seen).counts(&[Attribute::Site, Attribute::Firmware]).into_iter();
+        review.units = counts
+            .map(|(key, tally)| ModelUnits {
+                site: key[0].to_owned(),
+                firmware: Some(key[1].to_owned()).filter(|text| !text.is_empty()),
+                count: tally.count,
+            })
+            .collect();
+        let selection = found.index.select(&filter);
+        review.unseen =
+            selection.ids().into_iter().filter(|id| unseen::is_stand_in(*id)).count() as u64;
+        review.seen = selection.ids().len() as u64 - review.unseen;
+        let samples: Vec<DeviceId> =
+            selection.samples(&[Attribute::Vendor, Attribute::Firmware, Attribute::Software], 1);
+        let (current, mut vendors) = (found.assessor.current, BTreeSet::new());
+        found.show(&samples, |_, device, risk| {
+            review.add(
+                &mut advisories,
+                &wardmesh_analysis::work::assessed_firmware(device),
+                risk.assessed,
+            );
+            review.limits.extend(risk.assessed.limits(current));
+            review
+                .end_of_support
+                .extend(device.os().zip(risk.end_of_life()).map(|(os, end)| (os.to_owned(), end)));
+            review.class =
+                review.class.take().or_else(|| device.value(Field::Class).map(str::to_owned));
+            review.example = review
+                .example
+                .take()
+                .or_else(|| (!unseen::is_stand_in(device.id)).then(|| device.id.to_string()));
+            vendors.extend(device.value(Field::Vendor).map(str::to_owned));
+        });
+        review.vendor = Some(named.vendor)
+            .filter(|vendor| !vendor.is_empty())
+            .or_else(|| vendors.pop_first().filter(|_| vendors.is_empty()));
+        if samples.is_empty() || !firmware.is_empty() {
+            let said = [
+                (Field::Vendor, review.vendor.clone().unwrap_or_default()),
+                (Field::Model, named.model),
+                (Field::Software, firmware.clone()),
+            ];
+            let listed = Listed {
+                said: said.into_iter().filter(|(_, text)| !text.is_empty()).collect(),
+                ..Listed::default()
+            };
+            let unit = Unseen::of(&Item { list: "", key: "".into(), site: None, listed: &listed });
+            let assessor = found.assessor;
+            let matcher = Matcher::new(&assessor.catalogue, &assessor.treatments);
+            let assessed = matcher.assess_equipment(&tenant, Equipment::Unseen(&unit));
+            review.add(&mut advisories, &firmware, &assessed);
+            review.limits.extend(assessed.limits(current));
+            review.class = review.class.take().or_else(|| assessor.catalogue.class_of(&listed));
+        }
+        if samples.is_empty() {
+            review.limits.insert(
+                "No unit has this exact name, so its operating system and traffic are unknown"
+                    .to_owned(),
+            );
+        }
+        if review.vendor.is_none() {
+            review.limits.insert(
+                "Without one manufacturer, advisories and recalls may be missed".to_owned(),
+            );
+        }
+        review.advisories = advisories.into_values().collect();
+        review.advisories.iter_mut().for_each(|one| {
+            one.versions = one
+                .worst
+                .iter()
+                .map(|(firmware, standing)| (firmware.clone(), standing.as_str()))
+                .collect()
+        });
+        review.advisories.sort_by_key(|one| {
+            (
+                one.worst.values().min().copied(),
+                !one.known_exploited,
+                -(one.cvss.unwrap_or(0.0) * 10.0) as i32,
+            )
+        });
+        review.advisory_count = review.advisories.len();
+        review.advisories.truncate(ADVISORIES_MAX);
+        review
+    });
+    let mut review = found.await?;
+    review.limits.extend(api.view(requester).feed_warnings());
+    Ok(review)
+}

@@ -1,0 +1,227 @@
+//! Writes people and the records behind their access.
+
+use super::requester::Requester;
+use crate::access::oidc::{Logout, Profile};
+use crate::access::principal::Principal;
+use crate::consistency::WAIT_DEFAULT;
+use crate::propose::refused;
+use crate::{Error, ErrorKind, QueryApi};
+use wardmesh_common::id::SiteId;
+use wardmesh_common::id::TenantId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_connectors::sinks::transport::is_address;
+use wardmesh_domain::documents::Person;
+use wardmesh_domain::documents::{Holder, PROVIDER_PREFIX, PersonalCredential};
+use wardmesh_domain::state::documents::Batch;
+use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::receipt::Receipt;
+
+/// Bytes of a name or a team, and of an address, which is also an ID in the audit log.
+const TEXT_MAX: usize = 120;
+
+const TEAMS_MAX: usize = 32;
+
+/// The audit entry of a change to a person.
+pub fn entry(id: &str, detail: impl Into<String>) -> Option<Note> {
+    Some(Note { what: "person".to_owned(), about: id.to_owned(), detail: detail.into() })
+}
+
+/// A person's role, sites and teams, for the audit log.
+pub fn describe(person: &Person) -> String {
+    let roles: Vec<_> = person.roles.iter().map(|role| role.as_str()).collect();
+    let sites = person
+        .sites
+        .as_ref()
+        .map(|sites| Vec::from_iter(sites.iter().map(SiteId::as_str)).join(", "));
+    let teams = if person.teams.is_empty() {
+        String::new()
+    } else {
+        format!(", in {}", person.teams.join(", "))
+    };
+    let state = if person.is_disabled { ", disabled" } else { "" };
+    let (name, address, sites) =
+        (&person.name, &person.address, sites.as_deref().unwrap_or("all sites"));
+    format!("{name} <{address}> as {} at {sites}{teams}{state}", roles.join(", "))
+}
+
+fn line(member: &str, text: &str) -> Result<String, Error> {
+    let text = text.trim();
+    if text.is_empty() || text.len() > TEXT_MAX || text.contains(char::is_control) {
+        return Err(Error::field(
+            member,
+            format!("'{member}' must be one line of 1 to {TEXT_MAX} bytes"),
+        ));
+    }
+    Ok(text.to_owned())
+}
+
+pub fn read_name(text: &str) -> Result<String, Error> {
+    line("/name", text)
+}
+
+pub fn read_address(text: &str) -> Result<String, Error> {
+    let address = line("/address", text)?.to_lowercase();
+    let is_valid = is_address(&address) && !address.contains([':', '"']);
+    is_valid
+        .then_some(address)
+        .ok_or_else(|| Error::field("/address", format!("'{text:.80}' is not an e-mail address")))
+}
+
+/// Owners are IDs or teams, and `none` is a filter, so a team may look like neither.
+pub fn read_teams(names: &[String]) -> Result<Vec<String>, Error> {
+    let mut teams = names.iter().map(|name| line("/teams", name)).collect::<Result<Vec<_>, _>>()?;
+    teams.sort_by_key(|team| team.to_lowercase());
+    teams.dedup_by_key(|team| team.to_lowercase());
+    match teams
+        .iter()
+        .find(|team| team.contains(['@', ':', ',']) || team.eq_ignore_ascii_case("none"))
+    {
+        Some(team) => Err(Error::field(
+            "/teams",
+            format!("'{team}' is no team: a team's name has no '@', ':' or ',', and is not 'none'"),
+        )),
+        None if teams.len() > TEAMS_MAX => {
+            Err(Error::field("/teams", format!("a person is in at most {TEAMS_MAX} teams")))
+        }
+        None => Ok(teams),
+    }
+}
+
+impl QueryApi {
+    /// Whether the cluster's apply version has people, and credentials in its audit entries.
+    pub fn has_people(&self) -> bool {
+        self.backend.state().apply_version() >= 4
+    }
+
+    /// The put of a person. Only an administrator of all of the person's sites can then see and change it.
+    pub fn put_person(
+        &self,
+        tenant: &TenantId,
+        id: &str,
+        person: &Person,
+        revision: u64,
+    ) -> Change {
+        let state = self.backend.state();
+        // An identity provider may name sites that do not exist yet.
+        let exists = |site: &SiteId| state.site(tenant, site).is_some();
+        let sites =
+            person.sites.clone().filter(|sites| sites.iter().all(exists)).unwrap_or_default();
+        Change::put(id, sites, person).expecting(revision)
+    }
+
+    /// Commits records of access control. The caller has checked that `author` may act for their person.
+    pub async fn write_access(
+        &self,
+        author: &Principal,
+        changes: Vec<Change>,
+        entry: Option<Note>,
+    ) -> Result<u64, Error> {
+        let author = Requester::new(Principal { sites: None, ..author.clone() });
+        let intent = Intent::WriteDocuments(Batch { scope: None, changes, entry });
+        match self.decide(&author, String::new(), intent).await? {
+            (Receipt::Updated { .. }, index) => {
+                self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
+            }
+            (Receipt::Stale { .. } | Receipt::NotFound, _) => Err(Error::new(
+                ErrorKind::Stale,
+                "Another change came first, and nothing was changed.",
+            )
+            .hint("Try again.")),
+            (receipt, _) => Err(refused(receipt)),
+        }
+    }
+
+    /// Makes a new session or token end with its person's access. Do not reveal its secret before this succeeds.
+    pub async fn bind_to_person(
+        &self,
+        user: &Principal,
+        id: &str,
+        until: Timestamp,
+    ) -> Result<(), Error> {
+        let Some(sign_in) = &user.proof.person else { return Ok(()) };
+        let change = Change::put(id, Vec::new(), sign_in).expiring(until);
+        self.write_access(user, vec![change], None).await.map(drop)
+    }
+
+    /// Adds or updates the person of a single sign-on, and returns the user as that person.
+    pub async fn admit_from_provider(
+        &self,
+        mut user: Principal,
+        profile: Profile,
+    ) -> Result<Principal, Error> {
+        self.catch_up_anonymously().await?;
+        let (known, revision) = {
+            let view = self.view_of(&user);
+            let stored = view.access_record::<Person>(&user.name);
+            stored.map_or((None, ABSENT), |stored| (Some(stored.value), stored.row.revision))
+        };
+        let mut person = known.clone().unwrap_or_default();
+        if person.is_disabled {
+            return Err(crate::known::disabled());
+        }
+        person.generation +=
+            u64::from((&person.roles, &person.sites) != (&user.roles, &user.sites));
+        (person.roles, person.sites) = (user.roles.clone(), user.sites.clone());
+        person.address = read_address(&profile.address).unwrap_or(person.address);
+        match read_name(&profile.name) {
+            Ok(name) => person.name = name,
+            Err(_) if person.name.is_empty() => {
+                user.name.trim_start_matches(PROVIDER_PREFIX).clone_into(&mut person.name)
+            }
+            Err(_) => {}
+        }
+        if known.as_ref() != Some(&person) {
+            let change = self.put_person(&user.tenant, &user.name, &person, revision);
+            let entry = entry(&user.name, format!("from single sign-on: {}", describe(&person)));
+            self.write_access(&user, vec![change], entry).await?;
+        }
+        let mut sign_in = PersonalCredential::default();
+        (sign_in.generation, sign_in.has_second_factor) =
+            (person.generation, profile.has_second_factor);
+        (sign_in.subject, sign_in.provider_session) = (profile.subject, profile.session);
+        sign_in.issuer.clone_from(&user.proof.issuer);
+        user.proof.person = Some(sign_in);
+        Ok(user)
+    }
+
+    /// Ends the sessions and personal tokens that an identity provider has signed out.
+    pub async fn end_from_provider(
+        &self,
+        provider: Principal,
+        logout: &Logout,
+    ) -> Result<(), Error> {
+        self.catch_up_anonymously().await?;
+        let intents: Vec<_> = {
+            let view = self.view_of(&provider);
+            let is_named =
+                |holder| matches!(holder, Holder::Person(sign_in) if logout.names(&sign_in));
+            let sessions = view
+                .sessions()
+                .filter(|one| view.is_open(one) && is_named(view.session_holder(one)));
+            let tokens = view
+                .credentials()
+                .filter(|one| one.holds(view.at()) && is_named(view.token_holder(one)));
+            sessions
+                .map(|one| Intent::SignOut(one.login.id()))
+                .chain(tokens.map(|one| Intent::Rescind(one.grant.id())))
+                .collect()
+        };
+        let provider = Requester::new(provider);
+        for intent in intents {
+            self.decide(&provider, "back-channel logout".to_owned(), intent).await?;
+        }
+        Ok(())
+    }
+
+    /// Fails if named people with a second factor are required, and the caller is none. `what` starts the message.
+    pub fn check_second_factor(&self, caller: &Principal, what: &str) -> Result<(), Error> {
+        if !self.sign_in.require_mfa || caller.proof.has_second_factor() {
+            return Ok(());
+        }
+        self.refuse("denied", caller, format!("{} without a second factor", what.to_lowercase()));
+        Err(Error::new(ErrorKind::Forbidden, format!("{what} needs a named person with a second factor ('http.require_mfa')."))
+            .hint("Sign in to the console with your password and code, or by single sign-on with a second factor."))
+    }
+}

@@ -1,0 +1,143 @@
+//! Measures the points of the risk trend, and the counts behind the sites' rates.
+//!
+//! A site is scored as a caller limited to that site would see it, so its history tells nothing of other sites.
+//! The pass reads pins and builds no search index, which a leader without readers does not keep.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use wardmesh_analysis::exposures::Catalogue;
+use wardmesh_analysis::risk::tally;
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::risk_history::{Measurement, RiskTally};
+use wardmesh_domain::state::site_rates::SiteCounts;
+use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::work::{Progress, Unit};
+use wardmesh_domain::state::{State, Stored};
+
+use super::aside;
+use super::requester::Requester;
+use super::scans::device_within;
+use super::scans::visible_devices;
+use super::view::View;
+use crate::access::principal::Principal;
+use crate::{Error, QueryApi};
+
+/// Measures and commits the risk of each tenant that has no measurement in this clock hour, and the figures of a day that has ended.
+pub async fn record_due(api: &QueryApi) {
+    let tenants = due(&api.backend.state());
+    for tenant in tenants {
+        if let Err(cause) = record(api, tenant).await {
+            tracing::warn!(?cause, "the risk trend was not recorded; retrying in a minute");
+        }
+    }
+    let tenants: BTreeSet<_> =
+        Site::all(&api.backend.state()).map(|site| site.tenant.clone()).collect();
+    for tenant in tenants.into_iter().filter(|_| api.has_people()) {
+        if let Err(cause) = super::figures::history::record_due(api, tenant).await {
+            tracing::warn!(?cause, "yesterday's figures were not recorded; retrying in a minute");
+        }
+    }
+}
+
+fn due(state: &State) -> BTreeSet<TenantId> {
+    let hour = |at: Timestamp| at.as_millis() / 3_600_000;
+    Site::all(state)
+        .filter(|site| site.devices > 0)
+        .map(|site| site.tenant.clone())
+        .filter(|tenant| state.risk_recorded_at(tenant).map(hour) != Some(hour(state.at())))
+        .filter(|tenant| {
+            state
+                .needs_upgrade(&Intent::RecordRisk(Vec::new()).into_action(tenant.clone()))
+                .is_none()
+        })
+        .collect()
+}
+
+async fn record(api: &QueryApi, tenant: TenantId) -> Result<(), Error> {
+    let everywhere = Requester::new(Principal::system(tenant.clone()));
+    let (reader, catalogue) = (api.clone(), api.catalogue(&everywhere).await?);
+    let (measurement, rates) =
+        aside(move || measure(&reader, &everywhere.principal, &catalogue)).await?;
+    for intent in [Intent::RecordRates(rates), Intent::RecordRisk(measurement)] {
+        let action = intent.into_action(tenant.clone());
+        if api.backend.state().needs_upgrade(&action).is_none() {
+            api.backend.propose(action).await.map_err(|cause| api.failed(&cause))?;
+        }
+    }
+    Ok(())
+}
+
+/// Adds a site's deployed policies and overdue work.
+fn add_protection(view: &View<'_>, site: &SiteId, counts: &mut SiteCounts) {
+    for policy in view.latest_policies().iter().filter(|one| one.content.target.kind() == "policy")
+    {
+        let rollouts = view.rollouts(&policy.name);
+        let deployed = rollouts
+            .iter()
+            .filter(|one| one.site == *site)
+            .filter_map(|one| one.deployment.as_ref());
+        counts.segmented += deployed
+            .filter(|one| !one.drifted && one.revision == policy.number)
+            .map(|one| one.protected.len() as u64)
+            .sum::<u64>();
+    }
+    let is_open_here =
+        |unit: &Unit| unit.progress == Progress::Open && unit.site.as_ref() == Some(site);
+    counts.overdue_work = view
+        .work_items()
+        .filter(|item| item.is_overdue(view.at()) && item.units.iter().any(is_open_here))
+        .count() as u64;
+}
+
+fn measure(
+    api: &QueryApi,
+    everywhere: &Principal,
+    catalogue: &Arc<Catalogue>,
+) -> (Measurement, Vec<(SiteId, SiteCounts)>) {
+    let (pins, sites) = (
+        api.pins(),
+        Vec::from_iter(api.view_of(everywhere).sites().map(|site| Some(site.id.clone()))),
+    );
+    let assessor = |site: Option<SiteId>| {
+        let scoped = Principal { sites: site.clone().map(|site| vec![site]), ..everywhere.clone() };
+        let view = api.view_at(pins(), &scoped);
+        (site, view.assessor(Arc::clone(catalogue), view.open_findings_by_device()))
+    };
+    let assessors: BTreeMap<_, _> = sites.into_iter().chain([None]).map(assessor).collect();
+    let mut scopes: BTreeMap<_, _> = assessors
+        .iter()
+        .map(|(site, one)| {
+            (site.clone(), (one.scorer(), RiskTally::default(), SiteCounts::default()))
+        })
+        .collect();
+    let mut count = |site: Option<SiteId>, device: &Device| {
+        if let Some((scorer, tally, counts)) = scopes.get_mut(&site) {
+            scorer.assess(device, None, |risk| {
+                tally::add(tally, risk.score());
+                if site.is_some() {
+                    tally::add_to_site(counts, device, risk);
+                }
+            });
+        }
+    };
+    for device in visible_devices(api, everywhere) {
+        count(None, &device);
+        for site in device.sites.iter().map(|presence| &presence.site) {
+            if let Some(part) = device_within(api, Arc::clone(&device), std::slice::from_ref(site))
+            {
+                count(Some(site.clone()), &part);
+            }
+        }
+    }
+    let rates = scopes.iter().filter_map(|(site, (.., counts))| {
+        let (site, mut counts) = (site.clone().filter(|_| counts.devices > 0)?, counts.clone());
+        add_protection(&api.view_at(pins(), everywhere), &site, &mut counts);
+        Some((site, counts))
+    });
+    let rates = rates.collect();
+    (scopes.into_iter().map(|(site, (_, tally, _))| (site, tally)).collect(), rates)
+}

@@ -1,0 +1,229 @@
+//! Delivers a saved view, within the sites of both its owner and its sink.
+
+use futures::future::BoxFuture;
+use wardmesh_analysis::summary::display_name;
+use wardmesh_analysis::utilisation::Calendar;
+use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::notices::{Notice, Occasion};
+use wardmesh_domain::state::sinks::Topic;
+use wardmesh_domain::state::views::{Delivery, Listing, SavedView};
+
+use super::requester::Requester;
+use crate::access::principal::Principal;
+use crate::device_filter;
+use crate::format::time;
+use crate::segmentation::refusal;
+use crate::view::work::named_sites;
+use crate::{Error, QueryApi};
+
+/// The devices of a view that notifies.
+const MEMBERS_MAX: usize = 10_000;
+const FILE_BYTES_MAX: usize = 700 << 10;
+const NAMES_MAX: usize = 12;
+
+/// A view as it is sent.
+pub struct Rendered {
+    /// Named counts, which the next delivery is compared with.
+    pub figures: Vec<(String, u64)>,
+    /// A sentence on the devices that the figures leave out.
+    pub coverage: String,
+    /// The name of the attachment.
+    pub file_name: String,
+    pub content: String,
+}
+
+/// Renders views for delivery.
+pub trait Renderer: Sync {
+    /// Renders the report, or else the devices that match a query, as a principal sees it.
+    fn render<'a>(
+        &'a self,
+        reader: &'a Principal,
+        is_report: bool,
+        query: &'a str,
+    ) -> BoxFuture<'a, Result<Rendered, Error>>;
+}
+
+pub async fn deliver(
+    api: &QueryApi,
+    renderer: &dyn Renderer,
+    tenant: TenantId,
+    name: &str,
+) -> Result<(), Error> {
+    let system = Principal::system(tenant.clone());
+    let own = |view: &SavedView| {
+        (view.settings.name == name).then(|| SavedView { file: None, ..view.clone() })
+    };
+    let Some(view) = api.view_of(&system).saved_views().find_map(own) else { return Ok(()) };
+    let mut delivery = Delivery {
+        name: name.to_owned(),
+        saved_at: view.saved_at,
+        runs: view.runs.clone(),
+        notices: Vec::new(),
+        file: None,
+    };
+    delivery.runs.failure =
+        prepare(api, renderer, &view, &mut delivery).await.err().map(|problem| problem.message());
+    if delivery.runs == view.runs {
+        Ok(())
+    } else {
+        api.record_decision(&tenant, Intent::DeliverView(Box::new(delivery))).await
+    }
+}
+
+/// A viewer of the sites that both the owner and the sink have.
+fn reader(api: &QueryApi, saved: &SavedView) -> Result<Principal, Error> {
+    let (admin, settings) = (Principal::system(saved.tenant.clone()), &saved.settings);
+    let view = api.view_of(&admin);
+    let sink = view.usable_sinks().map(|sink| &sink.settings).find(|sink| {
+        Some(&sink.name) == settings.sink.as_ref() && sink.filter.topics.contains(&Topic::Views)
+    });
+    let sink =
+        sink.ok_or_else(|| refusal("Its sink is gone, or no longer has the topic views."))?;
+    // An owner with an identity provider's token is neither a person nor a token here.
+    let tokens: Vec<_> = view
+        .credentials()
+        .filter(|one| one.tenant == saved.tenant && one.grant.name == saved.owner)
+        .collect();
+    let covers = |sites: &[_]| {
+        sites.is_empty()
+            || !settings.sites.is_empty() && settings.sites.iter().all(|site| sites.contains(site))
+    };
+    let has_access = match view.person(&saved.owner) {
+        Some(person) => !person.is_disabled && person.sees_all_of(&settings.sites),
+        None => {
+            tokens.is_empty()
+                || tokens.iter().any(|one| one.holds(view.at()) && covers(&one.grant.sites))
+        }
+    };
+    if !has_access {
+        return Err(refusal("Its owner no longer has access to its sites."));
+    }
+    let sites = match (Some(&settings.sites).filter(|sites| !sites.is_empty()), &sink.filter.sites)
+    {
+        (Some(own), Some(other)) => {
+            Some(own.iter().filter(|site| other.contains(site)).cloned().collect())
+        }
+        (own, other) => own.or(other.as_ref()).cloned(),
+    };
+
+    let reader =
+        Principal { roles: vec![Role::Viewer], sites, name: saved.owner.clone(), ..admin.clone() };
+    let is_outside = reader.sites.as_ref().is_some_and(Vec::is_empty)
+        || named_sites(settings).any(|site| !reader.sees(&site));
+    if is_outside {
+        Err(refusal("Its sink may not receive data of its sites."))
+    } else {
+        Ok(reader)
+    }
+}
+
+fn is_due(saved: &SavedView, now: Timestamp) -> bool {
+    let since = saved.runs.sent.as_ref().map_or(saved.saved_at, |(at, _)| *at);
+    let schedule = saved.settings.schedule.as_ref();
+    schedule
+        .and_then(|one| Calendar::new(now, 8, &one.zone).ok()?.latest(one.weekday, one.hour))
+        .is_some_and(|at| at > since)
+}
+
+async fn prepare(
+    api: &QueryApi,
+    renderer: &dyn Renderer,
+    saved: &SavedView,
+    delivery: &mut Delivery,
+) -> Result<(), Error> {
+    let (reader, settings) = (reader(api, saved)?, &saved.settings);
+    let now = api.view_of(&reader).at();
+    let notice = |occasion, title: String, facts: Vec<(&str, String)>| Notice {
+        occasion,
+        id: format!("view-{}", settings.name),
+        title,
+        severity: Severity::Informational,
+        sites: reader.sites.clone().unwrap_or_default(),
+        sink: settings.sink.clone(),
+        path: format!("/{}?{}", settings.listing, settings.query).trim_end_matches('?').to_owned(),
+        facts: facts
+            .into_iter()
+            .chain([("view", settings.name.clone())])
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect(),
+    };
+    if is_due(saved, now) {
+        let mut digest =
+            renderer.render(&reader, settings.listing == Listing::Report, &settings.query).await?;
+        let before = saved.runs.sent.as_ref();
+        let figures = digest.figures.iter().map(|(name, count)| {
+            let earlier =
+                before.and_then(|(at, all)| Some((at, all.iter().find(|one| one.0 == *name)?.1)));
+            let change = earlier.map(|(at, earlier)| {
+                format!(" ({:+} since {:.10})", *count as i64 - earlier as i64, time(*at))
+            });
+            format!("{name}: {count}{}", change.unwrap_or_default())
+        });
+        let summary = figures.collect::<Vec<_>>().join("; ");
+        if digest.content.len() > FILE_BYTES_MAX {
+            digest.content.clear();
+            digest.coverage += &format!(
+                " The file exceeds {} KiB and is not attached: follow the link.",
+                FILE_BYTES_MAX >> 10
+            );
+        }
+        delivery.notices.push(notice(
+            Occasion::Scheduled,
+            format!("{}, {:.10}", settings.name, time(now)),
+            vec![("summary", summary), ("coverage", digest.coverage)],
+        ));
+        (delivery.file, delivery.runs.sent) =
+            (Some((digest.file_name, digest.content)), Some((now, digest.figures)));
+    }
+    if settings.notifies {
+        let (stored, requester) =
+            (device_filter::stored(&filters(&settings.query))?, Requester::new(reader.clone()));
+        let members = device_filter::select(api, &requester, &stored.parameters()).await?;
+        if members.len() > MEMBERS_MAX {
+            return Err(refusal(format!(
+                "It has more than {MEMBERS_MAX} devices, so it does not notify. Narrow its filters."
+            )));
+        }
+        let is_new = |id: &&DeviceId| {
+            saved.runs.members.as_ref().is_some_and(|known| known.binary_search(id).is_err())
+        };
+        let entered: Vec<_> = members.iter().filter(is_new).collect();
+        if !entered.is_empty() {
+            let view = api.view_of(&reader);
+            let mut names: Vec<_> = entered
+                .iter()
+                .take(NAMES_MAX)
+                .filter_map(|id| view.device(**id))
+                .map(|device| display_name(&device))
+                .collect();
+            names.extend(
+                (entered.len() > NAMES_MAX)
+                    .then(|| format!("and {} more", entered.len() - NAMES_MAX)),
+            );
+            let title = format!(
+                "{} {} entered the view {}",
+                entered.len(),
+                if entered.len() == 1 { "device" } else { "devices" },
+                settings.name
+            );
+            delivery.notices.push(notice(
+                Occasion::ViewEntered,
+                title,
+                vec![("summary", names.join(", "))],
+            ));
+        }
+        delivery.runs.members = Some(members);
+    }
+    Ok(())
+}
+
+/// A view's query without the parameters that only shape its table.
+pub fn filters(query: &str) -> String {
+    let pairs = url::form_urlencoded::parse(query.as_bytes())
+        .filter(|(name, value)| !matches!(&**name, "columns" | "sort") && !value.is_empty());
+    url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
+}

@@ -1,0 +1,123 @@
+//! Imports a scanner's report: reads the file, joins its hosts to devices and commits the differences.
+
+use bytes::Bytes;
+use serde::Serialize;
+use utoipa::ToSchema;
+use wardmesh_analysis::cmms::matching::Known;
+use wardmesh_analysis::scans::{self, Inventory, Plan};
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::intents::Intent;
+
+use super::equipment_import::commit;
+use super::requester::Requester;
+use super::scans::visible_devices;
+use crate::access::principal::Principal;
+use crate::aside;
+use crate::backend::Consistency;
+use crate::{Error, ErrorKind, QueryApi};
+
+/// Hosts without a device that the remarks name.
+const UNMATCHED_MAX: usize = 100;
+
+/// Result of the import of a scanner's report.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ImportedScan {
+    /// Whether this was a dry run that changed nothing.
+    dry_run: bool,
+    /// `nessus` (also for Tenable's other products), `qualys` or `greenbone`.
+    scanner: &'static str,
+    /// Number of devices that the report's hosts were joined to.
+    pub matched: usize,
+    /// Number of hosts without a device. Their results are not stored.
+    pub unmatched: usize,
+    /// Number of results on the matched devices, one for each device and check.
+    results: usize,
+    /// Number of results that report no flaw.
+    informational: usize,
+    /// Number of results that could not be read.
+    pub refused: usize,
+    /// Number of devices that got their first results from this scanner.
+    pub added: usize,
+    /// Number of devices whose results changed.
+    pub updated: usize,
+    /// Number of devices whose results stayed as they were.
+    pub unchanged: usize,
+    /// Refused results, unmatched hosts and assumptions about the file.
+    pub remarks: Vec<String>,
+}
+
+/// The options of an import.
+#[derive(Default)]
+pub struct Request {
+    pub dry_run: bool,
+    /// The site that was scanned. `None` tries all.
+    pub site: Option<SiteId>,
+    /// The time of results that have none.
+    pub at: Option<Timestamp>,
+    /// Delete the stored results that the report lacks, for the devices that it has.
+    pub replaces: bool,
+}
+
+/// Returns a log index that includes the changes, and the result.
+pub async fn run(
+    api: &QueryApi,
+    asked: &Requester,
+    request: Request,
+    bytes: Bytes,
+) -> Result<(u64, ImportedScan), Error> {
+    let current = api.backend.ready_to_read(Consistency::Linearizable).await;
+    current.map_err(|cause| api.unready(&cause))?;
+    api.check_version(asked, asked.principal.write_documents(Vec::new()))?;
+    let (reader, principal) = (api.clone(), asked.principal.clone());
+    let (view, intents) = aside(move || request.prepare(&reader, &principal, &bytes)).await??;
+    Ok((commit(api, asked, intents).await?, view))
+}
+
+impl Request {
+    /// The response, and the commands that make it true.
+    fn prepare(
+        self,
+        api: &QueryApi,
+        principal: &Principal,
+        bytes: &[u8],
+    ) -> Result<(ImportedScan, Vec<Intent>), Error> {
+        let state = || api.view_of(principal);
+        let mut sites: Vec<_> = state().sites().map(|site| site.id.clone()).collect();
+        sites.retain(|id| self.site.as_ref().is_none_or(|site| site == id));
+        if let Some(site) = self.site.as_ref().filter(|_| sites.is_empty()) {
+            return Err(Error::no_such("site", site));
+        }
+        let now = state().at();
+        let report = scans::read(bytes, self.at.unwrap_or(now))
+            .map_err(|faults| Error::field("", faults))?;
+        let known = Known::new(visible_devices(api, principal), std::iter::empty(), |id| id);
+        let holder = |site: &SiteId, ip, at| state().holder_of(site, ip, at);
+        let published = state().published();
+        let inventory = Inventory { sites: &sites, known: &known, holder: &holder };
+        let plan = Plan::new(&report, &inventory, (&published, &principal.tenant), self.replaces);
+        let plan = plan.map_err(|cause| Error::new(ErrorKind::Refused, cause))?;
+        let unmatched = plan
+            .unmatched
+            .iter()
+            .take(UNMATCHED_MAX)
+            .map(|(host, why)| format!("left out {host}: {why}"));
+        let more = plan.unmatched.len().saturating_sub(UNMATCHED_MAX);
+        let more = (more > 0).then(|| format!("left out {more} more hosts"));
+        let view = ImportedScan {
+            dry_run: self.dry_run,
+            scanner: report.scanner.as_str(),
+            matched: plan.added + plan.updated + plan.unchanged,
+            unmatched: plan.unmatched.len(),
+            results: plan.results,
+            informational: report.informational,
+            refused: report.refused,
+            added: plan.added,
+            updated: plan.updated,
+            unchanged: plan.unchanged,
+            remarks: report.remarks.into_iter().chain(unmatched).chain(more).collect(),
+        };
+        let batches = plan.batches(report.scanner, now).into_iter().filter(|_| !self.dry_run);
+        Ok((view, batches.map(|changes| principal.write_documents(changes)).collect()))
+    }
+}

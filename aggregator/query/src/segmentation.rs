@@ -1,0 +1,315 @@
+//! The steps that the policy routes share: finding a revision, reading sites with their traffic, and committing a change.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use wardmesh_analysis::segmentation::allow;
+use wardmesh_analysis::segmentation::site::{Devices, Site};
+use wardmesh_analysis::segmentation::traffic::{History, Traffic};
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::NeedAnswers;
+use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::segmentation::Draft;
+use wardmesh_domain::state::segmentation::{PolicyChange, Revision, Step};
+use wardmesh_store::rollups::Query;
+
+use super::aside;
+use crate::backend::Consistency;
+use crate::consistency::WAIT_DEFAULT;
+use crate::parameters::moment_of;
+use crate::propose::{decided, reason};
+use crate::requester::Requester;
+use crate::{Error, ErrorKind, QueryApi};
+
+/// The sites and the period to read. Only [`QueryApi::extent`] makes one, so the caller may see all of it.
+#[derive(Clone)]
+pub struct Extent {
+    sites: Vec<SiteId>,
+    since: Option<Timestamp>,
+    until: Option<Timestamp>,
+    is_surveyed: bool,
+}
+
+impl Extent {
+    /// Also reads the other hosts' recent traffic and the caller's other sites, which show the care networks.
+    pub fn surveyed(self) -> Self {
+        Self { is_surveyed: true, ..self }
+    }
+
+    /// `since TIME until TIME`; `None` for all history.
+    pub fn limit(&self) -> Option<String> {
+        let ends = [("since", self.since), ("until", self.until)];
+        let ends: Vec<_> = ends
+            .iter()
+            .filter_map(|(word, at)| Some(format!("{word} {}", (*at)?.to_rfc3339_millis())))
+            .collect();
+        (!ends.is_empty()).then(|| ends.join(" "))
+    }
+}
+
+pub fn refusal(reason: impl Into<String>) -> Error {
+    Error::new(ErrorKind::Refused, reason)
+}
+
+impl QueryApi {
+    /// Waits until this node has every committed change, so that no answer rests on an old revision or address.
+    pub async fn catch_up(&self) -> Result<(), Error> {
+        self.backend
+            .ready_to_read(Consistency::Linearizable)
+            .await
+            .map(drop)
+            .map_err(|cause| self.unready(&cause))
+    }
+
+    /// The same for a request that needs apply version 2.
+    pub async fn prepare_policies(&self, asked: &Requester) -> Result<(), Error> {
+        self.catch_up().await?;
+        self.check_version(
+            asked,
+            Intent::ChangePolicy(PolicyChange {
+                name: String::new(),
+                expected: None,
+                step: Step::Save(None),
+            }),
+        )
+    }
+
+    /// A revision of a policy, by default the latest.
+    pub fn policy(
+        &self,
+        asked: &Requester,
+        name: &str,
+        number: Option<u64>,
+    ) -> Result<Arc<Revision>, Error> {
+        let revisions = self.view(asked).policy_revisions(name);
+        let latest = revisions.last().ok_or_else(|| Error::no_such("policy", name))?.number;
+        let number = number.unwrap_or(latest);
+        revisions
+            .into_iter()
+            .find(|one| one.number == number)
+            .ok_or_else(|| Error::no_such("revision", number))
+    }
+
+    pub fn site_named(&self, asked: &Requester, name: &str) -> Result<SiteId, Error> {
+        let view = self.view(asked);
+        let found = view.sites().find(|site| site.id.as_str() == name).map(|site| site.id.clone());
+        found.ok_or_else(|| Error::no_such("site", name))
+    }
+
+    /// One site or all of the caller's, between two times.
+    pub fn extent(
+        &self,
+        asked: &Requester,
+        site: Option<&str>,
+        [since, until]: [Option<&str>; 2],
+    ) -> Result<Extent, Error> {
+        let sites = match site {
+            Some(name) => vec![self.site_named(asked, name)?],
+            None => self.view(asked).sites().map(|site| site.id.clone()).collect(),
+        };
+        let now = self.view(asked).at();
+        let moment = |name: &str, text: Option<&str>| {
+            text.map(|text| moment_of(name, text, now)).transpose()
+        };
+        Ok(Extent {
+            sites,
+            since: moment("since", since)?,
+            until: moment("until", until)?,
+            is_surveyed: false,
+        })
+    }
+
+    /// The present inventory of one of the caller's sites.
+    pub async fn inventory_at(&self, asked: &Requester, name: &str) -> Result<Site, Error> {
+        let id = self.site_named(asked, name)?;
+        self.inventories(asked, Some(&id)).await?.pop().ok_or_else(|| Error::no_such("site", name))
+    }
+
+    /// The same of one site, or of all of the caller's.
+    pub async fn inventories(
+        &self,
+        asked: &Requester,
+        only: Option<&SiteId>,
+    ) -> Result<Vec<Site>, Error> {
+        let (api, tenant) = (self.clone(), asked.principal.tenant.clone());
+        let ids: Vec<_> = self
+            .view(asked)
+            .sites()
+            .map(|site| site.id.clone())
+            .filter(|id| only.is_none_or(|own| own == id))
+            .collect();
+        aside(move || Site::read(api.pins(), &tenant, &ids)).await
+    }
+
+    /// Runs `work` on the traffic of the selected devices. Sites without any are left out, unless one site is read.
+    pub async fn study<T: Send + 'static>(
+        &self,
+        asked: &Requester,
+        Extent { sites, since, until, is_surveyed }: Extent,
+        select: impl Fn(&Site) -> Devices + Send + 'static,
+        work: impl FnOnce(&[History<'_>]) -> Result<T, String> + Send + 'static,
+    ) -> Result<T, Error> {
+        let (api, principal) = (self.clone(), asked.principal.clone());
+        let known: Vec<_> = self
+            .view(asked)
+            .sites()
+            .map(|site| site.id.clone())
+            .filter(|id| is_surveyed || sites.contains(id))
+            .collect();
+        aside(move || {
+            let (all, mut read) = (Site::read(api.pins(), &principal.tenant, &known), Vec::new());
+            for site in all.iter().filter(|site| sites.contains(&site.id)) {
+                let (subjects, mut traffic) = (select(site), Traffic::default());
+                if !subjects.is_empty() {
+                    let (sites, devices) =
+                        (Some(vec![site.id.clone()]), Some(subjects.iter().copied().collect()));
+                    let query = Query {
+                        sites,
+                        devices,
+                        since,
+                        until,
+                        ..Query::all(principal.tenant.clone())
+                    };
+                    if is_surveyed {
+                        let recent = Query {
+                            devices: None,
+                            since: Some(site.survey_start()),
+                            until: None,
+                            ..query.clone()
+                        };
+                        api.traffic(&principal, recent, |row| traffic.survey(row))?;
+                    }
+                    let scanned = api.traffic(&principal, query, |row| traffic.add(row))?;
+                    traffic.finish(site, &scanned);
+                }
+                read.extend(
+                    (sites.len() == 1 || !subjects.is_empty()).then_some((site, traffic, subjects)),
+                );
+            }
+            let histories: Vec<_> = read
+                .iter()
+                .map(|(site, traffic, subjects)| {
+                    traffic.history(site, subjects.clone()).among(&all)
+                })
+                .collect();
+            work(&histories).map_err(refusal)
+        })
+        .await?
+    }
+
+    /// The latest revision of a finding's policy, and the next one that lets the finding's traffic pass.
+    pub async fn allowance(
+        &self,
+        asked: &Requester,
+        finding: &Finding,
+        site: SiteId,
+    ) -> Result<(Arc<Revision>, Draft), Error> {
+        let name = finding.detail.get("policy").filter(|_| allow::applies_to(&finding.rule));
+        let name = name.ok_or_else(|| refusal("only the traffic of a policy-interruption or policy-violated finding can be allowed"))?;
+        let latest = self.policy(asked, name, None)?;
+        if latest.content.target.finding.is_some() {
+            return Err(refusal(format!("'{name}' is a block: unload its rules and withdraw it")));
+        }
+        let (deployment, facts, sites) = {
+            let view = self.view(asked);
+            let deployment = view
+                .rollouts(name)
+                .iter()
+                .find(|one| one.site == site)
+                .and_then(|one| one.deployment.clone());
+            (
+                deployment,
+                view.offence(finding).0,
+                Vec::from_iter(view.sites().map(|one| one.id.clone())),
+            )
+        };
+        let deployment = deployment.filter(|_| finding.rule == "policy-interruption");
+        let deployed = deployment
+            .map(|one| Ok::<_, Error>((self.policy(asked, name, Some(one.revision))?, one)))
+            .transpose()?;
+        let (selecting, base, id) = (Arc::clone(&latest), Arc::clone(&latest), finding.id);
+        let work = move |histories: &[History<'_>]| {
+            let history = histories.first().ok_or("the site no longer exists")?;
+            let calls = match &deployed {
+                Some((policy, deployment)) => {
+                    allow::interrupted(&policy.content.definition, deployment, history)
+                }
+                None => allow::named(&facts, history),
+            };
+            allow::propose(&base.content, id, &calls, history, &sites)
+        };
+        let extent = self.extent(asked, Some(site.as_str()), [None, None])?.surveyed();
+        Ok((
+            latest,
+            self.study(asked, extent, move |site| site.subjects(&selecting.content), work).await?,
+        ))
+    }
+
+    /// Adds an approver's answers to those that are recorded for a revision at a site.
+    pub async fn record_answers(
+        &self,
+        asked: &Requester,
+        policy: &Revision,
+        site: &SiteId,
+        answers: &BTreeMap<String, String>,
+    ) -> Result<(), Error> {
+        if answers.is_empty() {
+            return Ok(());
+        }
+        let mut all = self.view(asked).need_answers(&policy.name, site, policy.number);
+        all.revision = policy.number;
+        all.answers.extend(
+            answers.iter().map(|(need, answer)| {
+                (need.clone(), (answer.clone(), asked.principal.name.clone()))
+            }),
+        );
+        self.change_answers(
+            asked,
+            &policy.name,
+            vec![Change::put(&NeedAnswers::key(&policy.name, site), vec![site.clone()], &all)],
+        )
+        .await
+    }
+
+    pub async fn forget_answers(&self, asked: &Requester, name: &str) -> Result<(), Error> {
+        let changes: Vec<_> = {
+            let view = self.view(asked);
+            let keys = view.sites().map(|site| NeedAnswers::key(name, &site.id));
+            keys.filter(|key| !matches!(view.document::<NeedAnswers>(key), Ok(None)))
+                .map(|key| Change::delete::<NeedAnswers>(&key))
+                .collect()
+        };
+        if changes.is_empty() { Ok(()) } else { self.change_answers(asked, name, changes).await }
+    }
+
+    async fn change_answers(
+        &self,
+        asked: &Requester,
+        name: &str,
+        changes: Vec<Change>,
+    ) -> Result<(), Error> {
+        let (receipt, index) =
+            self.decide(asked, String::new(), asked.principal.write_documents(changes)).await?;
+        decided(receipt, "policy", name)?;
+        self.applied_here(index, WAIT_DEFAULT).await.map(drop)
+    }
+
+    /// Commits a step and waits until this node has applied it. Returns its log index.
+    pub async fn change_policy(
+        &self,
+        asked: &Requester,
+        (name, expected): (&str, Option<u64>),
+        step: Step,
+        why: &str,
+    ) -> Result<u64, Error> {
+        let change = PolicyChange { name: name.to_owned(), expected, step };
+        let (receipt, index) =
+            self.decide(asked, reason(why, false)?, Intent::ChangePolicy(change)).await?;
+        decided(receipt, "policy", name)?;
+        self.applied_here(index, WAIT_DEFAULT).await?;
+        Ok(index)
+    }
+}

@@ -1,0 +1,88 @@
+//! Finds silent sensors, so that an answer over several sites can state which data it lacks.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::outages::SILENT_AFTER;
+use wardmesh_domain::state::sensors::Sensor;
+
+use super::view::View;
+
+/// What [`Now::state_of`] may say.
+pub const STATES: [&str; 6] = ["online", "silent", "enrolled", "quarantined", "revoked", "unknown"];
+
+/// What a sensor's last word is held against.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Now {
+    /// The leader's time, as this node knows it.
+    At(Timestamp),
+    /// The leader was not heard for as long as makes a sensor silent, or never.
+    Unknown,
+}
+
+impl Now {
+    /// The leader's time in a state that was in touch with the leader so long ago.
+    pub fn of(view: &View<'_>, last_contact: Option<Duration>) -> Self {
+        let touched = last_contact.is_some_and(|since| since <= SILENT_AFTER);
+        if touched { Self::At(view.at()) } else { Self::Unknown }
+    }
+
+    /// `revoked`, `quarantined` (somebody has to approve it), `unknown` (this node knows no time), `enrolled` (never heard yet), `silent` or
+    /// `online`.
+    pub fn state_of(self, sensor: &Sensor) -> &'static str {
+        match (sensor.revoked_at, self, sensor.last_received) {
+            (Some(_), _, _) => "revoked",
+            _ if sensor.quarantined_at.is_some() => "quarantined",
+            (None, Self::Unknown, _) => "unknown",
+            (None, Self::At(_), None) => "enrolled",
+            (None, Self::At(at), Some(_)) if sensor.is_silent(at) => "silent",
+            (None, Self::At(_), Some(_)) => "online",
+        }
+    }
+}
+
+/// How many sensors of each site are admitted, how many of them are heard, and how many of those hear anything.
+pub struct Watch<'a> {
+    now: Now,
+    sites: BTreeMap<&'a SiteId, (u32, u32, u32)>,
+    retired: Vec<&'a SiteId>,
+}
+
+impl<'a> Watch<'a> {
+    /// One look at each sensor.
+    pub fn of(view: &'a View<'_>, now: Now) -> Self {
+        let mut sites = BTreeMap::<_, (u32, u32, u32)>::new();
+        for sensor in view.sensors().filter(|sensor| sensor.revoked_at.is_none()) {
+            let (all, online, seeing) = sites.entry(&sensor.site).or_default();
+            let is_online = now.state_of(sensor) == "online";
+            let is_blind = sensor.blind.is_some_and(|outage| outage.lasts);
+            *all += 1;
+            *online += u32::from(is_online);
+            *seeing += u32::from(is_online && !is_blind);
+        }
+        Self { now, sites, retired: view.retired_sites().collect() }
+    }
+
+    /// `unknown` (this node knows no time), `ok`, `degraded` (a sensor is not heard, or hears nothing), `silent` (none
+    /// is heard), `blind` (none hears anything), `unwatched` (there is none) or `retired`.
+    pub fn health(&self, site: &SiteId) -> &'static str {
+        match (self.now, self.sites.get(site).copied().unwrap_or_default()) {
+            _ if self.retired.contains(&site) => "retired",
+            (Now::Unknown, _) => "unknown",
+            (_, (0, ..)) => "unwatched",
+            (_, (_, 0, _)) => "silent",
+            (_, (.., 0)) => "blind",
+            (_, (all, _, seeing)) if seeing < all => "degraded",
+            _ => "ok",
+        }
+    }
+}
+
+/// The sites of which something is missing.
+pub fn partial_sites(view: &View<'_>, now: Now) -> Vec<String> {
+    let watch = Watch::of(view, now);
+    let missing = view.sites().filter(|site| !matches!(watch.health(&site.id), "ok" | "retired"));
+    missing.map(|site| site.id.to_string()).collect()
+}

@@ -1,0 +1,35 @@
+//! Documents within the caller's scope. Routes read and change every kind through these functions.
+
+use wardmesh_domain::documents::{Kind, Typed, decode};
+use wardmesh_domain::state::documents::{Batch, Change, Document};
+use wardmesh_domain::state::intents::Intent;
+
+use super::View;
+use crate::access::principal::Principal;
+use crate::{Error, ErrorKind};
+
+impl View<'_> {
+    /// One document. It is `None` also if it has a site that the caller may not see.
+    pub fn document<K: Kind>(&self, key: &str) -> Result<Option<Typed<'_, K>>, Error> {
+        let row = self.state.document(self.tenant(), K::NAME, key);
+        row.and_then(|row| self.open_document(row)).transpose()
+    }
+
+    /// The documents of a kind, in key order.
+    pub fn documents<K: Kind>(&self) -> impl Iterator<Item = Result<Typed<'_, K>, Error>> {
+        self.state.documents(self.tenant(), K::NAME).filter_map(|row| self.open_document(row))
+    }
+
+    fn open_document<'d, K: Kind>(&self, row: &'d Document) -> Option<Result<Typed<'d, K>, Error>> {
+        let unreadable =
+            |cause| Error::new(ErrorKind::Unavailable, format!("The document {cause}."));
+        self.principal.sees_all_of(&row.content.sites).then(|| decode(row).map_err(unreadable))
+    }
+}
+
+impl Principal {
+    /// The intent that changes documents within this caller's sites. `apply` refuses it for any other document.
+    pub fn write_documents(&self, changes: Vec<Change>) -> Intent {
+        Intent::WriteDocuments(Batch::new(self.sites.clone(), changes))
+    }
+}

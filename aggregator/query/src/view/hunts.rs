@@ -1,0 +1,47 @@
+//! Hunts within the caller's scope: those whose sites it may all see.
+
+use std::borrow::Cow;
+use std::net::IpAddr;
+
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::hunts::Search;
+use wardmesh_domain::state::indicator_hits::IndicatorHit;
+use wardmesh_store::StoredEvent;
+
+use super::View;
+
+impl View<'_> {
+    /// Newest first.
+    pub fn hunts(&self) -> impl Iterator<Item = Search> {
+        self.state
+            .searches(self.tenant())
+            .into_iter()
+            .filter(|one| self.principal.sees_all_of(&one.options.sites))
+    }
+
+    pub fn hunt(&self, id: u64) -> Option<Search> {
+        self.state
+            .search(self.tenant(), id)
+            .filter(|one| self.principal.sees_all_of(&one.options.sites))
+    }
+
+    pub fn indicators_of(&self, hunt: &Search) -> Cow<'_, str> {
+        self.state.indicators_of(hunt)
+    }
+
+    pub fn hits_of(&self, hunt: &Search) -> Vec<IndicatorHit> {
+        self.state.hits_of(hunt)
+    }
+
+    /// The device that received an event's traffic.
+    pub(crate) fn receiver_of(&self, stored: &StoredEvent) -> Option<DeviceId> {
+        self.holder_of(&stored.site, stored.event.peer?.ip?, stored.event.observed_at)
+    }
+
+    /// The device that held an address of a site at a time.
+    pub(crate) fn holder_of(&self, site: &SiteId, ip: IpAddr, at: Timestamp) -> Option<DeviceId> {
+        self.state.holder_of(self.tenant(), site, ip, at)
+    }
+}

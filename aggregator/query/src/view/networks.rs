@@ -1,0 +1,52 @@
+//! Networks and address bindings within the caller's scope.
+
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+use wardmesh_analysis::networks::addresses::Entry;
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::networks::{Network, NetworkChange, SiteNetwork};
+
+use super::View;
+
+impl View<'_> {
+    pub fn network(&self, site: &SiteId, prefix: IpNet) -> Option<&SiteNetwork> {
+        self.state.network(self.tenant(), site, prefix).filter(|_| self.principal.sees(site))
+    }
+
+    /// The configured network of a device's most recent address that is in one, at the site where it was last seen.
+    pub fn network_of<'d>(&'d self, device: &'d Device) -> Option<&'d Network> {
+        let here = device.sites.iter().max_by_key(|presence| presence.last_seen)?;
+        let addresses = device.ips.iter().filter(|address| address.last_seen >= here.first_seen);
+        let networks = addresses.filter_map(|address| {
+            Some((address.last_seen, self.state.network_of(self.tenant(), &here.site, address.ip)?))
+        });
+        let (_, network) = networks.max_by_key(|(seen, _)| *seen)?;
+        self.principal.sees(&network.site).then_some(network)
+    }
+
+    pub fn is_external(&self, ip: IpAddr) -> bool {
+        self.state.is_external_everywhere(self.tenant(), ip)
+    }
+
+    pub fn is_blind_spot(&self, row: &SiteNetwork) -> Option<bool> {
+        self.state.is_blind_spot(row)
+    }
+
+    /// A prefix that the caller may not change, because it affects other sites.
+    pub(crate) fn forbidden_prefix(&self, change: &NetworkChange) -> Option<IpNet> {
+        self.principal
+            .sites
+            .as_ref()
+            .and_then(|_| self.state.spanning_prefix(self.tenant(), change))
+    }
+
+    pub fn is_imported(&self, entry: &Entry) -> bool {
+        self.state.imported_mac(self.tenant(), &entry.site, entry.ip) == Some(entry.mac)
+    }
+
+    pub fn is_proxied(&self, entry: &Entry) -> bool {
+        self.state.is_forwarded_by(self.tenant(), &entry.site, entry.ip, entry.mac)
+    }
+}

@@ -1,0 +1,159 @@
+//! Segmentation policies as the caller may see them. Entries are shared by the tenant; addresses belong to their sites.
+
+use std::sync::Arc;
+
+use wardmesh_analysis::findings::traffic;
+use wardmesh_analysis::segmentation::needs;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::correlate::INCIDENT;
+use wardmesh_domain::documents::NeedAnswers;
+use wardmesh_domain::state::Stored;
+use wardmesh_domain::state::alerts::Endpoint;
+use wardmesh_domain::state::alerts::Facts;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::segmentation::{
+    DeviceGroup, Draft, Enforcement, Prefix, Revision, Rollout,
+};
+use wardmesh_domain::state::segmentation::{Peer, Simulation};
+use wardmesh_domain::state::v1::policies::PolicySet;
+
+use super::View;
+
+impl View<'_> {
+    pub fn latest_policies(&self) -> Vec<Arc<Revision>> {
+        self.state
+            .latest_policies(self.tenant())
+            .into_iter()
+            .filter_map(|one| self.shown_policy(one))
+            .collect()
+    }
+
+    /// The policies that select a device, and the patches and blocks that name it.
+    pub fn policies_of(&self, id: DeviceId) -> Vec<Arc<Revision>> {
+        let Some(device) = self.device(id) else { return Vec::new() };
+        let (mut policies, parts) = (self.latest_policies(), self.parts_of(&device));
+        policies.retain(|policy| {
+            let Draft { definition, target, .. } = &policy.content;
+            if target.is_policy() {
+                return definition.selects(&device);
+            }
+            target.devices.values().flatten().any(|id| *id == device.id || parts.contains(id))
+        });
+        policies
+    }
+
+    /// Whether a policy's entries or bindings, or its approved or deployed rules, hold an address of a device as a peer.
+    pub fn names_as_peer(&self, policy: &Revision, id: DeviceId) -> bool {
+        let Some(device) = self.device(id) else { return false };
+        let (definition, rollouts) = (&policy.content.definition, self.rollouts(&policy.name));
+        let holds = |prefix: &Prefix| device.ips.iter().any(|one| prefix.0.contains(&one.ip));
+        let is_used = |peer: &Peer| {
+            definition.entries.iter().any(|entry| entry.peer == *peer)
+                || ["dns", "ntp", "do-not-block"].map(Peer::role).contains(peer)
+        };
+        let is_here = |site: &str| device.sites.iter().any(|own| own.site.as_str() == site);
+        let frozen = rollouts.iter().filter(|one| is_here(one.site.as_str())).flat_map(|one| {
+            let approved =
+                one.approval.iter().map(|approval| &approval.simulation.resolution.peers);
+            approved.chain(one.deployment.iter().map(|deployment| &deployment.resolution.peers))
+        });
+        let mut roles = definition
+            .bindings
+            .iter()
+            .filter(|(site, _)| is_here(site))
+            .map(|(_, bound)| bound)
+            .chain(frozen)
+            .flatten();
+        roles.any(|(peer, prefixes)| {
+            peer.is_bindable() && is_used(peer) && prefixes.iter().any(holds)
+        }) || definition
+            .entries
+            .iter()
+            .any(|entry| matches!(&entry.peer, Peer::Network(prefix) if holds(prefix)))
+    }
+
+    /// The recorded answers about a revision at a site. A need whose answer cannot be read stays open.
+    pub fn need_answers(&self, name: &str, site: &SiteId, revision: u64) -> NeedAnswers {
+        let stored = self.document::<NeedAnswers>(&NeedAnswers::key(name, site)).ok().flatten();
+        stored.map(|one| one.value).filter(|one| one.revision == revision).unwrap_or_default()
+    }
+
+    /// A simulation's warnings, with the answer to each open need that has one.
+    pub fn answered_warnings(
+        &self,
+        name: &str,
+        site: &SiteId,
+        simulation: &Simulation,
+    ) -> Vec<String> {
+        let answers = self.need_answers(name, site, simulation.revision).answers;
+        let answered = |warning: &String| match needs::open_in(warning)
+            .and_then(|(need, _)| answers.get(need))
+        {
+            Some((answer, by)) => format!("{warning} Answered by {by}: {answer}."),
+            None => warning.clone(),
+        };
+        simulation.warnings.iter().map(answered).collect()
+    }
+
+    /// The sources of an incident's findings; `None` for any other finding.
+    pub fn actors(&self, finding: &Finding) -> Option<Vec<Endpoint>> {
+        let parts = (finding.rule == INCIDENT).then(|| self.state.campaign_parts(finding))?;
+        Some(parts.iter().filter_map(|part| traffic(&self.state, part).source).collect())
+    }
+
+    pub fn policy_revisions(&self, name: &str) -> Vec<Arc<Revision>> {
+        self.state
+            .policy_revisions(self.tenant(), name)
+            .into_iter()
+            .filter_map(|one| self.shown_policy(one))
+            .collect()
+    }
+
+    pub fn v1_policy(&self, name: &str) -> Option<&PolicySet> {
+        self.state.v1_policy(self.tenant(), name)
+    }
+
+    pub fn rollouts(&self, name: &str) -> Vec<Arc<Rollout>> {
+        self.state
+            .rollouts(self.tenant(), name)
+            .into_iter()
+            .filter(|one| self.principal.sees(&one.site))
+            .collect()
+    }
+
+    pub fn enforcement(&self, rollout: &Rollout) -> Option<&Enforcement> {
+        self.state.enforcement(rollout)
+    }
+
+    /// By name.
+    pub fn device_groups(&self) -> impl Iterator<Item = &DeviceGroup> {
+        let own = DeviceGroup::all(&self.state).filter(|one| one.tenant == *self.tenant());
+        let mut own: Vec<_> =
+            own.filter(|one| self.principal.sees_all_of(one.settings.site.as_slice())).collect();
+        own.sort_by_key(|one| &one.settings.name);
+        own.into_iter()
+    }
+
+    pub fn do_not_block(&self, site: &SiteId) -> &[Prefix] {
+        if self.sees_site(site) { self.state.do_not_block(self.tenant(), site) } else { &[] }
+    }
+
+    /// The traffic and the devices of a finding that this view returned.
+    pub fn offence(&self, finding: &Finding) -> (Facts, Vec<DeviceId>) {
+        (traffic(&self.state, finding), self.state.devices_of(finding))
+    }
+
+    fn shown_policy(&self, mut policy: Arc<Revision>) -> Option<Arc<Revision>> {
+        let Some(sites) = &self.principal.sites else { return Some(policy) };
+        let Draft { definition, target, warnings, .. } = &mut Arc::make_mut(&mut policy).content;
+        definition.bindings.retain(|site, _| sites.iter().any(|own| own.as_str() == site));
+        definition
+            .entries
+            .iter_mut()
+            .for_each(|entry| (entry.support, entry.review) = (None, None));
+        target.devices.retain(|site, _| sites.contains(site));
+        warnings.clear();
+        let is_shown = target.is_policy() || !target.devices.is_empty();
+        is_shown.then_some(policy)
+    }
+}

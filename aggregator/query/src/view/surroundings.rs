@@ -1,0 +1,45 @@
+//! Attachments, annotations and label rules within the caller's scope.
+
+use wardmesh_analysis::findings::Host;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::state::annotations::{CustomField, LabelRule, Values};
+use wardmesh_domain::state::attachments::Attachment;
+use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::surroundings::Surroundings;
+
+use super::View;
+
+/// A device of a view has only the caller's sites, and so only their attachments.
+impl View<'_> {
+    pub fn surroundings(&self, device: &Device) -> Surroundings<'_> {
+        self.state.surroundings(device)
+    }
+
+    pub fn attachments_of(&self, device: &Device) -> Vec<(&SiteId, &Attachment)> {
+        self.state.attachments_of(device)
+    }
+
+    pub(crate) fn reporters_of(&self, unit: &Device) -> Vec<DeviceId> {
+        self.state.reporters_of(unit)
+    }
+
+    pub fn attached_host(&self, device: &Device) -> Host {
+        Host::attached(&self.state, device)
+    }
+
+    pub fn custom_fields(&self) -> Vec<CustomField> {
+        let mut fields: Vec<_> = self.state.custom_fields(self.tenant()).cloned().collect();
+        fields.sort_by(|one, other| one.name.cmp(&other.name));
+        fields
+    }
+
+    pub fn label_rules(&self) -> Vec<&LabelRule> {
+        let mut rules: Vec<_> = self.state.label_rules(self.tenant()).collect();
+        rules.sort_by_key(|rule| &rule.name);
+        rules
+    }
+
+    pub(crate) fn listed_values(&self, key: &str) -> Values {
+        self.state.listed_values(self.tenant(), key).cloned().unwrap_or_default()
+    }
+}

@@ -1,0 +1,173 @@
+//! Work items, saved views, recent changes and accepted risks within the caller's scope.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use wardmesh_analysis::summary::display_name;
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::Stored;
+use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::device_dispositions::{Remedy, Treatment};
+use wardmesh_domain::state::dispositions::{Disposition, Target};
+use wardmesh_domain::state::sinks::Sink;
+use wardmesh_domain::state::undo::Undoable;
+use wardmesh_domain::state::views::{SavedView, Settings};
+use wardmesh_domain::state::work::{Origin, Unit, WorkItem};
+
+use super::View;
+
+/// An expired acceptance stays in the register for this long.
+const EXPIRED_SHOWN: Duration = Duration::from_hours(30 * 24);
+
+/// A decision to accept or mitigate an exposure.
+pub struct Acceptance<'a> {
+    pub treatment: &'a Treatment,
+    /// `device`, `model` or `listed`.
+    pub scope: &'static str,
+    pub name: String,
+    /// Empty for all.
+    pub sites: Vec<SiteId>,
+}
+
+/// The sites that a saved view's query filters by.
+pub(crate) fn named_sites(settings: &Settings) -> impl Iterator<Item = SiteId> {
+    let pairs = url::form_urlencoded::parse(settings.query.as_bytes());
+    pairs.filter(|(name, _)| name == "site").filter_map(|(_, site)| site.parse().ok())
+}
+
+impl View<'_> {
+    /// Newest first. A caller who lacks some of an item's sites gets only its own units, and no notes.
+    pub fn work_items(&self) -> impl Iterator<Item = Cow<'_, WorkItem>> {
+        WorkItem::all(&self.state).rev().filter_map(|item| self.shown_work(item))
+    }
+
+    pub fn work_item(&self, number: u64) -> Option<Cow<'_, WorkItem>> {
+        WorkItem::all(&self.state)
+            .filter(|item| item.number == number)
+            .find_map(|item| self.shown_work(item))
+    }
+
+    fn shown_work<'w>(&self, item: &'w WorkItem) -> Option<Cow<'w, WorkItem>> {
+        if item.tenant != *self.tenant() {
+            return None;
+        } else if self.principal.sees_all_of(&item.task.sites) {
+            return Some(Cow::Borrowed(item));
+        }
+        let is_own = |unit: &Unit| unit.site.as_ref().is_some_and(|site| self.principal.sees(site));
+        item.units.iter().any(is_own).then(|| {
+            let mut part = WorkItem { notes: Vec::new(), untracked: 0, ..item.clone() };
+            part.units.retain(is_own);
+            part.task.sites = self
+                .principal
+                .sites
+                .iter()
+                .flatten()
+                .filter(|site| part.units.iter().any(|unit| unit.site.as_ref() == Some(site)))
+                .cloned()
+                .collect();
+            if item.task.origin == Origin::Finding {
+                "Respond to a finding".clone_into(&mut part.title);
+            }
+            Cow::Owned(part)
+        })
+    }
+
+    /// The caller's own views and the shared ones whose owners see nothing that the caller does not, or everything.
+    pub fn saved_views(&self) -> impl Iterator<Item = &SavedView> {
+        SavedView::all(&self.state).filter(|view| {
+            let (sites, principal) = (&view.settings.sites, self.principal);
+            let is_for_others = named_sites(&view.settings).any(|site| !principal.sees(&site));
+            let is_shared = view.settings.is_shared
+                && (sites.is_empty() || sites.iter().any(|site| principal.sees(site)))
+                && !is_for_others;
+            view.tenant == *self.tenant() && (is_shared || self.manages(view))
+        })
+    }
+
+    /// Whether a view notifies and does not know its present devices yet.
+    pub fn lacks_baseline(&self, name: &str) -> bool {
+        let saved = self.state.saved_view(self.tenant(), name);
+        saved.is_some_and(|saved| saved.settings.notifies && saved.runs.members.is_none())
+    }
+
+    pub fn manages(&self, view: &SavedView) -> bool {
+        (view.owner == self.principal.name || self.principal.roles.contains(&Role::Admin))
+            && self.principal.sees_all_of(&view.settings.sites)
+    }
+
+    /// The sinks that share a site with the caller.
+    pub fn usable_sinks(&self) -> impl Iterator<Item = &Sink> {
+        Sink::all(&self.state).filter(|sink| {
+            sink.tenant == *self.tenant()
+                && sink
+                    .settings
+                    .filter
+                    .sites
+                    .as_ref()
+                    .is_none_or(|sites| sites.iter().any(|site| self.principal.sees(site)))
+        })
+    }
+
+    /// Newest first: the changes of which the caller may see everything.
+    pub fn undoables(&self) -> impl Iterator<Item = &Undoable> {
+        Undoable::all(&self.state).rev().filter(|change| {
+            change.tenant == *self.tenant()
+                && (self.principal.sites.is_none()
+                    || change.labels.iter().all(|one| self.device(one.device).is_some())
+                        && change.findings.iter().all(|one| self.owns_finding(one.finding)))
+        })
+    }
+
+    /// By expiry, those without one last.
+    pub fn acceptances(&self) -> Vec<Acceptance<'_>> {
+        let counts = |one: &Treatment| {
+            let is_recent = one
+                .treat
+                .until
+                .is_some_and(|until| until <= self.at() && self.at().since(until) < EXPIRED_SHOWN);
+            one.tenant == *self.tenant()
+                && matches!(one.treat.remedy, Some(Remedy::Accepted | Remedy::Mitigated))
+                && (is_recent || !self.state.has_lapsed(one))
+        };
+        let own = Treatment::all(&self.state).filter(|one| counts(one)).filter_map(|treatment| {
+            let device = self.device(treatment.treat.device)?;
+            let sites = device.sites.iter().map(|here| here.site.clone()).collect();
+            Some(Acceptance { treatment, scope: "device", name: display_name(&device), sites })
+        });
+        let shared =
+            Disposition::all(&self.state).filter(|row| counts(&row.treatment)).filter_map(|row| {
+                let (scope, name, is_visible) = match &row.target {
+                    Target::Model(model) => (
+                        "model",
+                        format!("{} {} {}", model.vendor, model.name, model.firmware)
+                            .trim()
+                            .to_owned(),
+                        true,
+                    ),
+                    Target::Entry(id) => (
+                        "listed",
+                        id.to_string().replacen("dev_", "asset_", 1),
+                        self.principal.sites.is_none(),
+                    ),
+                    _ => return None,
+                };
+                let is_visible =
+                    row.site.as_ref().map_or(is_visible, |site| self.principal.sees(site));
+                is_visible.then(|| Acceptance {
+                    treatment: &row.treatment,
+                    scope,
+                    name,
+                    sites: row.site.iter().cloned().collect(),
+                })
+            });
+        let mut all: Vec<_> = own.chain(shared).collect();
+        all.sort_by_key(|one| {
+            (
+                one.treatment.treat.until.is_none(),
+                one.treatment.treat.until,
+                &one.treatment.treat.advisory,
+            )
+        });
+        all
+    }
+}

@@ -1,0 +1,184 @@
+//! Finds the units of a work item, and follows them.
+
+use std::collections::BTreeMap;
+
+use wardmesh_analysis::exposures::{Equipment, Selection, Standing};
+use wardmesh_analysis::search::{Attribute, Filter, Test};
+use wardmesh_analysis::work;
+use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::work::{Origin, Progress, Task, Tracked, UNITS_MAX, Unit, WorkItem};
+
+use super::aside;
+use super::requester::Requester;
+use crate::access::principal::Principal;
+use crate::{Error, QueryApi};
+
+impl QueryApi {
+    /// The equipment that needs a task's work now, sorted.
+    pub async fn units_of(&self, principal: &Principal, task: &Task) -> Result<Vec<Unit>, Error> {
+        let now = self.view_of(principal).at();
+        let units = match task.origin {
+            Origin::Remedy if task.subject.starts_with(work::SELECTION_PREFIX) => Vec::new(),
+            Origin::Remedy => self.units_of_remedy(principal, task).await?,
+            Origin::Finding => {
+                let finding = match task.subject.parse() {
+                    Ok(id) => self.finding(principal, id).await?,
+                    Err(_) => None,
+                };
+                let view = self.view_of(principal);
+                let devices = finding
+                    .iter()
+                    .flat_map(|finding| &finding.devices)
+                    .filter_map(|id| view.device(*id));
+                devices
+                    .filter(|device| device.is_counted())
+                    .map(|device| work::unit(Equipment::Seen(&device), now))
+                    .collect()
+            }
+            Origin::Advisory | Origin::Recall => {
+                let survey = self.survey(&Requester::new(principal.clone())).await?;
+                let (api, principal, task) = (self.clone(), principal.clone(), task.clone());
+                aside(move || {
+                    let ids: Vec<DeviceId> = if task.origin == Origin::Advisory {
+                        let states = vec![
+                            Standing::Affected,
+                            Standing::Likely,
+                            Standing::Unknown,
+                            Standing::Mitigated,
+                            Standing::Accepted,
+                        ];
+                        let selection = Selection {
+                            advisories: vec![task.subject],
+                            sites: task.sites,
+                            states,
+                            ..Selection::default()
+                        };
+                        survey.select(&selection, None).map(|one| one.device).collect()
+                    } else {
+                        let at = survey
+                            .catalogue
+                            .recalls
+                            .iter()
+                            .position(|one| one.recall.id == task.subject);
+                        survey
+                            .recalled()
+                            .filter(|(own, _)| Some(*own) == at)
+                            .flat_map(|(_, ids)| ids)
+                            .collect()
+                    };
+                    let unit = |id| match survey.unseen(id) {
+                        Some(unseen) => Some(work::unit(Equipment::Unseen(unseen), now)),
+                        None => api
+                            .view_of(&principal)
+                            .device(id)
+                            .map(|device| work::unit(Equipment::Seen(&device), now)),
+                    };
+                    ids.into_iter().filter_map(unit).collect::<Vec<_>>()
+                })
+                .await?
+            }
+        };
+        Ok(within_sites(units, task))
+    }
+
+    async fn units_of_remedy(
+        &self,
+        principal: &Principal,
+        task: &Task,
+    ) -> Result<Vec<Unit>, Error> {
+        let filter = remedy_filter(task);
+        self.search(&Requester::new(principal.clone()), move |found| {
+            let mut units = Vec::new();
+            found.show(&found.index.select(&filter).ids(), |view, _, risk| {
+                units.push(work::unit(risk.assessed.equipment, view.at()))
+            });
+            units
+        })
+        .await
+    }
+
+    /// The changes of an item's units, if there are any. A closed item only notices old versions that return.
+    pub(crate) async fn track(
+        &self,
+        principal: &Principal,
+        item: WorkItem,
+    ) -> Result<Option<Tracked>, Error> {
+        let is_open = item.closed_at.is_none();
+        let needed = if is_open { self.units_of(principal, &item.task).await? } else { Vec::new() };
+        let ids = item.units.iter().chain(&needed).map(|unit| unit.device).collect();
+        let assessor = self.assessor(&Requester::new(principal.clone()), ids).await?;
+        let (api, principal) = (self.clone(), principal.clone());
+        aside(move || {
+            let mut needed: BTreeMap<_, _> = needed.into_iter().map(|unit| (unit.device, unit)).collect();
+            let (advisories, mut scorer) = (assessor.catalogue.select(&item.task.subject), assessor.scorer());
+            let mut review = |unit: &Unit, is_needed: bool| {
+                let (view, now) = (api.view_of(&principal), assessor.now);
+                let set = |progress, reason: &str| {
+                    let is_changed = (unit.progress, unit.reason.as_str()) != (progress, reason);
+                    is_changed.then(|| Unit { progress, reason: reason.to_owned(), by: String::new(), at: now, ..unit.clone() })
+                };
+                match view.device(unit.device).filter(|_| unit.is_seen) {
+                    Some(whole) if whole.id != unit.device => set(Progress::Removed, "It was merged into another device"),
+                    Some(device) => scorer.assess(&device, None, |risk| work::review(&item.task, &advisories, unit, (&device, risk), now)),
+                    None if matches!(unit.progress, Progress::Done | Progress::Fixed) => None,
+                    None if unit.is_seen => set(Progress::Open, "It is no longer in the inventory. Check it, and mark it done"),
+                    None if is_needed => set(Progress::Open, ""),
+                    None => set(Progress::Removed, "Its entry in the equipment list was changed or removed, or a sensor now sees it"),
+                }
+            };
+            let mut units = Vec::new();
+            for unit in item.units.iter().filter(|unit| is_open || matches!(unit.progress, Progress::Fixed | Progress::Done)) {
+                let next = review(unit, needed.remove(&unit.device).is_some());
+                let has_returned = |next: &Unit| next.progress == Progress::Open && next.reason.contains("report");
+                units.extend(next.filter(|next| is_open || has_returned(next)));
+            }
+            let room = UNITS_MAX.saturating_sub(item.units.len());
+            let untracked = if is_open { needed.len().saturating_sub(room) as u32 } else { item.untracked };
+            units.extend(needed.into_values().take(room).map(|unit| review(&unit, true).unwrap_or(unit)));
+            (!units.is_empty() || untracked != item.untracked).then_some(Tracked { number: item.number, revision: item.revision, units, untracked })
+        })
+        .await
+    }
+}
+
+/// Selects what `/risks/actions` counts for a remedy.
+pub fn remedy_filter(task: &Task) -> Filter {
+    let sites: Vec<_> = task.sites.iter().map(|site| Test::Is(site.to_string())).collect();
+    Filter {
+        remedies: vec![task.subject.clone()],
+        conditions: Vec::from_iter((!sites.is_empty()).then_some((Attribute::Site, sites))),
+        external: Some(false),
+        with_unseen: true,
+        without_retired: true,
+        ..Filter::default()
+    }
+}
+
+/// The units at a task's sites, sorted and each once.
+pub fn within_sites(mut units: Vec<Unit>, task: &Task) -> Vec<Unit> {
+    units.retain(|unit| {
+        task.sites.is_empty() || unit.site.as_ref().is_some_and(|site| task.sites.contains(site))
+    });
+    units.sort_by_key(|unit| unit.device);
+    units.dedup_by_key(|unit| unit.device);
+    units
+}
+
+fn units_at<'a>(item: &'a WorkItem, sites: &'a [SiteId]) -> impl Iterator<Item = &'a Unit> {
+    item.units.iter().filter(|unit| unit.site.as_ref().is_some_and(|site| sites.contains(site)))
+}
+
+/// Whether an item concerns any of some sites. No site stands for all.
+pub fn is_at(item: &WorkItem, sites: &[SiteId]) -> bool {
+    sites.is_empty()
+        || units_at(item, sites).next().is_some()
+        || item.task.sites.iter().any(|site| sites.contains(site))
+}
+
+/// Whether an item concerns some sites, and their units are not all done.
+pub fn is_left_at(item: &WorkItem, sites: &[SiteId]) -> bool {
+    is_at(item, sites)
+        && (units_at(item, sites).next().is_none()
+            || units_at(item, sites).any(|unit| unit.progress == Progress::Open))
+}
