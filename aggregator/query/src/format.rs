@@ -86,3 +86,14 @@ pub fn deadline(text: &str, now: Timestamp) -> Option<Timestamp> {
         None => text.parse().ok(),
     }
 }
+
+/// The CVSS rating of a score in tenths.
+pub const fn severity(tenths: u8) -> &'static str {
+    match tenths {
+        0 => "none",
+        1..40 => "low",
+        40..70 => "medium",
+        70..90 => "high",
+        90.. => "critical",
+    }
+}

@@ -57,6 +57,7 @@ pub mod metrics;
 pub mod models;
 pub mod networks;
 pub mod parameters;
+pub mod patches;
 pub mod people;
 pub mod propose;
 pub mod requester;

@@ -14,6 +14,11 @@ use super::requester::Requester;
 use crate::access::principal::Principal;
 use crate::{Error, QueryApi};
 
+mod change;
+pub mod selection;
+
+pub use change::{CreatedWork, WorkRequest};
+
 impl QueryApi {
     /// The equipment that needs a task's work now, sorted.
     pub async fn units_of(&self, principal: &Principal, task: &Task) -> Result<Vec<Unit>, Error> {
@@ -143,7 +148,7 @@ impl QueryApi {
 }
 
 /// Selects what `/risks/actions` counts for a remedy.
-pub fn remedy_filter(task: &Task) -> Filter {
+fn remedy_filter(task: &Task) -> Filter {
     let sites: Vec<_> = task.sites.iter().map(|site| Test::Is(site.to_string())).collect();
     Filter {
         remedies: vec![task.subject.clone()],
@@ -156,7 +161,7 @@ pub fn remedy_filter(task: &Task) -> Filter {
 }
 
 /// The units at a task's sites, sorted and each once.
-pub fn within_sites(mut units: Vec<Unit>, task: &Task) -> Vec<Unit> {
+fn within_sites(mut units: Vec<Unit>, task: &Task) -> Vec<Unit> {
     units.retain(|unit| {
         task.sites.is_empty() || unit.site.as_ref().is_some_and(|site| task.sites.contains(site))
     });

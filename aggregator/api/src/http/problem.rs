@@ -103,10 +103,6 @@ impl Problem {
         Self(self.0.retry_after(after))
     }
 
-    pub(crate) fn revision(self, revision: u64) -> Self {
-        Self(self.0.revision(revision))
-    }
-
     pub(crate) fn at(self, pointer: &str) -> Self {
         Self(self.0.at(pointer))
     }

@@ -12,7 +12,7 @@ mod import;
 mod letters;
 mod records;
 
-pub(super) use details::{AdvisedView, severity};
+pub(super) use details::AdvisedView;
 use details::{AdvisoryPublication, AdvisoryRemediation, AdvisoryScore, AdvisoryVulnerability};
 
 pub(super) fn routes() -> OpenApiRouter<Api> {

@@ -12,7 +12,6 @@ use crate::routes::prelude::*;
 
 mod acceptances;
 mod change;
-mod selection;
 mod units;
 
 pub(super) fn routes() -> OpenApiRouter<Api> {

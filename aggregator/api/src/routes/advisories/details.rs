@@ -8,6 +8,7 @@ use wardmesh_domain::state::advisories::AdvisedProduct;
 use wardmesh_domain::state::publications::{ProductDetails, Remediation};
 
 use crate::query::format::cvss;
+use crate::query::format::severity;
 use crate::routes::prelude::*;
 
 /// Publication data. Null for advisories imported before the cluster's upgrade to apply version 2.
@@ -70,17 +71,6 @@ pub(in crate::routes) struct AdvisedView {
     cves: Vec<String>,
     /// Product that contains or runs this one.
     part_of: Option<String>,
-}
-
-/// The CVSS rating of a score in tenths.
-pub(in crate::routes) const fn severity(tenths: u8) -> &'static str {
-    match tenths {
-        0 => "none",
-        1..40 => "low",
-        40..70 => "medium",
-        70..90 => "high",
-        90.. => "critical",
-    }
 }
 
 impl AdvisoryPublication {

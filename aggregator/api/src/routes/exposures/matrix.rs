@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use wardmesh_analysis::exposures::Urgency;
 use wardmesh_analysis::exposures::{Counts, Lead, Selection, Standing, Survey, Tally};
 
-use super::super::advisories::severity;
 use super::view::GroupView;
 use crate::http::choices::Groupings;
 use crate::query::format::cvss;
+use crate::query::format::severity;
 use crate::routes::prelude::*;
 
 /// Devices at one site, by how they stand to an advisory; those without any are left out.

@@ -16,7 +16,8 @@ use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::state::segmentation::{Approval, Draft, Prefix, Resolution, Revision};
 
-use super::rollout::{enforceable, flaws_of};
+use super::rollout::enforceable;
+use crate::query::patches::flaws_of;
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 

@@ -1,20 +1,18 @@
 //! Drafts from observed traffic: learned policies and virtual patches.
 
-use wardmesh_analysis::exposures::{Catalogue, Matcher};
 use wardmesh_analysis::segmentation::diff::warn_of_changes;
 use wardmesh_analysis::segmentation::learn::keep_bindings;
 use wardmesh_analysis::segmentation::level::Level;
-use wardmesh_analysis::segmentation::patch::{self, Restriction};
-use wardmesh_analysis::segmentation::ruleset::Ruleset;
+use wardmesh_analysis::segmentation::patch::Restriction;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_domain::state::segmentation::{Definition, Ports, Resolution};
+use wardmesh_domain::state::segmentation::{Definition, Ports};
 
-use super::rollout::flaws_of;
 use super::save;
 use super::set::check_selector;
 use super::view::PolicyView;
 use crate::http::choices::PolicyLevels;
+use crate::query::patches::{PatchDraft, PatchRequest};
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 
@@ -118,30 +116,6 @@ struct NewPatch {
     reason: String,
 }
 
-/// The ID of an advisory, and the attacks that a patch for it would not stop.
-fn assess(catalogue: &Catalogue, wanted: &str) -> Result<(String, Vec<String>), Problem> {
-    let found: Vec<_> = catalogue
-        .select(wanted)
-        .into_iter()
-        .filter_map(|index| catalogue.advisory(index as usize))
-        .collect();
-    match found.as_slice() {
-        [] => Err(Problem::no_such("advisory", wanted)),
-        [one] => Ok((
-            one.notice.id.clone(),
-            patch::assess(&one.notice.id, &one.vectors().collect::<Vec<_>>()).map_err(refusal)?,
-        )),
-        several => {
-            let ids: Vec<_> = several.iter().map(|one| one.notice.id.as_str()).collect();
-            Err(refusal(format!(
-                "several advisories name {wanted}; choose one of {}",
-                ids.join(", ")
-            ))
-            .into())
-        }
-    }
-}
-
 /// Propose a virtual patch for an advisory
 ///
 /// The patch is a policy with the advisory's ID as its name. The answer is 409 if no network rule can help.
@@ -161,39 +135,7 @@ async fn create_patch(api: Api, asked: Asked, Body(new): Body<NewPatch>) -> Repl
             return Err(Problem::field("/ports", "'ports' and 'all_ports' exclude each other"));
         }
     };
-    let catalogue = api.catalogue(&asked).await?;
-    let (name, not_covered) = assess(&catalogue, &new.advisory)?;
-    let (revision, mut known) = api
-        .policy(&asked, &name, None)
-        .map(|one| (one.number, one.content.clone()))
-        .unwrap_or_default();
-    known.target.not_covered = not_covered;
-    if new.site.is_none() {
-        known.target.devices.clear();
-    }
-    let flaws = flaws_of(&catalogue, &name).unwrap_or_default();
-    let (treatments, advisory) = (api.view(&asked).treatments(), name.clone());
-    let select = move |site: &Site| {
-        let matcher = Matcher::new(&catalogue, &treatments);
-        site.select(|device| patch::is_affected(&matcher, device, &advisory))
-    };
-    let (advisory, place) = (name.clone(), new.site.unwrap_or_else(|| "any site".to_owned()));
-    let work = move |histories: &[History<'_>]| {
-        if histories.iter().all(|one| one.subjects.is_empty()) {
-            return Err(format!("no device on the network at {place} is exposed to {advisory}"));
-        }
-        Ok(patch::propose(known, &advisory, &restriction, histories))
-    };
-    let mut draft = api.study(&asked, extent, select, work).await?;
-    let rules = Ruleset::new(&draft.definition, &Resolution::default());
-    draft.warnings.extend(
-        flaws
-            .iter()
-            .filter_map(|flaw| flaw.gap(&rules, true))
-            .map(|gap| format!("The exposures will stay open for {gap}.")),
-    );
-    if let Ok(old) = api.policy(&asked, &name, None) {
-        warn_of_changes(&old.content, &mut draft);
-    }
+    let request = PatchRequest { advisory: &new.advisory, site: new.site, extent, restriction };
+    let PatchDraft { name, revision, draft } = api.draft_patch(&asked, request).await?;
     save(&api, &asked, (&name, Some(revision)), draft, &new.reason).await
 }

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::rulesets::Format;
-use wardmesh_analysis::segmentation::mitigation::{Flaw, flaws, open_ways};
+use wardmesh_analysis::segmentation::mitigation::open_ways;
 use wardmesh_analysis::segmentation::needs;
 use wardmesh_analysis::segmentation::resolve::{protected, refreshed, unbound};
 use wardmesh_analysis::segmentation::site::Site;
@@ -17,6 +16,7 @@ use wardmesh_domain::state::segmentation::{
 use super::changed;
 use super::view::PolicyView;
 use crate::http::choices::NeedAnswerWords;
+use crate::query::patches::flaws_of;
 use crate::query::requester::Requester;
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
@@ -69,11 +69,6 @@ pub(in crate::routes) async fn approved(
     let policy = api.policy(asked, name, approval.map(|one| one.simulation.revision))?;
     let approval = enforceable(api, asked, &policy, site).await?;
     Ok((policy, approval))
-}
-
-/// The network vulnerabilities of a patch's advisory; `None` if the advisory is no longer stored.
-pub(super) fn flaws_of(catalogue: &Catalogue, advisory: &str) -> Option<Vec<Flaw>> {
-    catalogue.find(advisory).map(|(_, advised)| flaws(advised))
 }
 
 /// The simulation to approve.

@@ -1,25 +1,18 @@
 //! `POST /work-items` and `PATCH /work-items/{id}`.
 
-use std::borrow::Cow;
 use std::time::Duration;
 
 use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::risk::level;
-use wardmesh_analysis::work::allowance;
-use wardmesh_domain::state::findings::{NOTE_LENGTH_MAX, Severity};
-use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::work::{Edit, NewWork, Origin, Progress, Task, UNITS_MAX, WorkChange};
+use wardmesh_domain::state::findings::NOTE_LENGTH_MAX;
+use wardmesh_domain::state::work::{Edit, Origin};
 
-use super::selection;
 use super::{WorkView, find, number};
 use crate::http::body::web_link;
 use crate::http::body::{Change, given};
 use crate::query::format::deadline;
+use crate::query::propose::label;
 use crate::query::propose::text;
-use crate::query::propose::{label, refused};
-use crate::query::segmentation::refusal;
-use crate::query::work::remedy_filter;
-use crate::query::work::within_sites;
+use crate::query::work::{CreatedWork, WorkRequest, selection};
 use crate::routes::prelude::*;
 
 const DAY: Duration = Duration::from_hours(24);
@@ -143,76 +136,6 @@ impl WorkUpdate {
     }
 }
 
-fn severity_named(word: &str) -> Severity {
-    Severity::ALL.into_iter().find(|one| one.as_str() == word).unwrap_or(Severity::Low)
-}
-
-/// Completes a task from its subject, and returns the default title.
-async fn describe(api: &Api, asked: &Asked, task: &mut Task) -> Result<String, Problem> {
-    let missing = Problem::no_such(task.origin.as_str(), format!("{:.80}", task.subject));
-    let catalogue = api.catalogue(asked).await?;
-    match task.origin {
-        Origin::Advisory => {
-            let (_, advised) = catalogue.find(&task.subject).ok_or(missing)?;
-            let highest = advised.details.scores.iter().map(|score| score.base).max();
-            task.severity = match advised.exploited.is_empty() {
-                true => highest.map_or(Severity::High, |base| {
-                    severity_named(crate::routes::advisories::severity(base))
-                }),
-                false => Severity::Critical,
-            };
-            task.subject.clone_from(&advised.notice.id);
-            Ok(format!("Fix {}: {}", advised.notice.id, advised.notice.title))
-        }
-        Origin::Recall => {
-            let recall = catalogue
-                .recalls
-                .iter()
-                .map(|row| &row.recall)
-                .find(|one| one.id.eq_ignore_ascii_case(&task.subject))
-                .ok_or(missing)?;
-            task.severity = match recall.class {
-                1 => Severity::Critical,
-                3 => Severity::Medium,
-                _ => Severity::High,
-            };
-            task.subject.clone_from(&recall.id);
-            Ok(format!("Recall {}: {}", recall.id, recall.product))
-        }
-        Origin::Remedy => {
-            let key = crate::query::device_filter::remedy(&task.subject)?;
-            let filter = remedy_filter(task);
-            let found = api.search(asked, move |found| {
-                let actions = found.index.select(&filter).actions();
-                let named = actions.into_iter().filter(|(remedy, _)| remedy.is_named(&key));
-                named
-                    .max_by_key(|(_, action)| action.tally.max_score)
-                    .map(|(remedy, action)| (remedy.clone(), action.tally.max_score))
-            });
-            let (remedy, score) = found.await?.ok_or(missing)?;
-            (task.subject, task.severity) = (remedy.key(), severity_named(level(score)));
-            Ok(remedy.instruction(None))
-        }
-        Origin::Finding => {
-            let (api, principal, id) =
-                (api.clone(), asked.principal.clone(), task.subject.parse().ok());
-            let found = aside(move || {
-                let view = api.pinned(&principal);
-                let (finding, _) = view.finding(id?)?;
-                Some((view.finding_facts(&finding).title, finding.into_owned()))
-            });
-            let (title, finding) = found.await?.ok_or(missing)?;
-            task.severity = finding.severity;
-            if task.sites.is_empty() {
-                task.sites.clone_from(&finding.sites);
-            }
-            // Its title may name other sites.
-            let is_whole = finding.sites.iter().all(|site| task.sites.contains(site));
-            Ok(format!("Respond: {}", if is_whole { title } else { finding.rule }))
-        }
-    }
-}
-
 /// Create a work item
 ///
 /// Its units are the equipment that needs the work, including what appears later. Returns 409 before apply version 3.
@@ -245,79 +168,19 @@ pub(super) async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>)
             "Exactly one of 'advisory', 'recall', 'remedy', 'finding', 'devices' and 'filter' is required.",
         ));
     };
-    let mut sites: Vec<SiteId> =
-        new.sites.iter().map(|name| api.site_named(&asked, name)).collect::<Result<_, _>>()?;
-    if sites.is_empty() {
-        sites = asked.principal.sites.clone().unwrap_or_default();
-    }
-    sites.sort();
-    sites.dedup();
     let fixed_version = label("/fixed_version", new.fixed_version.as_deref())?;
-    if !fixed_version.is_empty()
-        && (origin != Origin::Recall
-            || !fixed_version
-                .trim_start_matches(['v', 'V'])
-                .starts_with(|c: char| c.is_ascii_digit()))
-    {
-        return Err(Problem::field(
-            "/fixed_version",
-            "a fixed version is a number such as 2.5.0, and only a recall takes one",
-        ));
-    }
-    let (mut task, now) = (
-        Task { origin, subject, sites, severity: Severity::Low, fixed_version },
-        api.view(&asked).at(),
-    );
-    let (owner, ticket, ticket_url) =
-        (new.owner.map(Some), new.ticket.map(Some), new.ticket_url.map(Some));
-    let mut edit = WorkUpdate {
+    let update = WorkUpdate {
         title: new.title,
-        owner,
+        owner: new.owner.map(Some),
         due: new.due,
-        ticket,
-        ticket_url,
+        ticket: new.ticket.map(Some),
+        ticket_url: new.ticket_url.map(Some),
         note: new.note,
         ..WorkUpdate::default()
-    }
-    .read(now)?;
-    let title = match selected {
-        Some(_) => {
-            task.severity = Severity::Medium;
-            String::new()
-        }
-        None => describe(&api, &asked, &mut task).await?,
     };
-    edit.title.get_or_insert_with(|| {
-        title.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(128).collect()
-    });
-    edit.due.get_or_insert(now.plus(allowance(origin, task.severity)));
-    let units = match selected {
-        Some(units) => within_sites(units, &task),
-        None => api.units_of(&asked.principal, &task).await?,
-    };
-    if units.len() > UNITS_MAX {
-        return Err(refusal(format!(
-            "{} units need this work, and one item takes {UNITS_MAX}.",
-            units.len()
-        ))
-        .hint("Create an item for each site.")
-        .into());
-    } else if units.is_empty() && origin != Origin::Finding {
-        let hint = "Devices without a known model or version cannot be matched; see `wardmesh exposures list`.";
-        return Err(refusal(format!(
-            "No known equipment at these sites needs work for {}.",
-            task.subject
-        ))
-        .hint(hint)
-        .into());
-    }
-    let (receipt, index) = api
-        .decide(&asked, String::new(), Intent::CreateWork(Box::new(NewWork { task, units, edit })))
-        .await?;
-    let Receipt::Updated { revision: number } = receipt else {
-        return Err(refused(receipt).into());
-    };
-    api.applied_here(index, WAIT_DEFAULT).await?;
+    let edit = update.read(api.view(&asked).at())?;
+    let request = WorkRequest { origin, subject, selected, sites: new.sites, fixed_version, edit };
+    let CreatedWork { number, index } = api.create_work(&asked, request).await?;
     Ok(applied_at(index, (StatusCode::CREATED, Json(find(&api, &asked, number)?)).into_response()))
 }
 
@@ -334,41 +197,7 @@ pub(super) async fn update(
 ) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let number = number(&id)?;
-    let change = {
-        let view = api.view(&asked);
-        let (edit, item) = (
-            update.read(view.at())?,
-            view.work_item(number).ok_or_else(|| Problem::no_such("work item", number))?,
-        );
-        let is_ticked = |id| edit.units.contains(&(id, true));
-        let open = item
-            .units
-            .iter()
-            .filter(|unit| unit.progress == Progress::Open && !is_ticked(unit.device))
-            .count()
-            + item.untracked as usize;
-        if edit == Edit::default() {
-            return Err(Problem::new(&kinds::INVALID_BODY, "The request changes nothing."));
-        } else if matches!(item, Cow::Owned(_))
-            && edit != (Edit { units: edit.units.clone(), ..Edit::default() })
-        {
-            return Err(Problem::new(
-                &kinds::FORBIDDEN,
-                "This item covers further sites, so you can only mark your own units.",
-            ));
-        } else if let Some((id, _)) = edit.units.iter().find(|(id, _)| item.unit(*id).is_none()) {
-            return Err(Problem::no_such("unit of this work item", id));
-        } else if edit.closes == Some(true) && open > 0 && edit.note.is_none() {
-            return Err(refusal(format!(
-                "Units still open: {open}. Add a note that says why the item is closed."
-            ))
-            .into());
-        }
-        WorkChange { number, sites: item.task.sites.clone(), edit }
-    };
-    let (receipt, index) =
-        api.decide(&asked, String::new(), Intent::ChangeWork(Box::new(change))).await?;
-    decided(receipt, "work item", number)?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
+    let edit = update.read(api.view(&asked).at())?;
+    let index = api.change_work(&asked, number, edit).await?;
     Ok(applied_at(index, Json(find(&api, &asked, number)?).into_response()))
 }
