@@ -135,7 +135,7 @@ fn the_permissions_are_current() {
         let ([method, route], cells) = line.split_first_chunk().unwrap();
         let may =
             |name: &str| cells[callers.iter().position(|caller| *caller == name).unwrap()] == "may";
-        let all = callers.iter().filter(|name| !name.contains('@'));
+        let all = callers.iter().take_while(|name| !name.contains('@'));
         let roles: Vec<_> = all.clone().filter(|name| may(name)).copied().collect();
         let scope = match (may("admin@site"), may("admin@tenant")) {
             (true, _) => "",

@@ -173,10 +173,10 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("aggregator/store/", &["common", "domain"]),
     ("aggregator/analysis/", &["common", "domain", "store"]),
     ("aggregator/connectors/", &["analysis", "common", "domain", "store"]),
-    ("aggregator/query/", &["analysis", "common", "connectors", "domain", "store"]),
+    ("aggregator/query/", &["analysis", "common", "connectors", "describe", "domain", "store"]),
     (
         "aggregator/api/",
-        &["analysis", "common", "connectors", "console", "domain", "query", "store"],
+        &["analysis", "common", "connectors", "console", "describe", "domain", "query", "store"],
     ),
     (
         "aggregator/",

@@ -12,7 +12,6 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("sled", &["sensor/src/spool"]),
     ("axum", &[API, "aggregator/console"]),
     ("utoipa", &[API, "aggregator/query"]),
-    ("utoipa_axum", &[API]),
     ("utoipa_swagger_ui_vendored", &["aggregator/api/build.rs"]),
     ("pcap_parser", &["sensor/src/capture"]),
     ("etherparse", &["sensor/src/decode"]),

@@ -22,11 +22,10 @@ const REGISTRIES: &[Registry] = &[
         shared: &["mod", "header", "line", "portion", "record", "stations"],
     },
     Registry { folder: "aggregator/domain/src/correlate/rules/", slice: "RULES", shared: &["mod"] },
-    // Probes stand beside the API, not below it, and on the metrics port.
     Registry {
         folder: "aggregator/api/src/routes/",
         slice: "RESOURCES",
-        shared: &["mod", "prelude", "probes"],
+        shared: &["mod", "prelude"],
     },
 ];
 

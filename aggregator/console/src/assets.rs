@@ -1,5 +1,7 @@
 //! The style sheet, script and icon. Their URLs carry a hash of the content, so browsers cache them for good.
 
+use axum::Router;
+use axum::routing::get;
 use std::sync::LazyLock;
 
 use axum::http::{Uri, header};

@@ -10,6 +10,7 @@ use url::form_urlencoded;
 use crate::api::Visitor;
 use crate::prelude::*;
 use crate::recovery::Submission;
+use crate::router::Permitted;
 
 pub(crate) const CSRF: &str = "csrf";
 /// The field that holds the URL of the view with the form.
@@ -85,17 +86,17 @@ impl<S: Send + Sync> FromRequest<S> for Form {
     }
 }
 
-/// A form with one file. `bytes` is empty if none was chosen.
+/// A form with one file. `bytes` is empty if none was chosen. Register its handler with [`Router::form`].
 pub(crate) struct Upload {
     pub(crate) form: Form,
     pub(crate) file_name: String,
     pub(crate) bytes: Bytes,
 }
 
-impl<S: Send + Sync> FromRequest<S> for Upload {
+impl FromRequest<Permitted> for Upload {
     type Rejection = Failure;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, Failure> {
+    async fn from_request(request: Request, state: &Permitted) -> Result<Self, Failure> {
         let extensions = request.extensions().clone();
         let parts = Multipart::from_request(request, state).await;
         let mut parts = parts.map_err(|error| Failure::invalid(error.body_text()))?;

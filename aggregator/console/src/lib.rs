@@ -20,6 +20,8 @@
 mod api;
 mod assets;
 #[doc(hidden)]
+pub mod boxed;
+#[doc(hidden)]
 pub mod device_columns;
 mod digest;
 #[doc(hidden)]
@@ -39,6 +41,7 @@ mod page;
 mod pages;
 mod recovery;
 mod report;
+mod router;
 pub mod sign_in;
 #[cfg(test)]
 mod testing;
@@ -53,14 +56,14 @@ pub use digest::{Digest, digest};
 pub use layout::bare;
 pub use pages::pages;
 #[doc(hidden)]
-pub use pages::{finding_title, has_device_column};
+pub use pages::{finding_title, has_device_column, operation_forms};
 pub use report::{ReportScope, posture_report};
+#[doc(hidden)]
+pub use router::OperationForm;
 
 /// What a page module imports.
 mod prelude {
-    pub(crate) use axum::Router;
     pub(crate) use axum::extract::Path;
-    pub(crate) use axum::routing::{get, post};
     pub(crate) use maud::{Markup, html};
     pub(crate) use serde_json::{Value, json};
 
@@ -70,5 +73,6 @@ mod prelude {
     pub(crate) use crate::layout::Heading;
     pub(crate) use crate::link::Link;
     pub(crate) use crate::page::Page;
+    pub(crate) use crate::router::{Router, get, post};
     pub(crate) use crate::ui::{self, Field, Table, Tone, chart};
 }

@@ -1,5 +1,6 @@
 //! Turns a handler's [`Failure`] into a page. A rejected form returns to its view with the input kept.
 
+use axum::Router;
 use std::sync::{Arc, OnceLock};
 
 use axum::body::Body;

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 use wardmesh_analysis::cmms::import::list_name;
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::risk::level;
@@ -24,6 +23,7 @@ use wardmesh_domain::state::networks::{Network, NetworkChange};
 use super::equipment_import::{self, ImportView, Removals, Request};
 use super::networks;
 use super::requester::Requester;
+use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
 use crate::backend::Consistency;

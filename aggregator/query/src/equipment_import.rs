@@ -1,6 +1,7 @@
 //! Imports an equipment list: reads the file, matches its rows to devices and commits the differences.
 
 use super::requester::Requester;
+use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
 use crate::backend::Consistency;
@@ -10,7 +11,6 @@ use crate::scans::visible_devices;
 use crate::table::TableLayout;
 use crate::{Error, ErrorKind, QueryApi};
 use serde::Serialize;
-use utoipa::ToSchema;
 use wardmesh_analysis::cmms::import::{Plan, changed_values, emptied_fields};
 use wardmesh_analysis::cmms::list::{Line, Reader};
 use wardmesh_analysis::cmms::matching::Known;

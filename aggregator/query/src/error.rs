@@ -5,7 +5,8 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use serde::Serialize;
-use utoipa::ToSchema;
+
+use crate::ToSchema;
 
 /// The class of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

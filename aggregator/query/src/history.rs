@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use serde::Serialize;
-use utoipa::ToSchema;
 use wardmesh_analysis::hunts::end_of;
 use wardmesh_connectors::clickhouse::coverage::{self, Cause, Missing};
 use wardmesh_connectors::clickhouse::{KeyFilter, Recall, Recalled};
 use wardmesh_store::{EventQuery, EventRef, Store, StoredEvent};
 
 use super::aside;
+use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
 use crate::format::{time, time_of};

@@ -1,6 +1,7 @@
 //! Finds the medical devices that would lose a server, switch or access point, and their use at that time.
 
 use super::requester::Requester;
+use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
 use crate::format::time;
@@ -8,7 +9,6 @@ use crate::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
 use crate::{Error, ErrorKind, QueryApi};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use utoipa::ToSchema;
 use wardmesh_analysis::flows::dependents::Dependents;
 use wardmesh_analysis::search::{Attribute, Filter, Search, Test, UNKNOWN};
 use wardmesh_analysis::summary::display_name;

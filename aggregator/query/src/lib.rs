@@ -82,7 +82,11 @@ use std::any::Any;
 use std::sync::Arc;
 
 use tokio::sync::Semaphore;
+#[cfg(feature = "testkit")]
+use utoipa::ToSchema;
 use wardmesh_common::quota::Shares;
+#[cfg(not(feature = "testkit"))]
+use wardmesh_describe::ToSchema;
 use wardmesh_domain::profiling::Library;
 
 pub use error::{Error, ErrorKind, Fault};

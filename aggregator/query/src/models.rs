@@ -1,11 +1,11 @@
 //! Reviews a model: its units, advisories, recalls and SBOMs, whether or not the hospital owns it.
 
 use super::requester::Requester;
+use crate::ToSchema;
 use crate::format::cvss;
 use crate::{Error, QueryApi};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use utoipa::ToSchema;
 use wardmesh_analysis::exposures::{Equipment, Matcher, Standing, Unseen};
 use wardmesh_analysis::feeds::freshness::iso_date;
 use wardmesh_analysis::search::{Attribute, Filter, Test};

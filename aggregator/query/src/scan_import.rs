@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use serde::Serialize;
-use utoipa::ToSchema;
 use wardmesh_analysis::cmms::matching::Known;
 use wardmesh_analysis::scans::{self, Inventory, Plan};
 use wardmesh_common::id::SiteId;
@@ -12,6 +11,7 @@ use wardmesh_domain::state::intents::Intent;
 use super::equipment_import::commit;
 use super::requester::Requester;
 use super::scans::visible_devices;
+use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
 use crate::backend::Consistency;

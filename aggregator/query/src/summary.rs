@@ -1,11 +1,11 @@
 //! Refers to devices by name: summaries in responses, and identifiers in place of IDs in requests.
 
-use utoipa::ToSchema;
 use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::evidence::Field;
 
 use super::view::View;
+use crate::ToSchema;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
 

@@ -1,10 +1,10 @@
 //! The column mappings and the report that all imports of tables share.
 
 use serde::Serialize;
-use utoipa::ToSchema;
 use wardmesh_analysis::files::{Choices, Layout};
 
 use crate::Error;
+use crate::ToSchema;
 
 /// Reads column mappings of the form `FIELD=HEADING`.
 pub fn choices<'a>(

@@ -1,7 +1,6 @@
 //! Devices' hours of use, within the caller's tenant and sites.
 
 use serde::Serialize;
-use utoipa::ToSchema;
 use wardmesh_analysis::summary::display_name;
 use wardmesh_analysis::utilisation::{
     Calendar, DAYS, Load, Signal, WEEK_HOURS, quietest, uses_tls,
@@ -13,6 +12,7 @@ use wardmesh_store::rollups::{HourOfUse, UsageQuery};
 
 use super::traffic::rebuilding;
 use super::view::View;
+use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
 use crate::{Error, ErrorKind, QueryApi};

@@ -6,7 +6,6 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use axum::extract::OriginalUri;
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
 use axum::http::Method;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
@@ -21,7 +20,7 @@ use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
 
 use super::exports::Export;
-use super::permits::{self, Permit};
+use super::operation::{self, Cost, Credentials, Operation};
 use super::problem::{Problem, kinds};
 use super::session::CSRF_HEADER;
 use super::{basic, no_method};
@@ -38,20 +37,24 @@ const ADMIN_TOKEN_ID: u64 = 0;
 
 /// The layer of the API.
 pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next: Next) -> Response {
-    let route = request.extensions().get::<MatchedPath>().cloned();
-    let route = route.as_ref().map(MatchedPath::as_str);
-    let permit = route.and_then(|route| permits::permit(request.method().as_str(), route));
-    if permit.is_some_and(Permit::is_open) {
+    let operation = Operation::of(&request);
+    if operation.is_some_and(|operation| operation.permit.is_open()) {
         return without_name(request, next).await;
     }
+    let route = request.extensions().get::<MatchedPath>().cloned();
+    let route = route.as_ref().map(MatchedPath::as_str);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|info| info.0.ip());
     let from = api.client_address(request.headers(), request.extensions());
     let asked = format!("{} {}", request.method(), route.unwrap_or("unknown"));
-    if basic::is_accepted(route) {
+    let credentials = operation.map_or(Credentials::Bearer, |operation| operation.credentials);
+    let accepts_basic = credentials != Credentials::Bearer;
+    if accepts_basic {
         basic::as_bearer(request.headers_mut());
     }
-    if let Some(reader) = basic::group_reader(&api, route, &request).filter(|_| permit.is_some()) {
-        return serve(&api, Principal { from, ..reader }, route, request, next).await;
+    if credentials == Credentials::Group
+        && let Some(reader) = basic::group_reader(&api, &request)
+    {
+        return serve(&api, Principal { from, ..reader }, operation, request, next).await;
     }
     let principal = match api.who(request.headers(), peer).await {
         Ok(principal) => Principal { from, ..principal },
@@ -60,7 +63,7 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
             let stranger = Principal { from, ..Principal::anyone() };
             api.refuse("unauthorized", &stranger, asked);
             let mut response = problem.into_response();
-            if basic::is_accepted(route) {
+            if accepts_basic {
                 basic::challenge(&mut response);
             }
             return response;
@@ -69,21 +72,17 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
     if request.extensions().get::<Internal>().is_none() {
         api.note_admin_token(&principal);
     }
-    let permitted = match (permit, route) {
-        (Some(permit), _) => permit.check(&principal),
+    let permitted = match (operation, route) {
+        (Some(operation), _) => operation.permit.check(&principal),
         // There is nothing to protect: the answer is that there is no such route.
         (None, None) => Ok(()),
-        (None, Some(route)) => match permits::methods(route) {
-            Some(methods) => {
-                let problem = no_method(request.method().clone(), request.uri().clone()).await;
-                let allow = HeaderValue::from_str(&methods).ok().map(|all| (header::ALLOW, all));
-                return (HeaderMap::from_iter(allow), problem).into_response();
-            }
-            None => Err(Problem::new(
-                &kinds::FORBIDDEN,
-                "Access denied: no role is permitted to use this route.",
-            )),
-        },
+        (None, Some(route)) => {
+            let problem = no_method(request.method().clone(), request.uri().clone()).await;
+            let allow = HeaderValue::from_str(&operation::methods(route))
+                .ok()
+                .map(|all| (header::ALLOW, all));
+            return (HeaderMap::from_iter(allow), problem).into_response();
+        }
     };
     let permitted = permitted.and_then(|()| {
         let headers = request.headers();
@@ -97,34 +96,35 @@ pub(crate) async fn identify(State(api): State<Api>, mut request: Request, next:
         api.refuse("denied", &principal, asked);
         return problem.into_response();
     }
-    let _memory = match super::budget::admit(&api.memory, &principal, &request).await {
+    let cost = operation.map_or(Cost::Page, |operation| operation.cost);
+    let _memory = match super::budget::admit(&api.memory, &principal, &request, cost).await {
         Ok(claim) => claim,
         Err(problem) => return problem.into_response(),
     };
     if !request.method().is_safe() {
         api.backend.clock_settled().await;
     }
-    serve(&api, principal, route, request, next).await
+    serve(&api, principal, operation, request, next).await
 }
 
 /// Passes an admitted request to its route, and audits it if it is an export.
 async fn serve(
     api: &Api,
     caller: Principal,
-    route: Option<&str>,
+    operation: Option<&Operation>,
     mut request: Request,
     next: Next,
 ) -> Response {
     let extensions = request.extensions();
-    let uri = extensions.get::<OriginalUri>().map_or(request.uri(), |original| &original.0);
-    let export =
-        route.filter(|_| request.method() == Method::GET && extensions.get::<Internal>().is_none());
-    let export =
-        export.and_then(|route| Export::of(route, uri, extensions.get::<FromConsole>().is_some()));
+    let is_audited = request.method() == Method::GET && extensions.get::<Internal>().is_none();
+    let is_console = extensions.get::<FromConsole>().is_some();
+    let export = operation
+        .filter(|_| is_audited)
+        .and_then(|operation| Export::of(operation, request.uri(), is_console));
     let export = export.map(|export| (export, caller.clone()));
     request.extensions_mut().insert(caller);
     let response = next.run(request).await;
-    if let Some((export, caller)) = export.filter(|_| response.status().is_success()) {
+    if let Some((export, caller)) = export.filter(|(export, _)| export.is_made_by(&response)) {
         api.audit_export(&caller, export).await;
     }
     response

@@ -11,13 +11,6 @@ use super::auth::bearer;
 use crate::Api;
 use crate::access::principal::Principal;
 
-pub(super) const FEED: &str = "/api/v1/groups/{name}/feed";
-
-/// Routes that only read, so that a browser's cached password can change nothing.
-pub(super) fn is_accepted(route: Option<&str>) -> bool {
-    matches!(route, Some(FEED | "/api/v1/policies/{name}/export"))
-}
-
 /// Replaces Basic credentials with their password as a bearer token. The user name is ignored.
 pub(super) fn as_bearer(headers: &mut HeaderMap) {
     let token = || {
@@ -42,9 +35,9 @@ pub(super) fn challenge(response: &mut Response) {
         .append(header::WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"wardmesh\""));
 }
 
-/// The caller, if it asks for the feed of a group with that group's token.
-pub(super) fn group_reader(api: &Api, route: Option<&str>, request: &Request) -> Option<Principal> {
-    let hash = Sha256::digest(bearer(request.headers()).filter(|_| route == Some(FEED))?).into();
+/// The caller, if it has the token of the group that the path names before its last segment.
+pub(super) fn group_reader(api: &Api, request: &Request) -> Option<Principal> {
+    let hash = Sha256::digest(bearer(request.headers())?).into();
     let (name, now) = (request.uri().path().rsplit('/').nth(1)?, api.now());
     let state = api.backend.state();
     DeviceGroup::all(&state)

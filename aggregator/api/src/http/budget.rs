@@ -6,6 +6,7 @@ use axum::body::HttpBody;
 use axum::extract::Request;
 
 use super::body::BODY_LENGTH_MAX;
+use super::operation::Cost;
 use super::problem::Problem;
 use super::unpacking::SMALL_BYTES_MAX;
 use crate::access::principal::Principal;
@@ -22,10 +23,6 @@ const UNKNOWN_UPLOAD_BYTES: u64 = 50 << 20;
 
 const QUERY_BYTES: u64 = 16 << 20;
 
-/// Parts of the routes that scan events or rollups.
-const EXPENSIVE: [&str; 7] =
-    ["/events", "/flows", "/dependents", "/utilisation", "/impact", "/remote-access", "/simulate"];
-
 /// Marks a console's call of the API, whose body the browser's request has already paid for.
 #[derive(Clone, Copy)]
 pub(super) struct Paid;
@@ -35,21 +32,19 @@ pub(super) fn admit(
     budget: &Arc<Budget>,
     caller: &Principal,
     request: &Request,
+    cost: Cost,
 ) -> impl Future<Output = Result<Option<Claim>, Problem>> + use<> {
     let length = request.body().size_hint().exact().unwrap_or(UNKNOWN_UPLOAD_BYTES);
-    let path = request.uri().path();
-    let amount = if request.extensions().get::<Paid>().is_some() {
+    let for_body = if request.extensions().get::<Paid>().is_some() {
         0
     } else if length > SMALL_BYTES_MAX as u64 {
         length.saturating_mul(BYTES_PER_UPLOADED_BYTE)
     } else if length > BODY_LENGTH_MAX as u64 {
         length * BYTES_PER_SMALL_UPLOAD_BYTE
     } else {
-        QUERY_BYTES
-            * u64::from(
-                !path.starts_with("/console") && EXPENSIVE.iter().any(|part| path.contains(part)),
-            )
+        0
     };
+    let amount = for_body.max(if cost == Cost::Scan { QUERY_BYTES } else { 0 });
     let asking = (amount > 0).then(|| (Arc::clone(budget), caller.clone()));
     async move {
         let Some((budget, caller)) = asking else { return Ok(None) };
@@ -62,7 +57,10 @@ pub(super) fn admit(
 async fn small_uploads_pay_for_their_worst_case() {
     let (budget, caller) = (Budget::new(256 << 20, 128 << 20), Principal::admin("one"));
     let upload = Request::new(vec![b' '; SMALL_BYTES_MAX].into());
-    let held = [admit(&budget, &caller, &upload).await, admit(&budget, &caller, &upload).await];
+    let held = [
+        admit(&budget, &caller, &upload, Cost::Page).await,
+        admit(&budget, &caller, &upload, Cost::Page).await,
+    ];
     assert!(held.iter().all(Result::is_ok));
-    assert!(admit(&budget, &caller, &upload).await.is_err());
+    assert!(admit(&budget, &caller, &upload, Cost::Page).await.is_err());
 }

@@ -1,8 +1,5 @@
 //! Closed sets of values. Each is declared once, for both the parser and the OpenAPI `enum`.
 
-use utoipa::openapi::RefOr;
-use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
-use utoipa::{PartialSchema, ToSchema};
 use wardmesh_analysis::exposures::Standing;
 use wardmesh_analysis::search::Attribute;
 use wardmesh_connectors::sinks::settings::formats;
@@ -20,8 +17,10 @@ use crate::query::site_health::STATES;
 
 macro_rules! choices {
     ($($name:ident = $words:expr $(, default $default:expr)?;)*) => {$(
+        #[cfg_attr(not(test), allow(dead_code, reason = "only the test build reads the descriptions"))]
         pub(crate) enum $name {}
 
+        #[cfg_attr(not(test), allow(dead_code))]
         impl $name {
             /// The accepted values.
             pub(crate) fn words() -> Vec<&'static str> {
@@ -29,15 +28,18 @@ macro_rules! choices {
             }
         }
 
-        impl PartialSchema for $name {
-            fn schema() -> RefOr<Schema> {
+        #[cfg(test)]
+        impl utoipa::PartialSchema for $name {
+            fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+                use utoipa::openapi::schema::{ObjectBuilder, Type};
                 let text = ObjectBuilder::new().schema_type(Type::String);
                 $(let text = text.default(Some($default.into()));)?
                 text.enum_values(Some(Self::words())).into()
             }
         }
 
-        impl ToSchema for $name {}
+        #[cfg(test)]
+        impl utoipa::ToSchema for $name {}
     )*};
 }
 

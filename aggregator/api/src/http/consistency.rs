@@ -6,15 +6,15 @@ use axum::Json;
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
-use utoipa::IntoParams;
 use wardmesh_common::id::NodeId;
 
 use super::choices::{Consistencies, not_among};
-use super::page::{List, Meta, Page, Rows, link};
+use super::page::{LIMIT_DEFAULT, List, LongPage, Meta, Page, Rows, link};
 use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::backend::{Consistency, Freshness};
+use crate::http::openapi::IntoParams;
 use crate::query::consistency::{RETRY, WAIT_DEFAULT, WAITING_MAX, heard};
 use crate::query::format::{millis, time};
 use crate::query::parameters::Parameters;
@@ -138,12 +138,9 @@ impl Fresh {
         meta: Meta,
     ) -> Response {
         let meta = self.dated(meta);
-        let (applied, link) = (meta.applied_index, link(asked, &page));
-        let mut response = self.one(applied, List { data, page, meta });
-        if let Some(link) = link {
-            response.headers_mut().insert(header::LINK, link);
-        }
-        response
+        let count = data.len();
+        let link = link(asked, &page);
+        as_page(self.one(meta.applied_index, List { data, page, meta }), link, count)
     }
 
     /// The same, of items that are text already.
@@ -154,13 +151,10 @@ impl Fresh {
         page: &Page,
         meta: &Meta,
     ) -> Result<Response, Problem> {
+        let count = rows.count;
         let text = rows.into_list(page, &self.dated(meta.clone()));
         let text = text.map_err(|cause| Problem::new(&kinds::INTERNAL, cause.to_string()))?;
-        let mut response = self.text(meta.applied_index, text);
-        if let Some(link) = link(asked, page) {
-            response.headers_mut().insert(header::LINK, link);
-        }
-        Ok(response)
+        Ok(as_page(self.text(meta.applied_index, text), link(asked, page), count))
     }
 
     /// The answer to a request for one thing.
@@ -195,6 +189,15 @@ impl Fresh {
         }
         response
     }
+}
+
+/// Adds the link to the next page, and marks a page of many items.
+fn as_page(mut response: Response, link: Option<HeaderValue>, count: usize) -> Response {
+    response.headers_mut().extend(link.map(|link| (header::LINK, link)));
+    if count > LIMIT_DEFAULT {
+        response.extensions_mut().insert(LongPage);
+    }
+    response
 }
 
 /// Names the log index that a write was agreed on at.

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock, Weak};
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::{ConnectInfo, MatchedPath, Request, State};
+use axum::extract::{ConnectInfo, Request, State};
 use axum::http::HeaderName;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::middleware::{Next, from_fn_with_state, map_response};
@@ -20,7 +20,7 @@ use super::consistency::APPLIED_INDEX;
 use super::exports::Export;
 use super::idle::BACKGROUND_HEADER;
 use super::layers;
-use super::permits::permit;
+use super::operation::{Cost, Operation};
 use super::problem::Problem;
 use super::session::{CSRF_HEADER, csrf_token};
 use crate::Api;
@@ -44,19 +44,6 @@ const WRITTEN_COOKIE: &str = "written";
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
                       connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-
-/// The forms that take a file, each with the operation whose permission is checked before the file is read.
-const UPLOADS: [(&str, &str, &str); 9] = [
-    ("/console/admin/captures", "POST", "/api/v1/captures"),
-    ("/console/admin/feeds/advisories", "POST", "/api/v1/advisories/import"),
-    ("/console/admin/feeds/recalls", "POST", "/api/v1/recalls/import"),
-    ("/console/admin/feeds/sboms", "POST", "/api/v1/sboms/import"),
-    ("/console/admin/feeds/scans", "POST", "/api/v1/scans/import"),
-    ("/console/admin/sites/{id}/networks/import", "POST", "/api/v1/networks/import"),
-    ("/console/devices/import", "POST", "/api/v1/devices/import"),
-    ("/console/hunts", "POST", "/api/v1/hunts"),
-    ("/console/segmentation/import", "PUT", "/api/v1/policies/{name}"),
-];
 
 /// The headers from which the API learns the client's address and scheme.
 const FORWARDED: [HeaderName; 2] =
@@ -109,15 +96,10 @@ async fn admit(
         api.renew(cookie);
     }
     api.upkeep.note_use(&principal.tenant);
-    let page = request
-        .extensions()
-        .get::<MatchedPath>()
-        .map(MatchedPath::as_str)
-        .filter(|_| !request.method().is_safe());
-    if let Some((_, method, route)) = UPLOADS.into_iter().find(|(own, ..)| Some(*own) == page)
-        && let Some(Err(problem)) = permit(method, route).map(|permit| permit.check(&principal))
+    if let Some(operation) = Operation::of(&request)
+        && let Err(problem) = operation.permit.check(&principal)
     {
-        api.refuse("denied", &principal, format!("{method} {route}"));
+        api.refuse("denied", &principal, operation.name());
         return Err(problem);
     }
     let csrf = match api.session_cookie(headers).or(api.browser(headers).header("authorization")) {
@@ -150,7 +132,7 @@ async fn admit(
         written: AtomicU64::default(),
     });
     request.extensions_mut().insert(Visitor::new(Arc::clone(&caller) as _, csrf));
-    let _memory = super::budget::admit(&api.memory, &principal, &request).await?;
+    let _memory = super::budget::admit(&api.memory, &principal, &request, Cost::Page).await?;
     let download = Export::download(request.uri());
     let mut response = next.run(request).await;
     // Freeing the pin of a large state takes milliseconds.

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use utoipa::ToSchema;
 use wardmesh_analysis::exposures::{Coverage, Gap};
 
 use super::page::Meta;
+use crate::http::openapi::ToSchema;
 
 /// The devices that were checked, and those that could not be. CMMS entries count as devices.
 #[derive(Clone, Debug, Serialize, ToSchema)]

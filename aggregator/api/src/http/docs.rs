@@ -1,31 +1,22 @@
 //! Documentation that the node serves by itself, since a hospital's network has no way out: the API's
 //! description and its page, and a page for each kind of error.
 
-use std::sync::LazyLock;
-
-use axum::Router;
 use axum::extract::Path;
 use axum::http::header;
 use axum::response::{Html, IntoResponse, Response};
-use axum::routing::get;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
+use wardmesh_describe::describe;
 
-use super::problem::{Kind, Problem, ProblemBody, kinds};
-use crate::Api;
+use super::operation::operations;
+#[cfg(test)]
+use super::problem::ProblemBody;
+use super::problem::{Kind, Problem, kinds};
 
-/// Described ones.
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(description)).routes(routes!(error_page))
-}
-
-/// The page of the API, with all that it needs. It asks nobody else, not even a validator.
-pub(super) fn pages() -> Router<Api> {
-    let page = || async { Html(PAGE) };
-    Router::new()
-        .route("/docs", get(page))
-        .route("/docs/", get(page))
-        .route("/docs/{*rest}", get(part))
+operations! {
+    GET "/openapi.json" => description: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/docs" => api_page: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/docs/" => api_page: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/docs/{*rest}" => part: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/docs/errors/{code}" => error_page: KNOWN, Sites, Page, Seconds, Never, Bearer;
 }
 
 const PAGE: &str = "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>Wardmesh API</title>\
@@ -41,6 +32,13 @@ macro_rules! packed {
     };
 }
 
+/// The page of the API, with all that it needs. It asks nobody else, not even a validator.
+#[describe(tag = "hidden")]
+async fn api_page() -> Html<&'static str> {
+    Html(PAGE)
+}
+
+#[describe(tag = "hidden")]
 async fn part(Path(name): Path<String>) -> Result<Response, Problem> {
     let packed = |kind, bytes: &'static [u8]| {
         ([(header::CONTENT_TYPE, kind), (header::CONTENT_ENCODING, "gzip")], bytes).into_response()
@@ -54,17 +52,14 @@ async fn part(Path(name): Path<String>) -> Result<Response, Problem> {
 }
 
 /// Get the OpenAPI 3.1 document
-#[utoipa::path(get, path = "/openapi.json", tag = "documentation",
-    operation_id = "description",
+#[describe(tag = "documentation", operation_id = "description",
     responses((status = 200, body = Object)))]
 async fn description() -> Response {
-    static DESCRIPTION: LazyLock<String> = LazyLock::new(super::openapi_json);
-    ([(header::CONTENT_TYPE, "application/json")], DESCRIPTION.as_str()).into_response()
+    ([(header::CONTENT_TYPE, "application/json")], super::openapi::DOCUMENT).into_response()
 }
 
 /// Get the documentation of an error code
-#[utoipa::path(get, path = "/docs/errors/{code}", tag = "documentation",
-    operation_id = "error_page",
+#[describe(tag = "documentation", operation_id = "error_page",
     params(("code" = String, Path, description = "The `code` of an error response.")),
     responses((status = 200, body = String, content_type = "text/html"),
         (status = 404, body = ProblemBody, content_type = "application/problem+json")))]

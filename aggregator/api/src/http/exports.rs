@@ -3,12 +3,14 @@
 //! Fetches of one resource with one credential from one address form a series, until a pause ends it. A series gets an
 //! entry when it begins, and then one for each period with a count, so that polling cannot crowd out other entries.
 
-use super::page::LIMIT_DEFAULT;
+use super::operation::{self, Operation};
+use super::page::{LIMIT_DEFAULT, LongPage};
 use crate::Api;
 use crate::access::hash;
 use crate::access::principal::Principal;
 use crate::query::requester::Requester;
 use axum::http::Uri;
+use axum::response::Response;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::time::Duration;
@@ -16,23 +18,6 @@ use tokio::task::JoinHandle;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::intents::Note;
-
-/// Lists that count as exported when a client reads more than their default page.
-const LISTS: [&str; 9] = [
-    "/api/v1/audit",
-    "/api/v1/devices",
-    "/api/v1/devices/reconciliation",
-    "/api/v1/events",
-    "/api/v1/exposures",
-    "/api/v1/findings",
-    "/api/v1/flows",
-    "/api/v1/flows/pairs",
-    "/api/v1/risks",
-];
-
-/// Routes whose answer is a file.
-const FILES: [&str; 3] =
-    ["/api/v1/findings/{id}/stix", "/api/v1/policies/{name}/export", "/api/v1/sites/{id}/rules"];
 
 /// Parameters that do not change what is exported.
 const PAGING: [&str; 7] =
@@ -67,17 +52,26 @@ pub(super) struct Export {
     /// What tells it from other exports of its path.
     variant: String,
     rhythm: Rhythm,
+    /// It reads a list without asking for much, so it is an export only if its page is long.
+    needs_long_page: bool,
 }
 
 impl Export {
     /// A file that the console sends.
     pub(super) fn download(uri: &Uri) -> Self {
         let filter = uri.query().unwrap_or_default().to_owned();
-        Self { path: uri.path().to_owned(), variant: filter.clone(), filter, rhythm: BY_HAND }
+        Self {
+            path: uri.path().to_owned(),
+            variant: filter.clone(),
+            filter,
+            rhythm: BY_HAND,
+            needs_long_page: false,
+        }
     }
 
     /// `None` for a request that is no export. The lists that the console reads for a page are none.
-    pub(super) fn of(route: &str, uri: &Uri, is_console: bool) -> Option<Self> {
+    pub(super) fn of(operation: &Operation, uri: &Uri, is_console: bool) -> Option<Self> {
+        use operation::Export::{ByHandler, Feed, File, List, Never};
         let (mut is_bulk, mut filter) = (false, Vec::new());
         for (name, value) in url::form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
         {
@@ -86,16 +80,20 @@ impl Export {
             filter.extend((!PAGING.contains(&&*name)).then(|| format!("{name}={value}")));
         }
         let filter = filter.join(", ");
-        let (variant, rhythm) = match route {
-            super::basic::FEED => (String::new(), BY_FIREWALL),
-            _ if FILES.contains(&route) => (filter.clone(), BY_PROGRAM),
+        let (variant, rhythm) = match operation.export {
+            Feed => (String::new(), BY_FIREWALL),
+            File => (filter.clone(), BY_PROGRAM),
             // A script that looks up a thousand addresses makes one series.
-            _ if LISTS.contains(&route) && is_bulk && !is_console => {
-                (filter.is_empty().to_string(), BY_PROGRAM)
-            }
-            _ => return None,
+            List if !is_console => (filter.is_empty().to_string(), BY_PROGRAM),
+            List | Never | ByHandler => return None,
         };
-        Some(Self { path: uri.path().to_owned(), filter, variant, rhythm })
+        let needs_long_page = operation.export == List && !is_bulk;
+        Some(Self { path: uri.path().to_owned(), filter, variant, rhythm, needs_long_page })
+    }
+
+    pub(super) fn is_made_by(&self, response: &Response) -> bool {
+        let is_long = response.extensions().get::<LongPage>().is_some();
+        response.status().is_success() && (is_long || !self.needs_long_page)
     }
 }
 
@@ -140,7 +138,7 @@ impl Api {
         if !self.has_people() {
             return;
         }
-        let Export { path, filter, variant, rhythm } = export;
+        let Export { path, filter, variant, rhythm, .. } = export;
         let key =
             (&caller.tenant, &caller.name, &caller.proof.credential, caller.from, &path, variant);
         let detail = match self.exports.count(hash(&format!("{key:?}")), rhythm, self.now()) {

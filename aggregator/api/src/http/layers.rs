@@ -13,23 +13,10 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt;
 
+use super::operation::{Cost, Operation, TimeLimit};
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::backend::Answered;
-
-/// Time to answer: above the longest wait for an index and any scan of a page.
-pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(30);
-
-/// Time to upload and commit an equipment list of the largest size.
-const IMPORT_WITHIN: Duration = Duration::from_secs(600);
-
-/// The requests that may take that long.
-const IMPORTS: [&str; 4] = [
-    "/api/v1/devices/import",
-    "/console/devices/import",
-    "/api/v1/scans/import",
-    "/console/admin/feeds/scans",
-];
 
 /// Requests being answered at once: each holds at most a page of about 1 MB.
 pub(crate) const REQUESTS_MAX: usize = 256;
@@ -85,8 +72,8 @@ pub(crate) async fn around(State(api): State<Api>, request: Request, next: Next)
 }
 
 async fn within_limits(api: &Api, request: Request, next: Next) -> Response {
-    // Probes are answered however busy the node is.
-    let is_probe = matches!(request.uri().path(), "/livez" | "/readyz" | "/startupz");
+    let operation = Operation::of(&request);
+    let is_probe = operation.is_some_and(|operation| operation.cost == Cost::Probe);
     let _permit = match api.permits.try_acquire() {
         Ok(permit) => Some(permit),
         Err(_) if is_probe => None,
@@ -96,11 +83,7 @@ async fn within_limits(api: &Api, request: Request, next: Next) -> Response {
             return problem.retry_after(Duration::from_secs(1)).into_response();
         }
     };
-    let path = request.uri().path();
-    // These wait for another system.
-    let is_preview = ["/connectors/", "/sinks/"].iter().any(|part| path.contains(part))
-        && path.ends_with("/test");
-    let limit = if is_preview || IMPORTS.contains(&path) { IMPORT_WITHIN } else { ANSWER_WITHIN };
+    let limit = operation.map_or(TimeLimit::Seconds, |operation| operation.time_limit).duration();
     tokio::time::timeout(limit, next.run(request)).await.unwrap_or_else(|_| {
         let detail = format!("The request timed out after {} s.", limit.as_secs());
         Problem::new(&kinds::TIMED_OUT, detail).retry_after(Duration::from_secs(1)).into_response()

@@ -1,12 +1,13 @@
 //! HTTP transport: connections, authentication, parameters, paging and errors.
 //!
 //! ```text
-//! serve ─► layers ─► auth ─► permits ─► route ─► page or problem
+//! serve ─► layers ─► auth ─► route ─► page or problem
+//!            └────────┴───────┴─ the row of the `operation`
 //! ```
 //!
 //! The console is mounted here, and calls the same routes in process.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use axum::middleware::{from_fn, from_fn_with_state};
@@ -29,6 +30,7 @@ pub(crate) mod idle;
 pub(crate) mod layers;
 mod local;
 pub(crate) mod openapi;
+pub(crate) mod operation;
 pub(crate) mod page;
 pub(crate) mod parameters;
 pub(crate) mod permits;
@@ -58,13 +60,16 @@ use crate::query::segmentation::refusal;
 use crate::{Api, routes};
 use problem::{Problem, kinds};
 
+/// All routes, without state or middleware.
+static ROUTES: LazyLock<Router<Api>> = LazyLock::new(|| operation::router(operation::all()));
+
 /// The console and the API with its documentation and probes, for the HTTP port.
 pub fn router(backend: Arc<dyn Backend>) -> Router {
     main_router(Api::new(backend))
 }
 
 pub(crate) fn main_router(api: Api) -> Router {
-    let routes = fallen_back(openapi::routes().merge(docs::pages()));
+    let routes = fallen_back(ROUTES.clone());
     let routes =
         enclosed(routes.layer(from_fn_with_state(api.clone(), auth::identify)), api.clone());
     console::router(api, routes.clone()).merge(routes)
@@ -78,8 +83,7 @@ impl Renderer for Api {
         is_report: bool,
         query: &'a str,
     ) -> BoxFuture<'a, Result<Rendered, Error>> {
-        let routes =
-            enclosed(openapi::routes().layer(axum::Extension(reader.clone())), self.clone());
+        let routes = enclosed(ROUTES.clone().layer(axum::Extension(reader.clone())), self.clone());
         Box::pin(async move {
             let Digest { figures, coverage, file_name, content, .. } =
                 console::digest(routes, is_report, query).await.map_err(refusal)?;
@@ -94,7 +98,7 @@ pub fn metrics_router(backend: Arc<dyn Backend>) -> Router {
 }
 
 pub(crate) fn probe_router(api: Api) -> Router {
-    let (routes, _) = routes::probes::routes().split_for_parts();
+    let routes = operation::router(routes::probes::OPERATIONS.rows());
     enclosed(fallen_back(routes).layer(from_fn(auth::without_name)), api)
 }
 

@@ -8,7 +8,6 @@ use axum::http::HeaderValue;
 use axum::http::request::Parts;
 use axum::response::Response;
 use serde::Serialize;
-use utoipa::{IntoParams, ToSchema};
 use wardmesh_analysis::search::Filter;
 use wardmesh_common::time::Timestamp;
 
@@ -19,6 +18,7 @@ use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
+use crate::http::openapi::{IntoParams, ToSchema};
 use crate::query::device_filter;
 use crate::query::history::MissingPeriod;
 use crate::query::parameters::Parameters;
@@ -44,6 +44,10 @@ pub(crate) struct List<T> {
     /// Freshness and completeness of the response.
     pub(crate) meta: Meta,
 }
+
+/// Marks a response with more items than [`LIMIT_DEFAULT`].
+#[derive(Clone, Copy)]
+pub(super) struct LongPage;
 
 /// Pagination details.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -253,12 +257,15 @@ pub(crate) const fn descending(number: u64) -> [u8; 8] {
 
 /// Items as the text of a JSON array: written while the state is held, once, without a tree between.
 #[derive(Debug, Default)]
-pub(crate) struct Rows(Vec<u8>);
+pub(crate) struct Rows {
+    text: Vec<u8>,
+    pub(super) count: usize,
+}
 
 impl Rows {
     /// None yet, with room for so many bytes.
     pub(crate) fn with_room(bytes: usize) -> Self {
-        Self(Vec::with_capacity(bytes))
+        Self { text: Vec::with_capacity(bytes), count: 0 }
     }
 
     /// Adds an item. One that cannot be written, which none of ours is, is left out whole.
@@ -268,20 +275,21 @@ impl Rows {
 
     /// The same of an item that is written in its own way.
     pub(crate) fn push_by(&mut self, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
-        let length = self.0.len();
+        let length = self.text.len();
         if length > 0 {
-            self.0.push(b',');
+            self.text.push(b',');
         }
-        if write(&mut self.0).is_err() {
-            self.0.truncate(length);
+        match write(&mut self.text) {
+            Ok(()) => self.count += 1,
+            Err(_) => self.text.truncate(length),
         }
     }
 
     /// The text of a [`List`].
     pub(crate) fn into_list(self, page: &Page, meta: &Meta) -> serde_json::Result<Vec<u8>> {
         let mut text = b"{\"data\":[".to_vec();
-        text.reserve(self.0.len() + LIST_END);
-        text.extend_from_slice(&self.0);
+        text.reserve(self.text.len() + LIST_END);
+        text.extend_from_slice(&self.text);
         text.extend_from_slice(b"],\"page\":");
         serde_json::to_writer(&mut text, page)?;
         text.extend_from_slice(b",\"meta\":");

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::ops::Deref;
 
-use axum::extract::{FromRequestParts, MatchedPath, OriginalUri, Query};
+use axum::extract::{FromRequestParts, MatchedPath, Query};
 use axum::http::request::Parts;
 
 use super::openapi::Described;
@@ -44,9 +44,7 @@ impl FromRequestParts<Api> for Asked {
         let principal = principal.ok_or_else(|| {
             Problem::new(&kinds::INTERNAL, "The request has no authenticated caller.")
         })?;
-        // Below a prefix the router shortens the URI.
-        let original = parts.extensions.get::<OriginalUri>();
-        let uri = original.map_or(&parts.uri, |original| &original.0);
+        let uri = &parts.uri;
         let pairs = Query::<Vec<(String, String)>>::try_from_uri(uri);
         let pairs = pairs.map(|Query(pairs)| pairs).map_err(|cause| {
             Problem::new(&kinds::INVALID_PARAMETER, format!("Invalid query string: {cause}."))

@@ -10,8 +10,8 @@ use axum::body::Body;
 use axum::http::{HeaderValue, Response, StatusCode, header};
 use axum::response::IntoResponse;
 use serde::Serialize;
-use utoipa::ToSchema;
 
+use crate::http::openapi::ToSchema;
 use crate::query::{Error, ErrorKind, Fault};
 
 pub(crate) mod kinds;

@@ -1,7 +1,7 @@
 //! Answers a request that has `max_age` with an earlier response, if that was slow to compute.
 
 use axum::body::{Bytes, to_bytes};
-use axum::http::HeaderMap;
+use axum::http::response::Parts;
 use axum::response::{IntoResponse, Response};
 use serde_json::Value;
 
@@ -11,7 +11,7 @@ use crate::Api;
 use crate::query::scans::Weighed;
 use crate::query::{Error, ErrorKind};
 
-struct Answer(HeaderMap, Bytes);
+struct Answer(Parts, Bytes);
 
 impl Weighed for Answer {
     fn bytes(&self) -> usize {
@@ -34,16 +34,13 @@ where
     let answer = answer(api.clone(), request);
     let scan = async move {
         let (parts, body) = answer.await.map_err(Problem::into_error)?.into_parts();
-        Ok(Answer(
-            parts.headers,
-            to_bytes(body, usize::MAX).await.map_err(|cause| internal(&cause))?,
-        ))
+        Ok(Answer(parts, to_bytes(body, usize::MAX).await.map_err(|cause| internal(&cause))?))
     };
-    let Answer(headers, body) = &*api.reuse(&requester, &key, scan).await?;
+    let Answer(parts, body) = &*api.reuse(&requester, &key, scan).await?;
     if !requester.oldest.get().is_some_and(|stamp| stamp.is_updating) {
-        return Ok((headers.clone(), body.clone()).into_response());
+        return Ok((parts.clone(), body.clone()).into_response());
     }
     let mut list: Value = serde_json::from_slice(body).map_err(|cause| internal(&cause))?;
     list["meta"]["updating"] = true.into();
-    Ok((headers.clone(), list.to_string()).into_response())
+    Ok((parts.clone(), list.to_string()).into_response())
 }

@@ -1,9 +1,9 @@
 //! The parameters that all imports of tables share.
 
-use utoipa::IntoParams;
 use wardmesh_analysis::files::Choices;
 
 use super::problem::Problem;
+use crate::http::openapi::IntoParams;
 use crate::query::parameters::Parameters;
 use crate::query::table::choices;
 

@@ -2,10 +2,10 @@
 
 use std::hash::{BuildHasher, Hash};
 
-use utoipa::IntoParams;
 use wardmesh_common::map::HashKey;
 use wardmesh_store::rollups::{HOUR, Query, Scanned};
 
+use crate::http::openapi::IntoParams;
 use crate::http::page::{Meta, Paging, Taken};
 use crate::http::problem::Problem;
 use crate::query::Error;

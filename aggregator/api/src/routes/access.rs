@@ -8,8 +8,8 @@ use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::connectors::Connector;
 use wardmesh_domain::state::sinks::Sink;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(show))
+operations! {
+    GET "/api/v1/access" => show: OVERSEE, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Access control at the node serving the request.
@@ -36,7 +36,7 @@ struct Recommendation {
 }
 
 /// Get the node's access settings and recommendations
-#[utoipa::path(get, path = "/access", tag = "access", operation_id = "get_access_settings",
+#[describe(tag = "access", operation_id = "get_access_settings",
     params(ReadParameters), responses((status = 200, body = AccessView)))]
 async fn show(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;

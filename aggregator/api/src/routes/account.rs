@@ -25,14 +25,13 @@ const PROVIDER_TTL: (&str, &str) = ("24h", "24h");
 /// The time to scan a new seed.
 const RENEWAL_LIFETIME: Duration = Duration::from_mins(15);
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(show))
-        .routes(routes!(change_password))
-        .routes(routes!(renew))
-        .routes(routes!(sign_in))
-        .routes(routes!(create_token))
-        .routes(routes!(revoke_token))
+operations! {
+    GET "/api/v1/account" => show: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/account/password" => change_password: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/account/renewal" => renew: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/account/sign-in" => sign_in: ANYONE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/account/tokens" => create_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/account/tokens/{id}" => revoke_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// The caller as a person.
@@ -80,7 +79,7 @@ async fn confirm(
 }
 
 /// Get the caller's own account and personal tokens
-#[utoipa::path(get, path = "/account", tag = "access", operation_id = "get_account",
+#[describe(tag = "access", operation_id = "get_account",
     params(ReadParameters), responses((status = 200, body = AccountView)))]
 async fn show(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
@@ -108,7 +107,7 @@ struct PasswordChange {
 /// Change the caller's password
 ///
 /// Ends all of the caller's sessions and personal tokens.
-#[utoipa::path(post, path = "/account/password", tag = "access", operation_id = "change_password",
+#[describe(tag = "access", operation_id = "change_password",
     request_body = PasswordChange, responses((status = 204, description = "The password is changed.")))]
 async fn change_password(api: Api, asked: Asked, Body(change): Body<PasswordChange>) -> Reply {
     // A refused password must not cost a code.
@@ -132,7 +131,7 @@ struct Factors {
 /// Get a link that replaces the caller's second factor
 ///
 /// The current password, authenticator and recovery codes work until the link is used.
-#[utoipa::path(post, path = "/account/renewal", tag = "access", operation_id = "renew_account",
+#[describe(tag = "access", operation_id = "renew_account",
     request_body = Factors, responses((status = 201, body = InvitationView)))]
 async fn renew(api: Api, asked: Asked, headers: HeaderMap, Body(factors): Body<Factors>) -> Reply {
     session_person(&api, &asked)?;
@@ -191,7 +190,7 @@ struct SignIn {
 }
 
 /// Sign in with a local account, and get a personal token
-#[utoipa::path(post, path = "/account/sign-in", tag = "access", operation_id = "sign_in",
+#[describe(tag = "access", operation_id = "sign_in",
     request_body = SignIn, responses((status = 201, body = CredentialCreated)))]
 async fn sign_in(api: Api, _: Asked, AnonymousBody(from, body): AnonymousBody<SignIn>) -> Reply {
     let SignIn { address, password, code, tenant, ttl } = body;
@@ -219,7 +218,7 @@ struct NewPersonalToken {
 /// Create a personal token
 ///
 /// It acts as the caller, and ends with the caller's access. The secret appears only in this response.
-#[utoipa::path(post, path = "/account/tokens", tag = "access", operation_id = "create_personal_token",
+#[describe(tag = "access", operation_id = "create_personal_token",
     request_body = NewPersonalToken, responses((status = 201, body = CredentialCreated)))]
 async fn create_token(api: Api, asked: Asked, Body(new): Body<NewPersonalToken>) -> Reply {
     session_person(&api, &asked)?;
@@ -232,7 +231,7 @@ async fn create_token(api: Api, asked: Asked, Body(new): Body<NewPersonalToken>)
 }
 
 /// Revoke one of the caller's personal tokens
-#[utoipa::path(delete, path = "/account/tokens/{id}", tag = "access", operation_id = "revoke_personal_token",
+#[describe(tag = "access", operation_id = "revoke_personal_token",
     params(("id" = String, Path, description = "Credential ID.")),
     responses((status = 204, description = "The token is revoked.")))]
 async fn revoke_token(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 /// Audit entries that one page looks at.
 const LOOKS_MAX: usize = 10_000;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list))
+operations! {
+    GET "/api/v1/activity" => list: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// One change.
@@ -44,7 +44,7 @@ struct ActivityView {
 /// List changes to findings, devices, work and policies
 ///
 /// Newest first, within the caller's sites, as far back as the audit log reaches.
-#[utoipa::path(get, path = "/activity", tag = "work", operation_id = "list_activity",
+#[describe(tag = "work", operation_id = "list_activity",
     params(("since" = Option<String>, Query, description = "Start of the period: a date, a time, or a span such as `-12h`."),
         ("until" = Option<String>, Query, description = "End of the period (exclusive)."),
         ("by" = Option<Vec<String>>, Query, description = "Filter by author."),

@@ -15,13 +15,10 @@ mod records;
 pub(super) use details::AdvisedView;
 use details::{AdvisoryPublication, AdvisoryRemediation, AdvisoryScore, AdvisoryVulnerability};
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(one))
-        .routes(routes!(import::import))
-        .routes(routes!(records::watch_list))
-        .routes(routes!(letters::record))
+operations! {
+    GET "/api/v1/advisories" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/advisories/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    + import, letters, records
 }
 
 /// A vulnerability advisory.
@@ -117,8 +114,7 @@ impl AdvisoryRow {
 /// List advisories
 ///
 /// Sorted by ID.
-#[utoipa::path(get, path = "/advisories", tag = "advisories",
-    operation_id = "list_advisories",
+#[describe(tag = "advisories", operation_id = "list_advisories",
     params(("q" = Option<String>, Query, description = "Search IDs, CVEs, titles and products."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<AdvisoryRow>)))]
@@ -139,8 +135,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get an advisory
 ///
 /// Includes affected products and counts of matching devices by site and version.
-#[utoipa::path(get, path = "/advisories/{id}", tag = "advisories",
-    operation_id = "get_advisory",
+#[describe(tag = "advisories", operation_id = "get_advisory",
     params(("id" = String, Path, description = "Advisory ID or CVE."), ReadParameters),
     responses((status = 200, body = AdvisoryDetail)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -4,13 +4,17 @@ use wardmesh_analysis::summary::display_name;
 use wardmesh_domain::state::audit::Deed;
 
 use crate::http::page::take;
+use crate::http::permits::Permit;
 use crate::query::format::given;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list))
+operations! {
+    GET "/api/v1/audit" => list: AUDIT, Tenant, Page, Seconds, List, Bearer;
 }
+
+/// The permission to read the log.
+pub(super) const PERMIT: Permit = OPERATIONS.own[0].permit;
 
 /// An audit log entry.
 #[derive(Debug, Serialize, ToSchema)]
@@ -85,8 +89,7 @@ fn digits(hash: &[u8]) -> String {
 ///
 /// Returns changes and denied requests, newest first. The cluster retains the latest 65,536 entries
 /// across all tenants.
-#[utoipa::path(get, path = "/audit", tag = "audit",
-    operation_id = "list_audit_entries",
+#[describe(tag = "audit", operation_id = "list_audit_entries",
     params(("about" = Option<Vec<String>>, Query, description = "Filter by target resource ID."),
         ("by" = Option<Vec<String>>, Query, description = "Filter by actor."),
         ("what" = Option<Vec<String>>, Query, description = "Filter by action, such as `denied`."),

@@ -21,12 +21,11 @@ use crate::query::consistency::RETRY;
 use crate::query::traffic::rebuilding;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(save))
-        .routes(routes!(save_rollups))
-        .routes(routes!(save_archive))
-        .routes(routes!(report))
+operations! {
+    GET "/api/v1/cluster/snapshot" => save: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
+    GET "/api/v1/cluster/archive" => save_archive: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
+    GET "/api/v1/cluster/rollups" => save_rollups: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
+    POST "/api/v1/cluster/backups" => report: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Download a snapshot for backup
@@ -34,8 +33,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 /// Returns the latest snapshot of the node serving the request. With `min_index`, builds a new one
 /// if none includes that log index. Checksums in the file detect an incomplete download.
 /// A complete one becomes `latest_backup` in the cluster status.
-#[utoipa::path(get, path = "/cluster/snapshot", tag = "cluster",
-    operation_id = "save",
+#[describe(tag = "cluster", operation_id = "save",
     params(ReadParameters),
     responses((status = 200, body = String, content_type = "application/octet-stream")))]
 async fn save(api: Api, asked: Asked) -> Reply {
@@ -52,8 +50,7 @@ async fn save(api: Api, asked: Asked) -> Reply {
 /// Download the traffic rollups for backup
 ///
 /// Returns the rollups of the node serving the request, for all tenants, as one checksummed file.
-#[utoipa::path(get, path = "/cluster/rollups", tag = "cluster",
-    operation_id = "save_rollups",
+#[describe(tag = "cluster", operation_id = "save_rollups",
     params(ReadParameters),
     responses((status = 200, body = String, content_type = "application/octet-stream")))]
 async fn save_rollups(api: Api, asked: Asked) -> Reply {
@@ -77,8 +74,7 @@ async fn save_rollups(api: Api, asked: Asked) -> Reply {
 ///
 /// Returns the oldest file with entries from `from` through `through` that the node serving the
 /// request has, for all tenants. The file states its own range and has checksums.
-#[utoipa::path(get, path = "/cluster/archive", tag = "cluster",
-    operation_id = "save_archive",
+#[describe(tag = "cluster", operation_id = "save_archive",
     params(
         ("from" = Option<u64>, Query, description = "First wanted log index; 0 by default."),
         ("through" = Option<u64>, Query, description = "Last wanted log index. The node \
@@ -131,7 +127,7 @@ struct BackupReport {
 /// Report the outcome of a scheduled backup
 ///
 /// A failure, or no further report within `max_age`, raises the finding `backup-failing`.
-#[utoipa::path(post, path = "/cluster/backups", tag = "cluster", operation_id = "report_backup",
+#[describe(tag = "cluster", operation_id = "report_backup",
     request_body = BackupReport, responses((status = 204, description = "The outcome is recorded.")))]
 async fn report(api: Api, asked: Asked, body::Body(body): body::Body<BackupReport>) -> Reply {
     let age = wardmesh_common::time::span(&body.max_age).filter(|age| !age.is_zero());

@@ -4,8 +4,8 @@ use wardmesh_domain::state::usage::Usage;
 
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(capacity))
+operations! {
+    GET "/api/v1/capacity" => capacity: SEE, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// The fill of the cluster's bounded tables.
@@ -29,8 +29,7 @@ struct TableUsage {
 }
 
 /// Get the fill of each bounded table
-#[utoipa::path(get, path = "/capacity", tag = "cluster",
-    operation_id = "get_capacity",
+#[describe(tag = "cluster", operation_id = "get_capacity",
     params(ReadParameters),
     responses((status = 200, body = Capacity)))]
 async fn capacity(api: Api, asked: Asked) -> Reply {

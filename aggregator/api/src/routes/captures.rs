@@ -14,8 +14,9 @@ use crate::routes::prelude::*;
 const POLL: Duration = Duration::from_millis(100);
 const POLLS_MAX: usize = 200;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(support, import))
+operations! {
+    GET "/api/v1/captures" => support: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/captures" => import: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Whether this node takes captures.
@@ -33,7 +34,7 @@ struct CaptureImport {
 }
 
 /// Ask whether this node takes captures
-#[utoipa::path(get, path = "/captures", tag = "sensors", operation_id = "get_capture_support",
+#[describe(tag = "sensors", operation_id = "get_capture_support",
     params(ReadParameters),
     responses((status = 200, body = CaptureSupport)))]
 async fn support(api: Api, asked: Asked) -> Reply {
@@ -65,7 +66,7 @@ fn store(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 /// Import a capture file
 ///
 /// The built-in sensor reads it, and then deletes it.
-#[utoipa::path(post, path = "/captures", tag = "sensors", operation_id = "import_capture",
+#[describe(tag = "sensors", operation_id = "import_capture",
     request_body(description = "A pcap or pcapng file of at most 50 MiB.", content((String = "application/octet-stream"))),
     responses((status = 200, body = CaptureImport)))]
 async fn import(

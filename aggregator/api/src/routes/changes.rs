@@ -7,11 +7,13 @@ use wardmesh_domain::state::findings::Status;
 use wardmesh_domain::state::undo::Undoable;
 
 use crate::http::page::descending;
-use crate::http::permits::permit;
+use crate::http::permits::{LABEL, Permit, Reach};
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(one)).routes(routes!(undo))
+operations! {
+    GET "/api/v1/changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/changes/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/changes/{id}/undo" => undo: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A change of labels or findings.
@@ -98,7 +100,7 @@ fn find(api: &Api, asked: &Asked, id: &str) -> Result<(ChangeView, bool), Proble
 /// List the changes that can be undone
 ///
 /// The latest 500 changes of labels and findings, newest first.
-#[utoipa::path(get, path = "/changes", tag = "work", operation_id = "list_changes",
+#[describe(tag = "work", operation_id = "list_changes",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ChangeView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -112,7 +114,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a change
-#[utoipa::path(get, path = "/changes/{id}", tag = "work", operation_id = "get_change",
+#[describe(tag = "work", operation_id = "get_change",
     params(("id" = String, Path, description = "Number of the change."), ReadParameters),
     responses((status = 200, body = ChangeView)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -124,14 +126,14 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// Undo a change
 ///
 /// Restores the labels, statuses and assignees that it replaced, except those that were changed again. Notes stay.
-#[utoipa::path(post, path = "/changes/{id}/undo", tag = "work", operation_id = "undo_change",
+#[describe(tag = "work", operation_id = "undo_change",
     params(("id" = String, Path, description = "Number of the change.")),
     responses((status = 200, body = ChangeView)))]
 async fn undo(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let (change, has_labels) = find(&api, &asked, &id)?;
-    if let Some(permit) = permit("PATCH", "/api/v1/devices/{id}").filter(|_| has_labels) {
-        permit.check(&asked.principal)?;
+    if has_labels {
+        Permit { need: LABEL, reach: Reach::Sites }.check(&asked.principal)?;
     }
     let intent = Intent::Undo((change.id, asked.principal.sites.clone().unwrap_or_default()));
     let (receipt, index) = api.decide(&asked, change.summary, intent).await?;

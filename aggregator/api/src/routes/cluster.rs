@@ -13,8 +13,10 @@ use crate::query::consistency::RETRY;
 use crate::query::format::{hex, millis};
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(cluster)).routes(routes!(members)).routes(routes!(init))
+operations! {
+    GET "/api/v1/cluster" => cluster: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/init" => init: RULE, Cluster, Page, Seconds, Never, Bearer;
+    GET "/api/v1/cluster/members" => members: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// Cluster status as seen by one node.
@@ -132,8 +134,7 @@ impl From<Member> for MemberView {
 /// Get cluster status
 ///
 /// With `digest_at`, returns only the fields needed to compare replicas.
-#[utoipa::path(get, path = "/cluster", tag = "cluster",
-    operation_id = "cluster",
+#[describe(tag = "cluster", operation_id = "cluster",
     params(
         ("digest_at" = Option<String>, Query,
             description = "A log index, or `latest`. Selects the latest digest at or before that \
@@ -226,8 +227,7 @@ impl MemberStatusView {
 }
 
 /// List cluster members and their replication status
-#[utoipa::path(get, path = "/cluster/members", tag = "cluster",
-    operation_id = "members",
+#[describe(tag = "cluster", operation_id = "members",
     params(ReadParameters),
     responses((status = 200, body = List<MemberStatusView>)))]
 async fn members(api: Api, asked: Asked) -> Reply {
@@ -268,8 +268,7 @@ const NO_TOKEN: &str = "If an earlier init ended without showing the admin token
 ///
 /// Call once, on one node; a cluster never initialises itself. If no response arrives, it is safe
 /// to send the same request to the same node.
-#[utoipa::path(post, path = "/cluster/init", tag = "cluster",
-    operation_id = "init",
+#[describe(tag = "cluster", operation_id = "init",
     request_body = NewCluster,
     responses((status = 201, body = ClusterFounded)))]
 async fn init(api: Api, asked: Asked, Body(new): Body<NewCluster>) -> Reply {

@@ -12,12 +12,12 @@ use crate::routes::prelude::*;
 
 use crate::query::connectors::{self, SyncResult};
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, add))
-        .routes(routes!(remove))
-        .routes(routes!(preview))
-        .routes(routes!(request))
+operations! {
+    GET "/api/v1/connectors" => list: INTEGRATE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/connectors" => add: RULE, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/connectors/{name}" => remove: RULE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/connectors/{name}/test" => preview: RUN, Tenant, Page, Minutes, Never, Bearer;
+    POST "/api/v1/connectors/{name}/sync" => request: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// A source to sync with.
@@ -170,8 +170,7 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<Connector, Problem> {
 }
 
 /// List connectors
-#[utoipa::path(get, path = "/connectors", tag = "devices",
-    operation_id = "list_connectors",
+#[describe(tag = "devices", operation_id = "list_connectors",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ConnectorView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -188,8 +187,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// Checks the settings and this node's secret files, without contacting the source. The first sync is due after one interval.
 /// Returns 409 before apply version 3.
-#[utoipa::path(post, path = "/connectors", tag = "devices",
-    operation_id = "add_connector",
+#[describe(tag = "devices", operation_id = "add_connector",
     request_body = NewConnector,
     responses((status = 201, body = ConnectorView)))]
 async fn add(api: Api, asked: Asked, Body(new): Body<NewConnector>) -> Reply {
@@ -217,8 +215,7 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewConnector>) -> Reply {
 /// Remove a connector
 ///
 /// Its equipment list and networks stay.
-#[utoipa::path(delete, path = "/connectors/{name}", tag = "devices",
-    operation_id = "remove_connector",
+#[describe(tag = "devices", operation_id = "remove_connector",
     params(("name" = String, Path, description = "Connector name.")),
     responses((status = 204, description = "The connector is removed.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
@@ -238,8 +235,7 @@ async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Preview a sync
 ///
 /// The node serving the request reads the source, and changes nothing on either side.
-#[utoipa::path(post, path = "/connectors/{name}/test", tag = "devices",
-    operation_id = "test_connector",
+#[describe(tag = "devices", operation_id = "test_connector",
     params(("name" = String, Path, description = "Connector name.")),
     responses((status = 200, body = SyncResult)))]
 async fn preview(
@@ -263,8 +259,7 @@ async fn preview(
 /// Request a sync
 ///
 /// The leader runs it. The connector's `status` is `running` until it ends.
-#[utoipa::path(post, path = "/connectors/{name}/sync", tag = "devices",
-    operation_id = "sync_connector",
+#[describe(tag = "devices", operation_id = "sync_connector",
     params(("name" = String, Path, description = "Connector name."),
         ("allow_removals" = Option<bool>, Query, description = "Remove the missing entries, even if the source looks incomplete.")),
     responses((status = 202, description = "The sync is due.")))]

@@ -11,8 +11,9 @@ const CONTACTS_MAX: usize = 25;
 /// Characters of a name, phone number or e-mail address.
 const TEXT_MAX: usize = 120;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(get, set))
+operations! {
+    GET "/api/v1/sites/{id}/contacts" => get: SEE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/sites/{id}/contacts" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A desk or person to call. At least one of `phone` and `email` is required.
@@ -89,8 +90,7 @@ fn is_email(text: &str) -> bool {
 }
 
 /// Get a site's contacts
-#[utoipa::path(get, path = "/sites/{id}/contacts", tag = "sites",
-    operation_id = "get_site_contacts",
+#[describe(tag = "sites", operation_id = "get_site_contacts",
     params(("id" = String, Path, description = "Site ID."), ReadParameters),
     responses((status = 200, body = SiteContacts)))]
 async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -101,8 +101,7 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Replace a site's contacts
-#[utoipa::path(put, path = "/sites/{id}/contacts", tag = "sites",
-    operation_id = "set_site_contacts",
+#[describe(tag = "sites", operation_id = "set_site_contacts",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteContacts,
     responses((status = 200, body = SiteContacts)))]

@@ -12,8 +12,8 @@ use crate::access::draw;
 use crate::access::principal::Principal;
 use crate::access::principal::token_id;
 use crate::http::choices::{Roles, not_among};
+use crate::http::operation::allowed_to;
 use crate::http::page::take;
-use crate::http::permits::operations;
 use crate::routes::prelude::*;
 
 /// How long a token holds where nobody says.
@@ -22,11 +22,11 @@ const TTL_DEFAULT: &str = "90d";
 /// Days for which a token holds at most: what is never renewed is forgotten by all but who finds it.
 const TTL_DAYS_MAX: u64 = 3_660;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(whoami))
-        .routes(routes!(list, create))
-        .routes(routes!(revoke))
+operations! {
+    GET "/api/v1/whoami" => whoami: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/credentials" => list: RULE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/credentials" => create: RULE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/credentials/{id}" => revoke: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// The authenticated caller.
@@ -55,8 +55,7 @@ struct WhoAmI {
 }
 
 /// Get the caller's identity, roles and scope
-#[utoipa::path(get, path = "/whoami", tag = "access",
-    operation_id = "whoami",
+#[describe(tag = "access", operation_id = "whoami",
     params(ReadParameters),
     responses((status = 200, body = WhoAmI)))]
 async fn whoami(api: Api, asked: Asked) -> Reply {
@@ -73,7 +72,7 @@ async fn whoami(api: Api, asked: Asked) -> Reply {
         tenant: who.tenant.to_string(),
         sites: who.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
         until: time_of(who.until),
-        operations: operations(who),
+        operations: allowed_to(who),
     };
     Ok(fresh.one(api.view(&asked).applied(), body))
 }
@@ -131,8 +130,7 @@ impl CredentialView {
 /// List API tokens
 ///
 /// Includes expired and revoked tokens. Cluster administrators see the tokens of all tenants.
-#[utoipa::path(get, path = "/credentials", tag = "access",
-    operation_id = "list_credentials",
+#[describe(tag = "access", operation_id = "list_credentials",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<CredentialView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -184,8 +182,7 @@ pub(super) struct CredentialCreated {
 /// Create an API token
 ///
 /// The secret appears only in this response.
-#[utoipa::path(post, path = "/credentials", tag = "access",
-    operation_id = "create_credential",
+#[describe(tag = "access", operation_id = "create_credential",
     request_body = NewCredential,
     responses((status = 201, body = CredentialCreated)))]
 async fn create(api: Api, asked: Asked, Body(new): Body<NewCredential>) -> Reply {
@@ -275,8 +272,7 @@ pub(super) fn expiry(ttl: &str, now: Timestamp) -> Result<Timestamp, Problem> {
 }
 
 /// Revoke an API token with immediate effect
-#[utoipa::path(delete, path = "/credentials/{id}", tag = "access",
-    operation_id = "revoke_credential",
+#[describe(tag = "access", operation_id = "revoke_credential",
     params(("id" = String, Path, description = "Credential ID.")),
     responses((status = 204, description = "The token is revoked.")))]
 async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -20,16 +20,12 @@ const LEARNING_MAX: Duration = Duration::from_hours(365 * 24);
 /// The shortest IPv4 and IPv6 prefixes. A wider one would switch detection off for whole departments.
 const LENGTH_MIN: (u8, u8) = (24, 64);
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(set_learning))
-        .routes(routes!(list, authorise))
-        .routes(routes!(revoke))
-        .routes(routes!(coverage::list))
-        .routes(routes!(expected::list))
-        .routes(routes!(expected::expect))
-        .routes(routes!(expected::withdraw))
-        .routes(routes!(packet_link::set))
+operations! {
+    PUT "/api/v1/detection/learning-period" => set_learning: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/detection/hosts" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/detection/hosts" => authorise: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/detection/hosts/revoke" => revoke: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    + coverage, expected, packet_link
 }
 
 /// The site that a setting is for; `None` for all.
@@ -61,8 +57,7 @@ struct NewLearningPeriod {
 /// Set the learning period
 ///
 /// The site list shows the period in effect at each site.
-#[utoipa::path(put, path = "/detection/learning-period", tag = "findings",
-    operation_id = "set_learning_period",
+#[describe(tag = "findings", operation_id = "set_learning_period",
     request_body = NewLearningPeriod,
     responses((status = 204, description = "The period is set.")))]
 async fn set_learning(api: Api, asked: Asked, Body(new): Body<NewLearningPeriod>) -> Reply {
@@ -143,8 +138,7 @@ impl HostAuthorisation {
 /// Authorise a scanner or server
 ///
 /// The acts that belong to its role raise only informational findings from now on.
-#[utoipa::path(post, path = "/detection/hosts", tag = "findings",
-    operation_id = "authorise_host",
+#[describe(tag = "findings", operation_id = "authorise_host",
     request_body = HostAuthorisation,
     responses((status = 204, description = "The host is authorised.")))]
 async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
@@ -153,8 +147,7 @@ async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) 
 }
 
 /// Revoke the authorisation of a host
-#[utoipa::path(post, path = "/detection/hosts/revoke", tag = "findings",
-    operation_id = "revoke_host",
+#[describe(tag = "findings", operation_id = "revoke_host",
     request_body = HostAuthorisation,
     responses((status = 204, description = "The authorisation is revoked.")))]
 async fn revoke(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
@@ -194,8 +187,7 @@ impl HostView {
 /// List authorised hosts
 ///
 /// Sorted by site, role and address. A site-scoped caller sees only the entries of its sites.
-#[utoipa::path(get, path = "/detection/hosts", tag = "findings",
-    operation_id = "list_authorised_hosts",
+#[describe(tag = "findings", operation_id = "list_authorised_hosts",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<HostView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {

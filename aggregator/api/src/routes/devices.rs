@@ -35,38 +35,18 @@ use view::{DeviceDetail, EvidenceView};
 /// Filters that few match together give short pages.
 const LOOKS_MAX: usize = 10_000;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(change::many))
-        .routes(routes!(list::list))
-        .routes(routes!(list::counts))
-        .routes(routes!(facets::facets))
-        .routes(routes!(lookup::resolve))
-        .routes(routes!(lookup::classes))
-        .routes(routes!(one, change::change))
-        .routes(routes!(evidence))
-        .routes(routes!(classification::classification))
-        .routes(routes!(history::history))
-        .routes(routes!(attachments::list))
-        .routes(routes!(annotations::change))
-        .routes(routes!(fields::list))
-        .routes(routes!(fields::define, fields::remove))
-        .routes(routes!(label_rules::list))
-        .routes(routes!(label_rules::set, label_rules::remove))
-        .routes(routes!(assembly::merge))
-        .routes(routes!(assembly::split))
-        .routes(routes!(import::import))
-        .routes(routes!(lists::all))
-        .routes(routes!(lists::remove))
-        .routes(routes!(reconciliation::reconciliation))
+operations! {
+    GET "/api/v1/devices/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/devices/{id}/evidence" => evidence: SEE, Sites, Page, Seconds, List, Bearer;
+    + annotations, assembly, attachments, change, classification, facets, fields, history,
+        import, label_rules, list, lists, lookup, reconciliation
 }
 
 /// Get a device
 ///
 /// Includes site presence and services. The ID of a member of a merged device returns the merged
 /// device.
-#[utoipa::path(get, path = "/devices/{id}", tag = "devices",
-    operation_id = "get_device",
+#[describe(tag = "devices", operation_id = "get_device",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters,
         ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
     responses((status = 200, body = DeviceDetail, headers(("ETag" = String,
@@ -81,8 +61,7 @@ async fn one(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked)
 /// List the evidence for a device's attributes
 ///
 /// Sorted by field, then by descending weight.
-#[utoipa::path(get, path = "/devices/{id}/evidence", tag = "devices",
-    operation_id = "evidence",
+#[describe(tag = "devices", operation_id = "evidence",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
     responses((status = 200, body = List<EvidenceView>)))]
 async fn evidence(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

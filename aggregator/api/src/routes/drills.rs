@@ -12,12 +12,12 @@ mod view;
 
 use view::{DrillDetail, DrillExercise, DrillSummary};
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list_exercises))
-        .routes(routes!(list, start))
-        .routes(routes!(one))
-        .routes(routes!(answer))
+operations! {
+    GET "/api/v1/drills" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/drills" => start: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/drills/exercises" => list_exercises: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/drills/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/drills/{id}/answers" => answer: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A drill to start.
@@ -79,8 +79,7 @@ fn detail(view: &View<'_>, id: &str) -> Result<DrillDetail, Problem> {
 }
 
 /// List the exercises
-#[utoipa::path(get, path = "/drills/exercises", tag = "drills",
-    operation_id = "list_drill_exercises",
+#[describe(tag = "drills", operation_id = "list_drill_exercises",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<DrillExercise>)))]
 async fn list_exercises(api: Api, asked: Asked) -> Reply {
@@ -104,8 +103,7 @@ async fn list_exercises(api: Api, asked: Asked) -> Reply {
 ///
 /// Newest first. Auditors and administrators also see other participants within their site scope.
 /// The latest 200 drills of a participant and 20,000 of a tenant are kept.
-#[utoipa::path(get, path = "/drills", tag = "drills",
-    operation_id = "list_drills",
+#[describe(tag = "drills", operation_id = "list_drills",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<DrillSummary>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -122,8 +120,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Start a drill
 ///
 /// A drill creates no device, finding, audit entry or notification.
-#[utoipa::path(post, path = "/drills", tag = "drills",
-    operation_id = "start_drill",
+#[describe(tag = "drills", operation_id = "start_drill",
     request_body = NewDrill,
     responses((status = 201, body = DrillDetail)))]
 async fn start(api: Api, asked: Asked, Body(NewDrill { exercise }): Body<NewDrill>) -> Reply {
@@ -140,8 +137,7 @@ async fn start(api: Api, asked: Asked, Body(NewDrill { exercise }): Body<NewDril
 }
 
 /// Get a drill's current step, or its debrief
-#[utoipa::path(get, path = "/drills/{id}", tag = "drills",
-    operation_id = "get_drill",
+#[describe(tag = "drills", operation_id = "get_drill",
     params(("id" = String, Path, description = "Drill ID."), ReadParameters),
     responses((status = 200, body = DrillDetail)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -153,8 +149,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// Answer a step of a drill
 ///
 /// Steps are answered in order. An answer can be repeated but not changed.
-#[utoipa::path(post, path = "/drills/{id}/answers", tag = "drills",
-    operation_id = "answer_drill",
+#[describe(tag = "drills", operation_id = "answer_drill",
     params(("id" = String, Path, description = "Drill ID.")),
     request_body = NewDrillAnswer,
     responses((status = 200, body = DrillDetail)))]

@@ -9,8 +9,9 @@ mod view;
 
 use view::EventSchema;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(one))
+operations! {
+    GET "/api/v1/events" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/events/{id}" => one: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 /// How far back a scan goes that names no time, sensor or device: a whole fleet's history is asked
@@ -21,8 +22,7 @@ const SPAN_DEFAULT: std::time::Duration = std::time::Duration::from_secs(86_400)
 ///
 /// Sorted by commit order, which can differ from observation order. Defaults to the last 24 hours
 /// unless `since`, `sensor` or `device` is given.
-#[utoipa::path(get, path = "/events", tag = "events",
-    operation_id = "list_events",
+#[describe(tag = "events", operation_id = "list_events",
     params(
         ("device" = Option<String>, Query, description = "Filter by device ID."),
         ("site" = Option<String>, Query, description = "Filter by site."),
@@ -57,8 +57,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get an event
 ///
 /// Event IDs appear in the `evidence` of findings and sensor forks.
-#[utoipa::path(get, path = "/events/{id}", tag = "events",
-    operation_id = "get_event",
+#[describe(tag = "events", operation_id = "get_event",
     params(("id" = String, Path, description = "Event ID."), ReadParameters),
     responses((status = 200, body = EventSchema)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -18,8 +18,10 @@ use crate::routes::prelude::*;
 /// The longest DNS name.
 const DOMAIN_LENGTH_MAX: usize = 253;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(end))
+operations! {
+    GET "/api/v1/exceptions" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/exceptions" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/exceptions/{id}/end" => end: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A reason why findings are not raised or not shown.
@@ -100,8 +102,7 @@ impl ExceptionView {
 /// List exceptions
 ///
 /// Suppressions, expected behaviours, authorised hosts and approved vendors, sorted by ID.
-#[utoipa::path(get, path = "/exceptions", tag = "findings",
-    operation_id = "list_exceptions",
+#[describe(tag = "findings", operation_id = "list_exceptions",
     params(("site" = Option<String>, Query, description = "Only those that hold at this site."),
         ("ended" = Option<bool>, Query, description = "Include suppressions that have ended."),
         FullPageParameters, ReadParameters),
@@ -240,8 +241,7 @@ impl NewException {
 ///
 /// Hides the matching findings, also from a later time on, as for a maintenance window. They are still recorded, and those
 /// that are still open return when it ends. With `preview=true`, returns the findings that match now and changes nothing.
-#[utoipa::path(post, path = "/exceptions", tag = "findings",
-    operation_id = "create_exception",
+#[describe(tag = "findings", operation_id = "create_exception",
     request_body = NewException,
     params(("preview" = Option<bool>, Query, description = "Report the matching findings without hiding them.")),
     responses((status = 200, body = Preview, description = "The preview, with `preview=true`."),
@@ -281,8 +281,7 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply 
 }
 
 /// End an exception of any kind
-#[utoipa::path(post, path = "/exceptions/{id}/end", tag = "findings",
-    operation_id = "end_exception",
+#[describe(tag = "findings", operation_id = "end_exception",
     request_body = Lifting,
     params(("id" = String, Path, description = "Exception ID.")),
     responses((status = 204, description = "The exception has ended.")))]

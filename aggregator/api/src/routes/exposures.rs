@@ -20,14 +20,10 @@ pub(super) use matrix::{SiteCounts, counts};
 pub(super) use models::read_model;
 use view::ExposureView;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(matrix::matrix))
-        .routes(routes!(of_device))
-        .routes(routes!(software::list))
-        .routes(routes!(treat::treat))
-        .routes(routes!(models::list, models::set))
+operations! {
+    GET "/api/v1/devices/{id}/exposures" => of_device: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/exposures" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    + matrix, models, software, treat
 }
 
 fn is_folded(parameters: &Parameters<'_>) -> Result<bool, Problem> {
@@ -65,8 +61,7 @@ async fn selection(
 ///
 /// Sorted by descending exposure priority, then severity. Includes CMMS entries that no sensor has
 /// seen, unless they are retired. `meta.coverage` counts the devices that could not be checked.
-#[utoipa::path(get, path = "/exposures", tag = "advisories",
-    operation_id = "list_exposures",
+#[describe(tag = "advisories", operation_id = "list_exposures",
     params(
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("advisory" = Option<Vec<String>>, Query, description = "Filter by advisory ID or CVE."),
@@ -111,8 +106,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// List a device's exposures
 ///
 /// Sorted by descending exposure priority.
-#[utoipa::path(get, path = "/devices/{id}/exposures", tag = "devices",
-    operation_id = "of_device",
+#[describe(tag = "devices", operation_id = "of_device",
     params(("id" = String, Path, description = "Device ID."),
         ("group" = inline(Option<Groupings>), Query, description = "One row for each software with five or more CVEs."),
         ReadParameters),

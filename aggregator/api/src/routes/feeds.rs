@@ -12,11 +12,10 @@ mod import;
 
 pub(super) use import::import;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(status))
-        .routes(routes!(record))
-        .routes(routes!(record_part))
+operations! {
+    GET "/api/v1/feeds" => status: SEE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/feeds/{name}" => record: RUN, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/feeds/{name}/parts/{part}" => record_part: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// The state of all vulnerability feeds.
@@ -56,8 +55,7 @@ struct FeedStatus {
 ///
 /// CSAF advisories and recalls are stale after 30 days, the others after 14. A feed is partial from
 /// the start of an update until that is complete.
-#[utoipa::path(get, path = "/feeds", tag = "advisories",
-    operation_id = "get_feeds",
+#[describe(tag = "advisories", operation_id = "get_feeds",
     params(("cursors" = Option<bool>, Query, description = "Include the recorded cursors."), ReadParameters),
     responses((status = 200, body = Feeds)))]
 async fn status(api: Api, asked: Asked) -> Reply {
@@ -101,8 +99,7 @@ struct FeedCheck {
 /// Record a check of a feed
 ///
 /// Used by `wardmesh advisories update`. Returns 409 at apply version 1.
-#[utoipa::path(put, path = "/feeds/{name}", tag = "advisories",
-    operation_id = "record_feed_check",
+#[describe(tag = "advisories", operation_id = "record_feed_check",
     params(("name" = String, Path, description = "Feed, as in `GET /feeds`.")),
     request_body = FeedCheck,
     responses((status = 200, body = FeedCheck)))]
@@ -150,8 +147,7 @@ struct FeedPart {
 /// Record the import of a feed's file
 ///
 /// Used by `wardmesh advisories update` and `advisories import`. Returns 409 below apply version 3.
-#[utoipa::path(put, path = "/feeds/{name}/parts/{part}", tag = "advisories",
-    operation_id = "record_feed_part",
+#[describe(tag = "advisories", operation_id = "record_feed_part",
     params(("name" = String, Path, description = "`nvd` or `osv`."),
         ("part" = String, Path, description = "A year of NVD, an ecosystem of OSV, `other` for any \
             other file, or `synced` for a complete update.")),

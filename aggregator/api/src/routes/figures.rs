@@ -13,8 +13,10 @@ const MONTH_DAYS: u64 = 30;
 /// A day without a measurement is replaced by one up to this many days earlier.
 const GAP_DAYS_MAX: u64 = 7;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(list_days, import))
+operations! {
+    GET "/api/v1/figures" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/figures/history" => list_days: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/figures/history" => import: RULE, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// A figure's value now and earlier. An earlier one is null if it was not measured.
@@ -60,7 +62,7 @@ fn scope(api: &Api, asked: &Asked) -> Result<(Option<SiteId>, Option<Vec<SiteId>
 /// List the headline figures
 ///
 /// The console, the report and its mail show these values.
-#[utoipa::path(get, path = "/figures", tag = "risks", operation_id = "list_figures",
+#[describe(tag = "risks", operation_id = "list_figures",
     params(("site" = Option<String>, Query, description = "Count only what is at this site."), PageParameters, ReadParameters),
     responses((status = 200, body = List<FigureView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -120,7 +122,7 @@ struct FigureDay {
 /// List the figures of earlier days
 ///
 /// Oldest first, without today and without the days that were not measured.
-#[utoipa::path(get, path = "/figures/history", tag = "risks", operation_id = "list_figure_days",
+#[describe(tag = "risks", operation_id = "list_figure_days",
     params(("site" = Option<String>, Query, description = "Those of this site."),
         ("days" = Option<u64>, Query, description = "How many days back, from 1 to 400. The default is 30."),
         PageParameters, ReadParameters),
@@ -158,7 +160,7 @@ struct FigureImport {
 /// Import the figures of earlier days
 ///
 /// Carries a trend over from another installation. The days are marked as imported, and none is overwritten.
-#[utoipa::path(post, path = "/figures/history", tag = "risks", operation_id = "import_figure_days",
+#[describe(tag = "risks", operation_id = "import_figure_days",
     request_body = FigureImport, responses((status = 204, description = "The days were added.")))]
 async fn import(api: Api, asked: Asked, Body(new): Body<FigureImport>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;

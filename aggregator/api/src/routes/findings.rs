@@ -24,13 +24,10 @@ mod view;
 use packets::FindingPackets;
 use view::FindingView;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(counts::counts))
-        .routes(routes!(one, change::change))
-        .routes(routes!(devices::list))
-        .routes(routes!(triage::triage))
+operations! {
+    GET "/api/v1/findings" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/findings/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    + change, counts, devices, triage
 }
 
 /// The parameters that select findings.
@@ -68,8 +65,7 @@ pub(super) fn query<'a>(
 /// List findings
 ///
 /// A site-scoped caller gets its own part of a finding that spans further sites.
-#[utoipa::path(get, path = "/findings", tag = "findings",
-    operation_id = "list_findings",
+#[describe(tag = "findings", operation_id = "list_findings",
     params(
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("device" = Option<Vec<String>>, Query, description = "Filter by the ID of a device that is affected or was reached."),
@@ -115,8 +111,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get a finding
 ///
 /// The `ETag` header identifies the version, for use in `If-Match`.
-#[utoipa::path(get, path = "/findings/{id}", tag = "findings",
-    operation_id = "get_finding",
+#[describe(tag = "findings", operation_id = "get_finding",
     params(("id" = String, Path, description = "Finding ID."), ReadParameters,
         ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
     responses((status = 200, body = FindingView, headers(("ETag" = String,

@@ -28,8 +28,9 @@ const EXACT_HOURS_MAX: usize = 24;
 /// Ends the key of a cursor into the rollups, which makes it longer than one into the archive.
 const ROLLUP_CURSOR: u8 = b'r';
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).merge(groups::routes())
+operations! {
+    GET "/api/v1/flows" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    + groups, pairs
 }
 
 /// The devices that the filters select; `None` without such a filter.
@@ -76,8 +77,7 @@ pub(super) fn span(
 /// Groups flows by device, peer and service. A page holds up to 10,000 totals, whatever `limit` says.
 /// If `meta.history_from` is present, the node has no complete rollups and read its event archive;
 /// a group can then recur on later pages.
-#[utoipa::path(get, path = "/flows", tag = "events",
-    operation_id = "list_flows",
+#[describe(tag = "events", operation_id = "list_flows",
     params(
         ("device" = Option<Vec<String>>, Query, description = "Filter by device ID at either end \
             of the flow."),

@@ -16,12 +16,12 @@ const TTL_DEFAULT: &str = "365d";
 const NAME_LENGTH_MAX: usize = 63;
 const FILTER_BYTES_MAX: usize = 4_096;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(remove))
-        .routes(routes!(renew))
-        .routes(routes!(feed::fetch))
+operations! {
+    GET "/api/v1/groups" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/groups" => create: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/groups/{name}" => remove: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/groups/{name}/renew" => renew: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    + feed
 }
 
 /// A device group.
@@ -103,8 +103,7 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<DeviceGroup, Problem> {
 }
 
 /// List device groups
-#[utoipa::path(get, path = "/groups", tag = "policies",
-    operation_id = "list_groups",
+#[describe(tag = "policies", operation_id = "list_groups",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<GroupView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -163,8 +162,7 @@ fn answer(
 /// Create a device group and its token
 ///
 /// The token can read this group's feed and nothing else. Returns 409 below apply version 3.
-#[utoipa::path(post, path = "/groups", tag = "policies",
-    operation_id = "create_group",
+#[describe(tag = "policies", operation_id = "create_group",
     request_body = NewGroup,
     responses((status = 201, body = GroupView)))]
 async fn create(api: Api, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
@@ -225,8 +223,7 @@ struct RenewGroup {
 }
 
 /// Extend or replace a group's token
-#[utoipa::path(post, path = "/groups/{name}/renew", tag = "policies",
-    operation_id = "renew_group",
+#[describe(tag = "policies", operation_id = "renew_group",
     request_body = RenewGroup,
     params(("name" = String, Path, description = "Group name.")),
     responses((status = 200, body = GroupView)))]
@@ -246,8 +243,7 @@ async fn renew(
 }
 
 /// Delete a device group and revoke its token
-#[utoipa::path(delete, path = "/groups/{name}", tag = "policies",
-    operation_id = "delete_group",
+#[describe(tag = "policies", operation_id = "delete_group",
     params(("name" = String, Path, description = "Group name.")),
     responses((status = 204, description = "The group is deleted.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {

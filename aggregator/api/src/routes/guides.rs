@@ -7,11 +7,9 @@ use crate::routes::prelude::*;
 
 mod cards;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(cards::list))
-        .routes(routes!(one))
-        .routes(routes!(cards::of_rule))
+operations! {
+    GET "/api/v1/guides/{rule}" => one: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    + cards
 }
 
 /// The response guide for a detection rule.
@@ -67,8 +65,7 @@ impl GuideView {
 }
 
 /// Get the response guide for a detection rule
-#[utoipa::path(get, path = "/guides/{rule}", tag = "findings",
-    operation_id = "get_guide",
+#[describe(tag = "findings", operation_id = "get_guide",
     params(("rule" = inline(Rules), Path,
             description = "Rule name, as in a finding's `rule` field."), ReadParameters),
     responses((status = 200, body = GuideView)))]

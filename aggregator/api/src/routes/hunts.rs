@@ -17,8 +17,11 @@ use crate::query::hunts::Runner;
 use request::NewHunt;
 use view::HuntView;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list, start)).routes(routes!(one)).routes(routes!(stop))
+operations! {
+    GET "/api/v1/hunts" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/hunts" => start: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/hunts/{id}/stop" => stop: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/hunts/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
@@ -28,8 +31,7 @@ fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
 /// List IOC hunts
 ///
 /// Sorted newest first.
-#[utoipa::path(get, path = "/hunts", tag = "findings",
-    operation_id = "list_hunts",
+#[describe(tag = "findings", operation_id = "list_hunts",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<HuntView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -43,8 +45,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get an IOC hunt and its hits
-#[utoipa::path(get, path = "/hunts/{id}", tag = "findings",
-    operation_id = "get_hunt",
+#[describe(tag = "findings", operation_id = "get_hunt",
     params(("id" = u64, Path, description = "Hunt ID."), ReadParameters),
     responses((status = 200, body = HuntView)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -58,8 +59,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 ///
 /// Searches the archive and any ClickHouse history, in the background. Unless it is a lookup, each
 /// matched indicator raises a finding.
-#[utoipa::path(post, path = "/hunts", tag = "findings",
-    operation_id = "start",
+#[describe(tag = "findings", operation_id = "start",
     request_body = NewHunt,
     responses((status = 202, body = HuntView)))]
 async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
@@ -102,8 +102,7 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
 }
 
 /// Stop watching a hunt's indicators
-#[utoipa::path(post, path = "/hunts/{id}/stop", tag = "findings",
-    operation_id = "stop_hunt",
+#[describe(tag = "findings", operation_id = "stop_hunt",
     params(("id" = u64, Path, description = "Hunt ID.")),
     responses((status = 200, body = HuntView)))]
 async fn stop(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

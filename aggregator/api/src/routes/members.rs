@@ -14,15 +14,14 @@ use crate::routes::prelude::*;
 /// How long a snapshot is waited for: below the time limit of a request.
 const SNAPSHOT_PATIENCE: std::time::Duration = std::time::Duration::from_secs(25);
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(add))
-        .routes(routes!(remove))
-        .routes(routes!(promote))
-        .routes(routes!(replace))
-        .routes(routes!(transfer))
-        .routes(routes!(snapshot))
-        .routes(routes!(upgrade))
+operations! {
+    POST "/api/v1/cluster/members" => add: RUN, Cluster, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/cluster/members/{id}" => remove: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/members/{id}/promote" => promote: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/members/{id}/replace" => replace: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/snapshot" => snapshot: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/transfer-leader" => transfer: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/upgrade" => upgrade: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// A member after a membership change.
@@ -55,8 +54,7 @@ const fn votes() -> bool {
 ///
 /// An empty node joins as a learner and becomes a voter once it has caught up. For an existing
 /// member, updates its addresses.
-#[utoipa::path(post, path = "/cluster/members", tag = "cluster",
-    operation_id = "add",
+#[describe(tag = "cluster", operation_id = "add",
     request_body = NewMember,
     responses((status = 201, body = MemberChangedView),
         (status = 202, body = MemberChangedView,
@@ -71,8 +69,7 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewMember>) -> Reply {
 /// Remove a cluster member permanently
 ///
 /// The node ID cannot be reused. A leader transfers leadership first.
-#[utoipa::path(delete, path = "/cluster/members/{id}", tag = "cluster",
-    operation_id = "remove_member",
+#[describe(tag = "cluster", operation_id = "remove_member",
     params(("id" = u64, Path, description = "Node ID."),
         ("force" = Option<bool>, Query,
             description = "Remove even if no majority of the remaining voters is reachable.")),
@@ -84,8 +81,7 @@ async fn remove(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Promote a learner to voter once it has caught up
-#[utoipa::path(post, path = "/cluster/members/{id}/promote", tag = "cluster",
-    operation_id = "promote",
+#[describe(tag = "cluster", operation_id = "promote",
     params(("id" = u64, Path, description = "Node ID.")),
     responses((status = 200, body = MemberChangedView),
         (status = 202, body = MemberChangedView, description = "The learner is still catching up.")))]
@@ -106,8 +102,7 @@ struct Successor {
 /// Replace a cluster member with an empty node
 ///
 /// Swaps the two in one step once the new node has caught up. The old ID cannot be reused.
-#[utoipa::path(post, path = "/cluster/members/{id}/replace", tag = "cluster",
-    operation_id = "replace",
+#[describe(tag = "cluster", operation_id = "replace",
     params(("id" = u64, Path, description = "ID of the node to replace.")),
     request_body = Successor,
     responses((status = 200, body = MemberChangedView, description = "The replacement node."),
@@ -132,8 +127,7 @@ struct Transfer {
 }
 
 /// Transfer leadership and wait for the new leader
-#[utoipa::path(post, path = "/cluster/transfer-leader", tag = "cluster",
-    operation_id = "transfer",
+#[describe(tag = "cluster", operation_id = "transfer",
     request_body = Transfer,
     responses((status = 200, body = MemberChangedView, description = "The new leader.")))]
 async fn transfer(api: Api, asked: Asked, Body(Transfer { to }): Body<Transfer>) -> Reply {
@@ -153,8 +147,7 @@ struct SnapshotBuilt {
 /// Create a snapshot and compact the log
 ///
 /// Runs on the node serving the request, within its log retention settings.
-#[utoipa::path(post, path = "/cluster/snapshot", tag = "cluster",
-    operation_id = "snapshot",
+#[describe(tag = "cluster", operation_id = "snapshot",
     responses((status = 200, body = SnapshotBuilt)))]
 async fn snapshot(api: Api, _: Asked) -> Reply {
     let index = built(&api, api.backend.snapshot()).await?;
@@ -188,8 +181,7 @@ struct Upgraded {
 ///
 /// Enables the features of the build serving the request. Fails with 409 `refused` while any
 /// member runs an older build or is unreachable.
-#[utoipa::path(post, path = "/cluster/upgrade", tag = "cluster",
-    operation_id = "upgrade",
+#[describe(tag = "cluster", operation_id = "upgrade",
     responses((status = 200, body = Upgraded)))]
 async fn upgrade(api: Api, asked: Asked) -> Reply {
     let was = api.view(&asked).apply_version();

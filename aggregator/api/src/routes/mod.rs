@@ -4,9 +4,16 @@
 //! request ─► parse ─► query (reads) or propose (writes) ─► serialise
 //! ```
 
-use utoipa_axum::router::OpenApiRouter;
+#![cfg_attr(
+    not(test),
+    allow(
+        unused_imports,
+        dead_code,
+        reason = "only the test build reads the descriptions, and it checks both"
+    )
+)]
 
-use super::Api;
+use crate::http::operation::Operations;
 
 mod access;
 mod account;
@@ -59,60 +66,62 @@ mod suppressions;
 mod tokens;
 mod totals;
 mod utilisation;
+mod version;
 pub(crate) mod views;
 mod work;
 
-/// Below `/api/v1`, in the order of the documentation.
-pub(crate) static RESOURCES: &[fn() -> OpenApiRouter<Api>] = &[
-    sites::routes,
-    contacts::routes,
-    networks::routes,
-    sensors::routes,
-    tokens::routes,
-    devices::routes,
-    totals::routes,
-    utilisation::routes,
-    risks::routes,
-    figures::routes,
-    registry::routes,
-    packs::routes,
-    events::routes,
-    flows::routes,
-    remote_access::routes,
-    findings::routes,
-    capacity::routes,
-    suppressions::routes,
-    detection::routes,
-    exceptions::routes,
-    hunts::routes,
-    policies::routes,
-    groups::routes,
-    guides::routes,
-    drills::routes,
-    feeds::routes,
-    stix::routes,
-    stream::routes,
-    sinks::routes,
-    connectors::routes,
-    work::routes,
-    views::routes,
-    changes::routes,
-    activity::routes,
-    captures::routes,
-    setup::routes,
-    models::routes,
-    advisories::routes,
-    exposures::routes,
-    sboms::routes,
-    scans::routes,
-    recalls::routes,
-    cluster::routes,
-    members::routes,
-    backup::routes,
-    audit::routes,
-    credentials::routes,
-    sessions::routes,
-    people::routes,
-    account::routes,
-    access::routes,
+pub(crate) static RESOURCES: &[Operations] = &[
+    sites::OPERATIONS,
+    contacts::OPERATIONS,
+    networks::OPERATIONS,
+    sensors::OPERATIONS,
+    tokens::OPERATIONS,
+    devices::OPERATIONS,
+    totals::OPERATIONS,
+    utilisation::OPERATIONS,
+    risks::OPERATIONS,
+    figures::OPERATIONS,
+    registry::OPERATIONS,
+    packs::OPERATIONS,
+    events::OPERATIONS,
+    flows::OPERATIONS,
+    remote_access::OPERATIONS,
+    findings::OPERATIONS,
+    capacity::OPERATIONS,
+    suppressions::OPERATIONS,
+    detection::OPERATIONS,
+    exceptions::OPERATIONS,
+    hunts::OPERATIONS,
+    policies::OPERATIONS,
+    groups::OPERATIONS,
+    guides::OPERATIONS,
+    drills::OPERATIONS,
+    feeds::OPERATIONS,
+    stix::OPERATIONS,
+    stream::OPERATIONS,
+    sinks::OPERATIONS,
+    connectors::OPERATIONS,
+    work::OPERATIONS,
+    views::OPERATIONS,
+    changes::OPERATIONS,
+    activity::OPERATIONS,
+    captures::OPERATIONS,
+    setup::OPERATIONS,
+    models::OPERATIONS,
+    advisories::OPERATIONS,
+    exposures::OPERATIONS,
+    sboms::OPERATIONS,
+    scans::OPERATIONS,
+    recalls::OPERATIONS,
+    cluster::OPERATIONS,
+    members::OPERATIONS,
+    backup::OPERATIONS,
+    audit::OPERATIONS,
+    credentials::OPERATIONS,
+    sessions::OPERATIONS,
+    people::OPERATIONS,
+    account::OPERATIONS,
+    access::OPERATIONS,
+    probes::OPERATIONS,
+    version::OPERATIONS,
 ];

@@ -1,18 +1,15 @@
 //! `/models`: what is known about a model, whether or not the hospital owns it.
 
-use utoipa::IntoParams;
-
+use crate::http::openapi::IntoParams;
 use crate::query::models::{self, ModelReview, Named};
 use crate::routes::prelude::*;
 
 mod support;
 mod traffic;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(review))
-        .routes(routes!(traffic::compare))
-        .routes(routes!(support::set))
+operations! {
+    GET "/api/v1/models/review" => review: SEE, Sites, Page, Seconds, Never, Bearer;
+    + support, traffic
 }
 
 /// Names a model.
@@ -38,7 +35,7 @@ fn named(parameters: &Parameters<'_>) -> Result<Named, Problem> {
 /// Review a model
 ///
 /// Assesses the units that the caller may see, and one unit of the given firmware that need not exist. Nothing is stored.
-#[utoipa::path(get, path = "/models/review", tag = "devices", operation_id = "review_model",
+#[describe(tag = "devices", operation_id = "review_model",
     params(ModelParameters, ("firmware" = Option<String>, Query, description = "A further firmware version to assess."), ReadParameters),
     responses((status = 200, body = ModelReview)))]
 async fn review(api: Api, asked: Asked) -> Reply {

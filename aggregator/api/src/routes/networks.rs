@@ -15,14 +15,11 @@ mod switches;
 
 use change::{Sites, difference};
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, set))
-        .routes(routes!(remove))
-        .routes(routes!(import::networks))
-        .routes(routes!(import::addresses))
-        .routes(routes!(switches::import))
-        .routes(routes!(switches::list, switches::locate))
+operations! {
+    GET "/api/v1/networks" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/networks" => set: PLAN, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/networks/{site}/{address}/{length}" => remove: PLAN, Sites, Page, Seconds, Never, Bearer;
+    + import, switches
 }
 
 /// An IP network of a site.
@@ -79,8 +76,7 @@ fn key(Network { site, prefix, .. }: &Network) -> Vec<u8> {
 /// List site networks
 ///
 /// Sorted by site, then by prefix.
-#[utoipa::path(get, path = "/networks", tag = "networks",
-    operation_id = "list_networks",
+#[describe(tag = "networks", operation_id = "list_networks",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("blind_spot" = Option<bool>, Query, description = "Filter by blind spot status."),
         PageParameters, ReadParameters),
@@ -130,8 +126,7 @@ struct NewNetwork {
 /// Create or update a site network
 ///
 /// A shared or public network requires access to all sites. Returns 409 at apply version 1.
-#[utoipa::path(post, path = "/networks", tag = "networks",
-    operation_id = "set_network",
+#[describe(tag = "networks", operation_id = "set_network",
     request_body = NewNetwork,
     responses((status = 200, body = NetworkView)))]
 async fn set(api: Api, asked: Asked, Body(new): Body<NewNetwork>) -> Reply {
@@ -158,8 +153,7 @@ async fn set(api: Api, asked: Asked, Body(new): Body<NewNetwork>) -> Reply {
 /// Delete a site network
 ///
 /// A shared or public network requires access to all sites. No device is deleted.
-#[utoipa::path(delete, path = "/networks/{site}/{address}/{length}", tag = "networks",
-    operation_id = "delete_network",
+#[describe(tag = "networks", operation_id = "delete_network",
     params(("site" = String, Path, description = "Site ID."),
         ("address" = String, Path, description = "Network address, such as `10.20.0.0`."),
         ("length" = u8, Path, description = "Prefix length, such as 24.")),

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use utoipa::IntoParams;
 use wardmesh_domain::classify::{ImportedPack, Knowledge};
 use wardmesh_domain::profiling::{differences, reclassified};
 use wardmesh_domain::state::is_recorded;
 use wardmesh_domain::state::packs::Pack;
 
 use crate::http::body::PackText;
+use crate::http::openapi::IntoParams;
 use crate::query::scans::visible_devices;
 use crate::routes::prelude::*;
 
@@ -19,8 +19,10 @@ const LISTED_MAX: usize = 1_000;
 /// How long a dry run examines devices.
 const PREVIEW_TIME: Duration = Duration::from_secs(5);
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(import, remove))
+operations! {
+    GET "/api/v1/packs" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    PUT "/api/v1/packs/{name}" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/packs/{name}" => remove: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// The content of a fingerprint pack.
@@ -126,8 +128,7 @@ impl DryRun {
 /// List imported fingerprint packs
 ///
 /// Sorted by name.
-#[utoipa::path(get, path = "/packs", tag = "devices",
-    operation_id = "list_packs",
+#[describe(tag = "devices", operation_id = "list_packs",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<PackView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -157,8 +158,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Import or replace a fingerprint pack
 ///
 /// Known devices are reclassified in the background. Requires apply version 2.
-#[utoipa::path(put, path = "/packs/{name}", tag = "devices",
-    operation_id = "import_pack",
+#[describe(tag = "devices", operation_id = "import_pack",
     request_body(description = "A TOML pack or a Recog XML file in UTF-8, at most 1 MiB.",
         content((String = "application/toml"), (String = "application/xml"))),
     params(("name" = String, Path,
@@ -193,8 +193,7 @@ async fn import(
 /// Remove a fingerprint pack
 ///
 /// Known devices are reclassified in the background.
-#[utoipa::path(delete, path = "/packs/{name}", tag = "devices",
-    operation_id = "remove_pack",
+#[describe(tag = "devices", operation_id = "remove_pack",
     params(("name" = String, Path, description = "Pack name."), DryRun),
     responses((status = 200, body = PackResult)))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {

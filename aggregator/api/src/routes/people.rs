@@ -20,13 +20,13 @@ use wardmesh_domain::state::documents::ABSENT;
 use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::Note;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, invite))
-        .routes(routes!(invite_first))
-        .routes(routes!(update))
-        .routes(routes!(reset))
-        .routes(routes!(owners))
+operations! {
+    GET "/api/v1/owners" => owners: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/people" => list: AUDIT, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/people" => invite: RULE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/people/first-administrator" => invite_first: RULE, Tenant, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/people/{id}" => update: RULE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/people/{id}/reset" => reset: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A named person.
@@ -137,7 +137,7 @@ fn read_sites(api: &Api, asked: &Asked, names: &[String]) -> Result<Option<Vec<S
 }
 
 /// List people
-#[utoipa::path(get, path = "/people", tag = "access", operation_id = "list_people",
+#[describe(tag = "access", operation_id = "list_people",
     params(PageParameters, ReadParameters), responses((status = 200, body = List<PersonView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
@@ -172,7 +172,7 @@ struct NewPerson {
 /// Invite a person to a local account
 ///
 /// Give the link to that person. It expires after 72 hours.
-#[utoipa::path(post, path = "/people", tag = "access", operation_id = "invite_person",
+#[describe(tag = "access", operation_id = "invite_person",
     request_body = NewPerson, responses((status = 201, body = InvitationView)))]
 async fn invite(api: Api, asked: Asked, headers: HeaderMap, Body(new): Body<NewPerson>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
@@ -201,7 +201,7 @@ async fn invite(api: Api, asked: Asked, headers: HeaderMap, Body(new): Body<NewP
 /// Invite the first administrator
 ///
 /// Whoever opens the link enters a name and an address. It works only while the tenant has no people.
-#[utoipa::path(post, path = "/people/first-administrator", tag = "access", operation_id = "invite_first_administrator",
+#[describe(tag = "access", operation_id = "invite_first_administrator",
     responses((status = 201, body = InvitationView)))]
 async fn invite_first(api: Api, asked: Asked, headers: HeaderMap) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
@@ -236,7 +236,7 @@ struct PersonChange {
 /// Change, disable or enable a person
 ///
 /// Disabling, and a change of the role or sites, end the person's sessions, personal tokens and unused link at once.
-#[utoipa::path(patch, path = "/people/{id}", tag = "access", operation_id = "update_person",
+#[describe(tag = "access", operation_id = "update_person",
     params(("id" = String, Path, description = "Person ID.")), request_body = PersonChange,
     responses((status = 200, body = PersonView)))]
 async fn update(
@@ -291,7 +291,7 @@ async fn update(
 /// Reset a person's password and second factor
 ///
 /// Deletes both, ends the person's sessions and personal tokens, and returns a new link.
-#[utoipa::path(post, path = "/people/{id}/reset", tag = "access", operation_id = "reset_person",
+#[describe(tag = "access", operation_id = "reset_person",
     params(("id" = String, Path, description = "Person ID.")), responses((status = 201, body = InvitationView)))]
 async fn reset(api: Api, Path(id): Path<String>, asked: Asked, headers: HeaderMap) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
@@ -332,7 +332,7 @@ struct Owner {
 /// List the people and teams that can own work
 ///
 /// These are the enabled people who share a site with the caller, and their teams.
-#[utoipa::path(get, path = "/owners", tag = "work", operation_id = "list_owners",
+#[describe(tag = "work", operation_id = "list_owners",
     params(FullPageParameters, ReadParameters), responses((status = 200, body = List<Owner>)))]
 async fn owners(api: Api, request: ListRequest) -> Reply {
     let (view, mut all) = (api.view(&request.asked), BTreeMap::new());

@@ -21,20 +21,11 @@ mod view;
 
 pub(super) use rollout::approved;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    let own = OpenApiRouter::new().routes(routes!(list)).routes(routes!(get, remove));
-    let parts = [
-        set::routes(),
-        propose::routes(),
-        respond::routes(),
-        revisions::routes(),
-        simulate::routes(),
-        rollout::routes(),
-        export::routes(),
-        combine::routes(),
-        exempt::routes(),
-    ];
-    parts.into_iter().fold(own, OpenApiRouter::merge)
+operations! {
+    GET "/api/v1/policies" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/policies/{name}" => get: SEE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/policies/{name}" => remove: ALLOW, Tenant, Page, Seconds, Never, Bearer;
+    + combine, exempt, export, propose, respond, revisions, rollout, set, simulate
 }
 
 /// Answers a write with the policy as it is now.
@@ -60,8 +51,7 @@ async fn save(
 /// List segmentation policies, virtual patches and blocks
 ///
 /// Sorted by name, without their definitions.
-#[utoipa::path(get, path = "/policies", tag = "policies",
-    operation_id = "list_policies",
+#[describe(tag = "policies", operation_id = "list_policies",
     params(("device" = Option<String>, Query, description = "Only those that apply to the device with this ID."),
         ("peer" = Option<String>, Query, description = "Only those whose entries, bindings or approved rules name an address of the device with this ID."),
         FullPageParameters, ReadParameters),
@@ -85,8 +75,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a policy with its definition and its status at each site
-#[utoipa::path(get, path = "/policies/{name}", tag = "policies",
-    operation_id = "get_policy",
+#[describe(tag = "policies", operation_id = "get_policy",
     params(("name" = String, Path, description = "Policy name."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
         ReadParameters),
@@ -102,8 +91,7 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Delete a segmentation policy
 ///
 /// A deployed policy must be withdrawn first.
-#[utoipa::path(delete, path = "/policies/{name}", tag = "policies",
-    operation_id = "delete_policy",
+#[describe(tag = "policies", operation_id = "delete_policy",
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 204, description = "The policy is deleted.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {

@@ -1,33 +1,25 @@
-//! Probes, metrics and the version: outside `/api/v1`, for machines that keep the node running.
+//! Probes and metrics: outside `/api/v1`, for machines that keep the node running.
 
 use std::fmt::Write;
 
 use axum::http::header;
-use wardmesh_domain::state::command::newest_version;
 
 use crate::backend::Check;
 use crate::http::problem::ProblemBody;
 use crate::metrics::Metrics;
 use crate::routes::prelude::*;
 
-pub(crate) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(livez))
-        .routes(routes!(readyz))
-        .routes(routes!(startupz))
-        .routes(routes!(metrics))
-}
-
-/// Only where principals are known.
-pub(crate) fn version_route() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(version))
+operations! {
+    GET "/livez" => livez: ANYONE, Sites, Probe, Seconds, Never, Bearer;
+    GET "/readyz" => readyz: ANYONE, Sites, Probe, Seconds, Never, Bearer;
+    GET "/startupz" => startupz: ANYONE, Sites, Probe, Seconds, Never, Bearer;
+    GET "/metrics" => metrics: SEE, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Check liveness
 ///
 /// Checks only that the process responds, so a node waiting for its peers is not restarted.
-#[utoipa::path(get, path = "/livez", tag = "probes",
-    operation_id = "livez",
+#[describe(tag = "probes", operation_id = "livez",
     responses((status = 200, body = String, content_type = "text/plain")))]
 async fn livez() -> &'static str {
     "ok\n"
@@ -37,8 +29,7 @@ async fn livez() -> &'static str {
 ///
 /// A node is ready when it knows a leader, has caught up once since starting and has a usable
 /// volume. With 5,000 devices or more, it first builds its search index, for at most a minute.
-#[utoipa::path(get, path = "/readyz", tag = "probes",
-    operation_id = "readyz",
+#[describe(tag = "probes", operation_id = "readyz",
     params(("verbose" = Option<bool>, Query, allow_reserved,
         description = "Print one line per check. The value is optional.")),
     responses((status = 200, body = String, content_type = "text/plain"),
@@ -69,8 +60,7 @@ async fn readyz(api: Api, asked: Asked) -> Reply {
 /// Check that startup has finished
 ///
 /// Succeeds once the node has opened its files and bound its ports.
-#[utoipa::path(get, path = "/startupz", tag = "probes",
-    operation_id = "startupz",
+#[describe(tag = "probes", operation_id = "startupz",
     responses((status = 200, body = String, content_type = "text/plain"),
         (status = 503, body = String, content_type = "text/plain")))]
 async fn startupz(api: Api) -> Response {
@@ -81,37 +71,10 @@ async fn startupz(api: Api) -> Response {
 }
 
 /// Get Prometheus metrics (OpenMetrics 1.0)
-#[utoipa::path(get, path = "/metrics", tag = "probes",
-    operation_id = "metrics",
+#[describe(tag = "probes", operation_id = "metrics",
     responses((status = 200, body = String,
         content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8")))]
 async fn metrics(api: Api) -> Reply {
     let text = aside(move || api.backend.render_metrics()).await?;
     Ok(([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], text).into_response())
-}
-
-/// Build information.
-#[derive(Debug, Serialize, ToSchema)]
-struct Version {
-    /// Program name: `wardmesh-aggregator`.
-    name: &'static str,
-    /// Software version.
-    version: &'static str,
-    /// Newest apply (state machine) version that this build supports.
-    apply_version: u16,
-    /// API version, as used in paths.
-    api: &'static str,
-}
-
-/// Get the node's version
-#[utoipa::path(get, path = "/version", tag = "probes",
-    operation_id = "version",
-    responses((status = 200, body = Version)))]
-async fn version() -> Json<Version> {
-    Json(Version {
-        name: "wardmesh-aggregator",
-        version: env!("CARGO_PKG_VERSION"),
-        apply_version: newest_version(),
-        api: "v1",
-    })
 }

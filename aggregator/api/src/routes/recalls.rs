@@ -19,12 +19,11 @@ const RECALLS_PER_COMMAND: usize = 200;
 /// Skipped records that a response names.
 const REASONS_MAX: usize = 100;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(import))
-        .routes(routes!(one))
-        .routes(routes!(devices))
+operations! {
+    GET "/api/v1/recalls" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/recalls/import" => import: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/recalls/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/recalls/{id}/devices" => devices: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// An FDA device recall.
@@ -102,7 +101,7 @@ fn find<'a>(survey: &'a Survey, id: &str) -> Result<(&'a Recall, BTreeSet<Device
 /// List recalls
 ///
 /// Sorted by ID.
-#[utoipa::path(get, path = "/recalls", tag = "advisories", operation_id = "list_recalls",
+#[describe(tag = "advisories", operation_id = "list_recalls",
     params(
         ("matched" = Option<bool>, Query, description = "Filter by whether any equipment matches."),
         ("open" = Option<bool>, Query, description = "Filter by whether the recall is open."),
@@ -157,7 +156,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a recall
-#[utoipa::path(get, path = "/recalls/{id}", tag = "advisories", operation_id = "get_recall",
+#[describe(tag = "advisories", operation_id = "get_recall",
     params(("id" = String, Path, description = "FDA recall number."), ReadParameters),
     responses((status = 200, body = RecallView)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -170,8 +169,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// List the equipment that a recall names
 ///
 /// Includes CMMS entries that no sensor has seen.
-#[utoipa::path(get, path = "/recalls/{id}/devices", tag = "advisories",
-    operation_id = "list_recalled_devices",
+#[describe(tag = "advisories", operation_id = "list_recalled_devices",
     params(("id" = String, Path, description = "FDA recall number."), PageParameters, ReadParameters),
     responses((status = 200, body = List<EquipmentView>)))]
 async fn devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
@@ -195,7 +193,7 @@ async fn devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Repl
 ///
 /// Accepts a response of `device/recall.json` or `device/enforcement.json`. Records with the same
 /// recall number are combined.
-#[utoipa::path(post, path = "/recalls/import", tag = "advisories", operation_id = "import_recalls",
+#[describe(tag = "advisories", operation_id = "import_recalls",
     params(("update" = Option<bool>, Query, description = "The page is part of an update, which \
         records the state of the feed itself.")),
     request_body(description = "The response, at most 50 MiB.", content((Object = "application/json"))),

@@ -8,8 +8,8 @@ use crate::http::table::TableParameters;
 use crate::query::table::TableLayout;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(import))
+operations! {
+    POST "/api/v1/registry/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Result of an OUI registry import.
@@ -27,8 +27,7 @@ struct Registered {
 ///
 /// Accepts the IEEE's MA-L, MA-M or MA-S CSV file. Device vendors update within minutes.
 /// Assignments missing from the file are kept.
-#[utoipa::path(post, path = "/registry/import", tag = "devices",
-    operation_id = "import_registry",
+#[describe(tag = "devices", operation_id = "import_registry",
     request_body(content = String, content_type = "text/csv", description = "OUI registry as \
         CSV, at most 50 MiB."),
     params(TableParameters),

@@ -14,8 +14,9 @@ use crate::routes::prelude::*;
 
 mod vendors;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).merge(vendors::routes())
+operations! {
+    GET "/api/v1/remote-access" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    + vendors
 }
 
 /// Connections of one tool between two hosts, with no silence longer than five minutes.
@@ -55,8 +56,7 @@ struct SessionView {
 ///
 /// Lists RDP, VNC, SSH, Telnet, TeamViewer, AnyDesk and VPN sessions to or from medical devices,
 /// the newest first.
-#[utoipa::path(get, path = "/remote-access", tag = "remote-access",
-    operation_id = "list_remote_sessions",
+#[describe(tag = "remote-access", operation_id = "list_remote_sessions",
     params(("device" = Option<Vec<String>>, Query, description = "Filter by device ID at either end."),
         ("tool" = inline(Option<Vec<RemoteTools>>), Query, description = "Filter by tool."),
         ("status" = inline(Option<Vec<SessionStatuses>>), Query, description = "Filter by status."),

@@ -18,13 +18,10 @@ mod weights;
 pub(super) use view::RiskView;
 use view::{RankedAction, RankedDevice};
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(devices))
-        .routes(routes!(actions))
-        .routes(routes!(trend::list))
-        .routes(routes!(rates::list))
-        .routes(routes!(weights::get, weights::change))
+operations! {
+    GET "/api/v1/risks" => devices: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/risks/actions" => actions: SEE, Sites, Page, Seconds, List, Bearer;
+    + rates, trend, weights
 }
 
 fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
@@ -40,8 +37,7 @@ fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
 /// Rank devices by risk
 ///
 /// Highest score first. Includes CMMS equipment that was not seen on the network, unless it is retired.
-#[utoipa::path(get, path = "/risks", tag = "risks",
-    operation_id = "list_risks",
+#[describe(tag = "risks", operation_id = "list_risks",
     params(("seen" = Option<bool>, Query, description = "Only devices on the network, or only unseen CMMS equipment."),
         FilterParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<RankedDevice>)))]
@@ -68,8 +64,7 @@ async fn devices(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Rank remedies by the risk that they remove
-#[utoipa::path(get, path = "/risks/actions", tag = "risks",
-    operation_id = "list_risk_actions",
+#[describe(tag = "risks", operation_id = "list_risk_actions",
     params(("seen" = Option<bool>, Query, description = "Only devices on the network, or only unseen CMMS equipment."),
         ("sort" = inline(Option<ActionOrders>), Query, description = "With `urgency`, the actions against flaws that are due `now` or `soon` come first."),
         FilterParameters, PageParameters, ReadParameters),

@@ -8,8 +8,11 @@ use super::exposures::read_model;
 use crate::http::body::Upload;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(import)).routes(routes!(one, remove))
+operations! {
+    GET "/api/v1/sboms" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sboms/import" => import: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sboms/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/sboms/{id}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// An SBOM and the equipment that it describes.
@@ -114,7 +117,7 @@ fn gaps(survey: &Survey, id: &str, current: Feeds) -> Vec<Option<Gap>> {
 /// List SBOMs
 ///
 /// Sorted by ID.
-#[utoipa::path(get, path = "/sboms", tag = "advisories", operation_id = "list_sboms",
+#[describe(tag = "advisories", operation_id = "list_sboms",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<SbomRow>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -137,7 +140,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get an SBOM
 ///
 /// Includes its components and VEX statements.
-#[utoipa::path(get, path = "/sboms/{id}", tag = "advisories", operation_id = "get_sbom",
+#[describe(tag = "advisories", operation_id = "get_sbom",
     params(("id" = String, Path, description = "SBOM ID."), ReadParameters),
     responses((status = 200, body = SbomDetail)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -163,7 +166,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 ///
 /// Accepts CycloneDX, SPDX, OpenVEX and CSAF VEX. Components replace those stored for the model and
 /// firmware; VEX statements are added.
-#[utoipa::path(post, path = "/sboms/import", tag = "advisories", operation_id = "import_sbom",
+#[describe(tag = "advisories", operation_id = "import_sbom",
     params(
         ("vendor" = String, Query, description = "Manufacturer."),
         ("model" = String, Query, description = "Model name."),
@@ -215,7 +218,7 @@ async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
 }
 
 /// Remove an SBOM and its VEX statements
-#[utoipa::path(delete, path = "/sboms/{id}", tag = "advisories", operation_id = "remove_sbom",
+#[describe(tag = "advisories", operation_id = "remove_sbom",
     params(("id" = String, Path, description = "SBOM ID.")),
     responses((status = 200, body = SbomRow)))]
 async fn remove(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -8,8 +8,10 @@ use crate::query::equipment_import::commit;
 use crate::query::scan_import::{ImportedScan, Request, run};
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(import)).routes(routes!(remove))
+operations! {
+    GET "/api/v1/scans" => list: SEE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/scans/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
+    DELETE "/api/v1/scans/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// The stored results of one scanner.
@@ -30,7 +32,7 @@ struct ScannerResults {
 }
 
 /// List the scanners that have results
-#[utoipa::path(get, path = "/scans", tag = "advisories", operation_id = "list_scans",
+#[describe(tag = "advisories", operation_id = "list_scans",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ScannerResults>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -67,7 +69,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// Accepts the CSV and XML reports of Nessus, Tenable, Qualys and Greenbone. A result joins the device
 /// that held its address at the scan's time. Returns 409 before apply version 4.
-#[utoipa::path(post, path = "/scans/import", tag = "advisories", operation_id = "import_scan",
+#[describe(tag = "advisories", operation_id = "import_scan",
     request_body(content = String, content_type = "text/csv", description = "The report, at most 50 MiB."),
     params(("dry_run" = Option<bool>, Query, description = "Report the result without changing anything."),
         ("site" = Option<String>, Query, description = "The site that was scanned. By default, all are tried."),
@@ -87,7 +89,7 @@ async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
 }
 
 /// Delete all results of a scanner
-#[utoipa::path(delete, path = "/scans/{name}", tag = "advisories", operation_id = "delete_scans",
+#[describe(tag = "advisories", operation_id = "delete_scans",
     params(("name" = String, Path, description = "`nessus`, `qualys` or `greenbone`.")),
     responses((status = 204, description = "The results were deleted.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {

@@ -12,21 +12,20 @@ mod view;
 
 use view::{SensorView, WatermarkView};
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, enrol))
-        .routes(routes!(one))
-        .routes(routes!(watermark))
-        .routes(routes!(revoke))
-        .routes(routes!(quarantine))
-        .routes(routes!(approve))
+operations! {
+    GET "/api/v1/sensors" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sensors" => enrol: RUN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sensors/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sensors/{id}/watermark" => watermark: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sensors/{id}/revoke" => revoke: RUN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sensors/{id}/quarantine" => quarantine: RUN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sensors/{id}/approve" => approve: RUN, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// List sensors
 ///
 /// Sorted by ID.
-#[utoipa::path(get, path = "/sensors", tag = "sensors",
-    operation_id = "list_sensors",
+#[describe(tag = "sensors", operation_id = "list_sensors",
     params(
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("state" = inline(Option<Vec<SensorStates>>), Query,
@@ -57,8 +56,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a sensor
-#[utoipa::path(get, path = "/sensors/{id}", tag = "sensors",
-    operation_id = "get_sensor",
+#[describe(tag = "sensors", operation_id = "get_sensor",
     params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
     responses((status = 200, body = SensorView)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -72,8 +70,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 ///
 /// Returns one watermark per lane of each open epoch. All batches up to `contiguous_seq` are
 /// applied, and none after it.
-#[utoipa::path(get, path = "/sensors/{id}/watermark", tag = "sensors",
-    operation_id = "watermark",
+#[describe(tag = "sensors", operation_id = "watermark",
     params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
     responses((status = 200, body = List<WatermarkView>)))]
 async fn watermark(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -117,8 +114,7 @@ struct SensorEnrolled {
 }
 
 /// Enrol a sensor at a site
-#[utoipa::path(post, path = "/sensors", tag = "sensors",
-    operation_id = "enrol",
+#[describe(tag = "sensors", operation_id = "enrol",
     request_body = NewSensor,
     responses((status = 201, body = SensorEnrolled)))]
 async fn enrol(api: Api, asked: Asked, Body(new): Body<NewSensor>) -> Reply {
@@ -143,8 +139,7 @@ struct SensorRevoked {
 /// Revoke a sensor permanently
 ///
 /// Data already received is kept.
-#[utoipa::path(post, path = "/sensors/{id}/revoke", tag = "sensors",
-    operation_id = "revoke_sensor",
+#[describe(tag = "sensors", operation_id = "revoke_sensor",
     params(("id" = String, Path, description = "Sensor UUID.")),
     responses((status = 200, body = SensorRevoked)))]
 async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -158,8 +153,7 @@ async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// Quarantine a sensor
 ///
 /// Closes the sensor's connections. Events stay in its spool until it is approved.
-#[utoipa::path(post, path = "/sensors/{id}/quarantine", tag = "sensors",
-    operation_id = "quarantine",
+#[describe(tag = "sensors", operation_id = "quarantine",
     params(("id" = String, Path, description = "Sensor UUID.")),
     responses((status = 204, description = "The sensor is quarantined.")))]
 async fn quarantine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -167,8 +161,7 @@ async fn quarantine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Approve a quarantined sensor
-#[utoipa::path(post, path = "/sensors/{id}/approve", tag = "sensors",
-    operation_id = "approve",
+#[describe(tag = "sensors", operation_id = "approve",
     params(("id" = String, Path, description = "Sensor UUID.")),
     responses((status = 204, description = "The sensor is approved.")))]
 async fn approve(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -5,8 +5,9 @@ use wardmesh_domain::state::sessions::Session;
 use crate::http::page::take;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(revoke))
+operations! {
+    GET "/api/v1/sessions" => list: RULE, Sites, Page, Seconds, List, Bearer;
+    DELETE "/api/v1/sessions/{id}" => revoke: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A sign-in to the console.
@@ -45,8 +46,7 @@ impl ConsoleSession {
 }
 
 /// List open console sessions
-#[utoipa::path(get, path = "/sessions", tag = "access",
-    operation_id = "list_console_sessions",
+#[describe(tag = "access", operation_id = "list_console_sessions",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ConsoleSession>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -64,8 +64,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// End a console session on all nodes
-#[utoipa::path(delete, path = "/sessions/{id}", tag = "access",
-    operation_id = "revoke_console_session",
+#[describe(tag = "access", operation_id = "revoke_console_session",
     params(("id" = String, Path, description = "Session ID.")),
     responses((status = 204, description = "The session has ended.")))]
 async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

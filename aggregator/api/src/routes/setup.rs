@@ -18,8 +18,10 @@ const STEPS: [&str; 9] = [
     "access",
 ];
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(show, skip)).routes(routes!(change_machine))
+operations! {
+    GET "/api/v1/setup" => show: RULE, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/setup" => skip: RULE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/setup/machine" => change_machine: RULE, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// What the set-up checklist cannot read elsewhere.
@@ -32,7 +34,7 @@ struct Setup {
 }
 
 /// Get the state of the set-up
-#[utoipa::path(get, path = "/setup", tag = "cluster", operation_id = "get_setup",
+#[describe(tag = "cluster", operation_id = "get_setup",
     params(ReadParameters), responses((status = 200, body = Setup)))]
 async fn show(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
@@ -53,7 +55,7 @@ struct SetupSkips {
 }
 
 /// Set the skipped steps of the set-up
-#[utoipa::path(put, path = "/setup", tag = "cluster", operation_id = "skip_setup_steps",
+#[describe(tag = "cluster", operation_id = "skip_setup_steps",
     request_body = SetupSkips, responses((status = 204, description = "The steps are stored.")))]
 async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSkips>) -> Reply {
     if let Some(other) = skipped.iter().find(|step| !STEPS.contains(&step.as_str())) {
@@ -73,7 +75,7 @@ async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSk
 /// Change the capture, feed updates, backups or a secret of serve
 ///
 /// Applies to the node that serves the request. A secret is written to a file there, and to no log.
-#[utoipa::path(post, path = "/setup/machine", tag = "cluster", operation_id = "change_machine",
+#[describe(tag = "cluster", operation_id = "change_machine",
     request_body = MachineChange, responses((status = 200, body = MachineStatus)))]
 async fn change_machine(
     api: Api,

@@ -10,11 +10,12 @@ use wardmesh_domain::state::sinks::{AddSink, Filter, Format, Settings, Sink, Sin
 use crate::http::choices::{Severities, SinkFormats, SinkTypes, Topics, not_among};
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, add))
-        .routes(routes!(change, remove))
-        .routes(routes!(send_test))
+operations! {
+    GET "/api/v1/sinks" => list: OVERSEE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/sinks" => add: RULE, Tenant, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/sinks/{name}" => change: RULE, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/sinks/{name}" => remove: RULE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sinks/{name}/test" => send_test: RULE, Tenant, Page, Minutes, Never, Bearer;
 }
 
 /// A destination for notifications.
@@ -218,8 +219,7 @@ fn find<'a>(view: &'a View<'_>, name: &str) -> Result<&'a Sink, Problem> {
 }
 
 /// List sinks and the state of their delivery
-#[utoipa::path(get, path = "/sinks", tag = "notifications",
-    operation_id = "list_sinks",
+#[describe(tag = "notifications", operation_id = "list_sinks",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SinkView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -235,8 +235,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Add a sink
 ///
 /// Checks the settings and this node's secret files, without contacting the destination.
-#[utoipa::path(post, path = "/sinks", tag = "notifications",
-    operation_id = "add_sink",
+#[describe(tag = "notifications", operation_id = "add_sink",
     request_body = NewSink,
     responses((status = 201, body = SinkView)))]
 async fn add(api: Api, asked: Asked, Body(new): Body<NewSink>) -> Reply {
@@ -267,7 +266,7 @@ struct SinkChange {
 /// Change or copy a sink
 ///
 /// Its destination, secret and backlog stay.
-#[utoipa::path(patch, path = "/sinks/{name}", tag = "notifications", operation_id = "change_sink",
+#[describe(tag = "notifications", operation_id = "change_sink",
     params(("name" = String, Path, description = "Name of the sink.")),
     request_body = SinkChange, responses((status = 201, body = SinkView)))]
 async fn change(
@@ -326,8 +325,7 @@ async fn store(api: &Api, asked: &Asked, add: AddSink) -> Reply {
 }
 
 /// Remove a sink and drop its backlog
-#[utoipa::path(delete, path = "/sinks/{name}", tag = "notifications",
-    operation_id = "remove_sink",
+#[describe(tag = "notifications", operation_id = "remove_sink",
     params(("name" = String, Path, description = "Sink name.")),
     responses((status = 204, description = "The sink is removed.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
@@ -340,8 +338,7 @@ async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Send a test message to a sink
 ///
 /// The node serving the request sends it once, regardless of the sink's filters and backlog.
-#[utoipa::path(post, path = "/sinks/{name}/test", tag = "notifications",
-    operation_id = "test_sink",
+#[describe(tag = "notifications", operation_id = "test_sink",
     params(("name" = String, Path, description = "Sink name.")),
     responses((status = 200, body = SinkTest)))]
 async fn send_test(

@@ -9,12 +9,10 @@ use crate::routes::prelude::*;
 
 mod lifetime;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, define))
-        .routes(routes!(lifetime::set_end))
-        .routes(routes!(lifetime::retire))
-        .routes(routes!(lifetime::reopen))
+operations! {
+    GET "/api/v1/sites" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sites" => define: RUN, Tenant, Page, Seconds, Never, Bearer;
+    + lifetime
 }
 
 /// A monitored facility.
@@ -81,8 +79,7 @@ impl SiteView {
 /// List sites
 ///
 /// Sorted by ID.
-#[utoipa::path(get, path = "/sites", tag = "sites",
-    operation_id = "list_sites",
+#[describe(tag = "sites", operation_id = "list_sites",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<SiteView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -139,8 +136,7 @@ struct SiteDefined {
 }
 
 /// Create a site or change its display name
-#[utoipa::path(post, path = "/sites", tag = "sites",
-    operation_id = "define",
+#[describe(tag = "sites", operation_id = "define",
     request_body = NewSite,
     responses((status = 201, body = SiteDefined)))]
 async fn define(api: Api, asked: Asked, Body(new): Body<NewSite>) -> Reply {

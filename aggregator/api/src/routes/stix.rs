@@ -5,13 +5,12 @@ use wardmesh_domain::correlate::has_parts;
 
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(export))
+operations! {
+    GET "/api/v1/findings/{id}/stix" => export: SEE, Sites, Page, Seconds, File, Bearer;
 }
 
 /// Export a campaign or another finding as STIX 2.1
-#[utoipa::path(get, path = "/findings/{id}/stix", tag = "findings",
-    operation_id = "export_finding_stix",
+#[describe(tag = "findings", operation_id = "export_finding_stix",
     params(("id" = String, Path, description = "Finding ID."),
         ("redact" = Option<bool>, Query, description = "Omit site names, devices and their addresses."),
         ReadParameters),

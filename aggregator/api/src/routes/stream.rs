@@ -18,7 +18,6 @@ use wardmesh_domain::state::sinks::{Filter, Format, SinkType, Topic};
 use super::sinks::{choice, filter};
 use crate::access::principal::Principal;
 use crate::http::choices::{Severities, StreamFormats, Topics};
-use crate::http::permits::permit;
 use crate::http::serve::Draining;
 use crate::query::budget::{Budget, Claim};
 use crate::query::consistency::RETRY;
@@ -38,8 +37,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// Changes rendered between two yields to the runtime.
 const CHUNK_CHANGES: usize = 32;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(stream))
+operations! {
+    GET "/api/v1/stream" => stream: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Follow findings, new exposures and audit entries
@@ -47,8 +46,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
 /// Sends server-sent events whose `id` is the sequence number in the change feed, which is valid on every node.
 /// A `gap` event names the changes that are no longer retained. The stream ends when the token expires or is
 /// revoked, or when the node stops or loses its leader.
-#[utoipa::path(get, path = "/stream", tag = "notifications",
-    operation_id = "stream_changes",
+#[describe(tag = "notifications", operation_id = "stream_changes",
     params(("topics" = inline(Option<Vec<Topics>>), Query, description = "Topics, repeated or separated by commas. \
             The default is all that the caller may read."),
         ("min_severity" = inline(Option<Severities>), Query, description = "Omit less severe findings and exposures."),
@@ -127,9 +125,7 @@ fn permitted_filter(
     let sites: Vec<_> = parameters.all("site").collect();
     let filter = filter(&api.view(asked), &topics, parameters.one("min_severity")?, &sites);
     let mut filter = filter.map_err(|(name, cause)| Problem::parameter(name, cause))?;
-    let audit =
-        permit("GET", "/api/v1/audit").ok_or_else(|| Problem::no_such("topic", Topic::Audit))?;
-    match audit.check(&asked.principal) {
+    match super::audit::PERMIT.check(&asked.principal) {
         Ok(()) if topics.is_empty() => filter.topics.push(Topic::Audit),
         Err(denied) if filter.topics.contains(&Topic::Audit) => return Err(denied),
         _ => {}

@@ -14,8 +14,10 @@ use crate::routes::prelude::*;
 /// Titles that a preview shows.
 const SHOWN_MAX: usize = 20;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(lift))
+operations! {
+    GET "/api/v1/suppressions" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/suppressions" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/suppressions/{id}/lift" => lift: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A temporary suppression of the findings that match every given field.
@@ -130,8 +132,7 @@ pub(super) fn covered<'a>(
 /// List suppressions
 ///
 /// Pages are filled with active suppressions before expired ones. Each page is sorted newest first.
-#[utoipa::path(get, path = "/suppressions", tag = "findings",
-    operation_id = "list_suppressions",
+#[describe(tag = "findings", operation_id = "list_suppressions",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SuppressionView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -158,8 +159,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// Suppressed findings are still updated and can be queried. With `preview=true`, returns the
 /// matching findings and changes nothing.
-#[utoipa::path(post, path = "/suppressions", tag = "findings",
-    operation_id = "create_suppression",
+#[describe(tag = "findings", operation_id = "create_suppression",
     request_body = NewSuppression,
     params(("preview" = Option<bool>, Query, description = "Report the matching findings without \
         suppressing them.")),
@@ -227,8 +227,7 @@ pub(super) struct Lifting {
 }
 
 /// End a suppression immediately
-#[utoipa::path(post, path = "/suppressions/{id}/lift", tag = "findings",
-    operation_id = "lift",
+#[describe(tag = "findings", operation_id = "lift",
     request_body = Lifting,
     params(("id" = u64, Path, description = "Suppression ID.")),
     responses((status = 204, description = "The suppression has ended.")))]

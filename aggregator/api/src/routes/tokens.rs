@@ -15,8 +15,10 @@ const LIFE_DEFAULT: u64 = 3_600;
 /// The longest life of a token, seconds: a month, for a fleet that is rolled out.
 const LIFE_MAX: u64 = 30 * 24 * 3_600;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(withdraw))
+operations! {
+    GET "/api/v1/enrolment-tokens" => list: RUN, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/enrolment-tokens" => create: RUN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/enrolment-tokens/{id}/withdraw" => withdraw: RUN, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Settings of a new enrolment token.
@@ -109,8 +111,7 @@ impl TokenView {
 /// List enrolment tokens
 ///
 /// Sorted newest first. Includes spent, expired and revoked tokens.
-#[utoipa::path(get, path = "/enrolment-tokens", tag = "sensors",
-    operation_id = "list_enrolment_tokens",
+#[describe(tag = "sensors", operation_id = "list_enrolment_tokens",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<TokenView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -126,8 +127,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Create a sensor enrolment token
 ///
 /// The response includes the command to run on the sensor host.
-#[utoipa::path(post, path = "/enrolment-tokens", tag = "sensors",
-    operation_id = "create_enrolment_token",
+#[describe(tag = "sensors", operation_id = "create_enrolment_token",
     request_body = NewToken,
     responses((status = 201, body = TokenMade)))]
 async fn create(api: Api, asked: Asked, Body(new): Body<NewToken>) -> Reply {
@@ -182,8 +182,7 @@ fn read(new: NewToken, key: [u8; 32], now: Timestamp) -> Result<Invite, Problem>
 /// Revoke an enrolment token
 ///
 /// Sensors already enrolled with the token are unaffected.
-#[utoipa::path(post, path = "/enrolment-tokens/{id}/withdraw", tag = "sensors",
-    operation_id = "withdraw",
+#[describe(tag = "sensors", operation_id = "withdraw",
     params(("id" = u64, Path, description = "Token ID.")),
     responses((status = 204, description = "The token is revoked.")))]
 async fn withdraw(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

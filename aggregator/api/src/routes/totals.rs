@@ -7,8 +7,8 @@ use wardmesh_domain::state::findings::Status;
 
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(totals))
+operations! {
+    GET "/api/v1/totals" => totals: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Totals over the caller's sites.
@@ -25,8 +25,7 @@ struct Totals {
 }
 
 /// Count devices and open findings
-#[utoipa::path(get, path = "/totals", tag = "devices",
-    operation_id = "get_totals",
+#[describe(tag = "devices", operation_id = "get_totals",
     params(ReadParameters),
     responses((status = 200, body = Totals)))]
 async fn totals(api: Api, asked: Asked) -> Reply {

@@ -1,20 +1,17 @@
 //! When devices are in use, and what an outage would interrupt.
 
-use utoipa::IntoParams;
 use wardmesh_analysis::utilisation::Calendar;
 use wardmesh_store::rollups::{HOUR, USAGE_AGE_MAX};
 
+use crate::http::openapi::IntoParams;
 use crate::routes::prelude::*;
 
 mod device;
 mod fleet;
 mod impact;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(device::one))
-        .routes(routes!(fleet::list))
-        .routes(routes!(impact::impact))
+operations! {
+    + device, fleet, impact
 }
 
 #[derive(IntoParams)]

@@ -13,11 +13,12 @@ use crate::routes::prelude::*;
 
 const QUERY_BYTES_MAX: usize = 4_096;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(sinks))
-        .routes(routes!(one, save, remove))
+operations! {
+    GET "/api/v1/views" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/views/sinks" => sinks: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/views/{name}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/views/{name}" => save: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/views/{name}" => remove: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// The settings of a view.
@@ -229,7 +230,7 @@ fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings
 /// List saved views
 ///
 /// The caller's own views and the shared ones. An administrator sees all.
-#[utoipa::path(get, path = "/views", tag = "work", operation_id = "list_views",
+#[describe(tag = "work", operation_id = "list_views",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ViewView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -255,7 +256,7 @@ struct WorkSink {
 }
 
 /// List the sinks that carry work items or views
-#[utoipa::path(get, path = "/views/sinks", tag = "work", operation_id = "list_view_sinks",
+#[describe(tag = "work", operation_id = "list_view_sinks",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<WorkSink>)))]
 async fn sinks(api: Api, request: ListRequest) -> Reply {
@@ -283,7 +284,7 @@ async fn sinks(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a saved view
-#[utoipa::path(get, path = "/views/{name}", tag = "work", operation_id = "get_view",
+#[describe(tag = "work", operation_id = "get_view",
     params(("name" = String, Path, description = "View name."), ReadParameters),
     responses((status = 200, body = ViewView)))]
 async fn one(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
@@ -295,7 +296,7 @@ async fn one(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Save a view
 ///
 /// Replaces the caller's view of that name. Deliveries stay within the caller's and the sink's sites. Returns 409 before apply version 3.
-#[utoipa::path(put, path = "/views/{name}", tag = "work", operation_id = "save_view",
+#[describe(tag = "work", operation_id = "save_view",
     params(("name" = String, Path, description = "View name.")),
     request_body = NewView,
     responses((status = 200, body = ViewView)))]
@@ -315,7 +316,7 @@ async fn save(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<
 }
 
 /// Remove a saved view
-#[utoipa::path(delete, path = "/views/{name}", tag = "work", operation_id = "remove_view",
+#[describe(tag = "work", operation_id = "remove_view",
     params(("name" = String, Path, description = "View name.")),
     responses((status = 204, description = "The view is removed.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {

@@ -14,12 +14,10 @@ mod acceptances;
 mod change;
 mod units;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(list, change::create))
-        .routes(routes!(one, change::update))
-        .routes(routes!(units::list))
-        .routes(routes!(acceptances::list))
+operations! {
+    GET "/api/v1/work-items" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/work-items/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    + acceptances, change, units
 }
 
 /// A task with an owner and a due date.
@@ -162,7 +160,7 @@ fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem> {
 /// List work items
 ///
 /// Open items by due date, then closed ones, the newest first. `status=open` includes overdue items.
-#[utoipa::path(get, path = "/work-items", tag = "work", operation_id = "list_work",
+#[describe(tag = "work", operation_id = "list_work",
     params(("status" = inline(Option<Vec<WorkStatuses>>), Query, description = "Filter by status."),
         ("owner" = Option<Vec<String>>, Query, description = "Filter by owner, or `none`."),
         ("site" = Option<Vec<String>>, Query, description = "Only items with units at this site. The counts and `status` then cover those units."),
@@ -228,7 +226,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a work item
-#[utoipa::path(get, path = "/work-items/{id}", tag = "work", operation_id = "get_work",
+#[describe(tag = "work", operation_id = "get_work",
     params(("id" = String, Path, description = "Number of the work item."), ReadParameters),
     responses((status = 200, body = WorkView)))]
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {

@@ -92,7 +92,10 @@ async fn drills_change_no_real_data_and_feed_no_sink() {
     assert!(added.status < 300, "{}", added.text);
     let real_data = async || {
         let mut lists = Vec::new();
-        for list in super::scope::LISTS.iter().filter(|list| **list != "drills") {
+        for list in super::scope::lists()
+            .into_iter()
+            .filter(|list| !["drills", "cluster/members"].contains(list))
+        {
             lists.push(client.fetch(&format!("/api/v1/{list}")).await.json()["data"].take());
         }
         // Sinks read the change feed and the audit log.

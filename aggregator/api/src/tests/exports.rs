@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::fake::{Client, Fake, fake};
 use super::sessions::advance;
 use crate::access::SignInSettings;
+use crate::http::operation::{self, Export};
 
 async fn exports(admin: &Client) -> Vec<Value> {
     let entries = admin.fetch("/api/v1/audit?what=export").await.json();
@@ -56,6 +57,77 @@ async fn a_viewers_exports_are_audited_and_its_pages_are_not() {
             json!([stix, ""])
         ]
     );
+}
+
+/// Gives the node one of each resource that has lists of its own, and returns their paths by route prefix.
+async fn with_one_of_each(admin: &Client) -> Vec<(&'static str, String)> {
+    let first = async |list: &str| {
+        let rows = admin.fetch(&format!("/api/v1/{list}")).await.json();
+        let id = &rows["data"][0]["id"];
+        format!("/{list}/{}", id.as_str().map_or_else(|| id.to_string(), str::to_owned))
+    };
+    let finding = first("findings").await;
+    let work = json!({"finding": finding.rsplit('/').next()});
+    let recall = json!({"results": [{"recall_number": "Z-1", "recalling_firm": "Acme", "product_description": "Pump"}]});
+    let rule = json!({"matches": {"tcp": {"destination-port": {"operator": "eq", "port": 104}}}, "actions": {"forwarding": "accept"}});
+    let policy = json!({"class": "ct-scanner", "mud": {"ietf-access-control-list:acls": {"acl": [{"aces": {"ace": [rule]}}]}}});
+    for (method, path, body) in [
+        ("POST", "work-items", work),
+        ("POST", "recalls/import", recall),
+        ("PUT", "policies/pumps", policy),
+    ] {
+        let answer = super::decisions::send(admin, method, &format!("/api/v1/{path}"), &body).await;
+        assert!(answer.status < 300, "{path}: {}", answer.text);
+    }
+    vec![
+        ("/devices/{id}", first("devices").await),
+        ("/findings/{id}", finding),
+        ("/policies/{name}", "/policies/pumps".to_owned()),
+        ("/recalls/{id}", "/recalls/Z-1".to_owned()),
+        ("/sensors/{id}", first("sensors").await),
+        ("/work-items/{id}", first("work-items").await),
+    ]
+}
+
+#[tokio::test]
+async fn every_list_audits_a_bulk_read_and_no_short_page() {
+    let (admin, _) = Client::of(fake());
+    let resources = with_one_of_each(&admin).await;
+    let description = admin.fetch("/openapi.json").await.json();
+    let mut audited = Vec::new();
+    for row in operation::all().into_iter().filter(|row| row.method == "GET") {
+        let described = &description["paths"][row.path]["get"];
+        let mut parameters = described["parameters"].as_array().into_iter().flatten();
+        let is_paged = parameters.any(|parameter| parameter["name"] == "limit");
+        let is_list = is_paged || described["responses"].to_string().contains("/List_");
+        assert_eq!(row.export == Export::List, is_list, "{}", row.path);
+        if !is_paged {
+            continue;
+        }
+        let path = resources
+            .iter()
+            .fold(row.path.to_owned(), |path, (route, own)| path.replace(route, own));
+        let before = exports(&admin).await;
+        assert_eq!(admin.fetch(&path).await.status, 200, "{path}");
+        assert_eq!(exports(&admin).await, before, "{path}");
+        assert_eq!(admin.fetch(&format!("{path}?limit=101")).await.status, 200, "{path}");
+        assert_eq!(exports(&admin).await.last(), Some(&json!([path, ""])));
+        audited.push(row.path);
+    }
+    assert!(audited.len() >= 65 && audited.contains(&"/api/v1/people"), "{audited:?}");
+}
+
+#[tokio::test]
+async fn a_long_default_page_is_a_bulk_read() {
+    let (admin, _) = Client::of(fake());
+    for number in 1..=101 {
+        let body = json!({"subject": format!("{number}"), "until": "2100-01-01T00:00:00Z", "reason": "test"});
+        assert_eq!(admin.post("/api/v1/suppressions", &body.to_string()).await.status, 201);
+        if number >= 100 {
+            admin.fetch("/api/v1/suppressions").await;
+            assert_eq!(exports(&admin).await.len(), number - 100);
+        }
+    }
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Who may what: every route of the description is asked for as everybody, and the table that comes out is committed.
 
+use std::fmt::Debug;
 use std::path::Path;
 
 use axum::body::Body;
@@ -8,6 +9,8 @@ use serde_json::json;
 use wardmesh_domain::state::credentials::Role;
 
 use super::fake::{Client, fake};
+use crate::access::principal::Principal;
+use crate::http::operation;
 
 /// Whoever is not one of the roles: an administrator of one site, and one of another tenant.
 const LIMITED: [(&str, &str); 2] = [("admin@site", "north"), ("admin@tenant", "")];
@@ -25,14 +28,15 @@ async fn everybody(client: &Client) -> Vec<(String, Client)> {
     all
 }
 
-/// Security checklist C11: every cell equals the committed table, and a route that is not in it is denied.
+/// Security checklist C11: every cell equals the committed table.
 #[tokio::test]
 async fn each_role_may_what_the_table_says() {
     let (client, _) = Client::of(fake());
     let everybody = everybody(&client).await;
     let description = client.fetch("/openapi.json").await.json();
     let names = everybody.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join("  ");
-    let mut lines = vec![format!("{:<54}{names}", "")];
+    let mut lines = vec![format!("{:<54}{names}  cost   time     export     credentials", "")];
+    let rows = operation::all();
     for (path, item) in description["paths"].as_object().unwrap() {
         for method in item.as_object().unwrap().keys() {
             let parts = path.split('/').map(|part| if part.starts_with('{') { "x" } else { part });
@@ -48,11 +52,18 @@ async fn each_role_may_what_the_table_says() {
                 let may = if answer.status == 403 { "-" } else { "may" };
                 line.push_str(&format!("{may:<width$}", width = name.len() + 2));
             }
-            assert!(
-                line.contains("may"),
-                "{method} {path}: nobody may, so it is missing in permits.rs"
-            );
-            lines.push(line.trim_end().to_owned());
+            assert!(line.contains("may"), "{method} {path}: nobody may, so its row is wrong");
+            let name = format!("{} {path}", method.to_uppercase());
+            let row = rows.iter().find(|row| row.name() == name).unwrap();
+            for (column, width) in [
+                (&row.cost as &dyn Debug, 7),
+                (&row.time_limit, 9),
+                (&row.export, 11),
+                (&row.credentials, 0),
+            ] {
+                line.push_str(&format!("{:<width$}", format!("{column:?}")));
+            }
+            lines.push(line);
         }
     }
     let now = format!("{}\n", lines.join("\n"));
@@ -65,4 +76,35 @@ async fn each_role_may_what_the_table_says() {
         known == now,
         "who may what has changed: review it, then run with WARDMESH_WRITE_GOLDEN=1"
     );
+}
+
+#[test]
+fn only_reads_accept_a_password_that_a_browser_caches() {
+    for row in
+        operation::all().iter().filter(|row| row.credentials != operation::Credentials::Bearer)
+    {
+        assert_eq!(row.method, "GET", "{}", row.path);
+    }
+}
+
+#[test]
+fn each_declared_form_names_an_operation() {
+    let names: Vec<_> = operation::all().iter().map(|row| row.name()).collect();
+    let forms = wardmesh_console::operation_forms();
+    assert!(!forms.is_empty());
+    for form in forms {
+        assert!(names.iter().any(|name| name == form.operation), "{form:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_scan_waits_for_memory_and_a_page_does_not() {
+    let api = crate::Api::new(std::sync::Arc::new(fake()));
+    let client = Client::on(crate::http::main_router(api.clone()));
+    let _share = api.memory.claim(&Principal::admin("host"), u64::MAX).unwrap();
+    for path in ["/api/v1/policies/pumps/learn", "/api/v1/patches"] {
+        client.post(path, "{}").await.is_problem(503, "overloaded");
+    }
+    client.fetch("/api/v1/flows").await.is_problem(503, "overloaded");
+    assert_eq!(client.fetch("/api/v1/sites").await.status, 200);
 }

@@ -6,46 +6,27 @@ use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::sensor;
 
 use super::fake::{Answer, Client, fake};
+use crate::http::operation::{self, Export};
+use crate::http::permits::Reach;
 
-/// Lists and aggregates.
-pub(super) const LISTS: &[&str] = &[
-    "sites",
-    "networks",
-    "sensors",
-    "devices",
-    "risks",
-    "risks/actions",
-    "risks/trend",
-    "drills",
-    "devices/reconciliation",
-    "devices/lists",
-    "events",
-    "flows",
-    "flows/matrix",
-    "remote-access",
-    "remote-access/vendors",
-    "findings",
-    "hunts",
-    "suppressions",
-    "exceptions",
-    "networks/switches",
-    "detection/coverage",
-    "detection/expected",
-    "detection/hosts",
-    "policies",
-    "packs",
-    "advisories",
-    "exposures",
-    "exposures/matrix",
-    "dispositions",
-    "sboms",
-    "recalls",
-    "enrolment-tokens",
+/// The lists and aggregates of a tenant that a site-scoped caller may read, below `/api/v1`.
+pub(super) fn lists() -> Vec<&'static str> {
+    let rows = operation::all().into_iter();
+    let rows = rows.filter(|row| row.export == Export::List && row.permit.reach == Reach::Sites);
+    rows.filter(|row| !row.path.contains('{'))
+        .map(|row| row.path.trim_start_matches("/api/v1/"))
+        .collect()
+}
+
+/// The lists that have rows in a tenant without data: built-in ones, totals, and the caller's own token.
+const NEVER_EMPTY: &[&str] = &[
+    "cluster/members",
     "credentials",
-    "sessions",
-    "people",
-    "owners",
-    "activity",
+    "devices/counts",
+    "devices/facets",
+    "drills/exercises",
+    "figures",
+    "guides",
 ];
 
 async fn ids(client: &Client, list: &str) -> Vec<String> {
@@ -141,7 +122,7 @@ async fn who_sees_one_site_sees_nothing_of_the_others() {
     }
     let client = whole.granted("admin", &json!({"sites": ["south"]})).await;
     hides(&client, &whole).await;
-    for list in LISTS {
+    for list in lists() {
         for limit in [1, 1_000] {
             let answer = client.fetch(&format!("/api/v1/{list}?limit={limit}")).await;
             let answer = if answer.status == 400 {
@@ -192,10 +173,14 @@ async fn who_is_of_another_tenant_sees_nothing() {
     let (whole, _) = Client::of(fake());
     let client = whole.granted("admin", &json!({"tenant": "other"})).await;
     hides(&client, &whole).await;
-    for list in LISTS.iter().filter(|list| **list != "credentials") {
+    let mut with_rows = Vec::new();
+    for list in lists() {
         let answer = client.fetch(&format!("/api/v1/{list}")).await;
-        assert_eq!(answer.json()["data"], json!([]), "{list}");
+        assert!(!answer.text.contains("north"), "{list}: {}", answer.text);
+        with_rows.extend((answer.json()["data"] != json!([])).then_some(list));
     }
+    with_rows.sort_unstable();
+    assert_eq!(with_rows, NEVER_EMPTY);
     let own = client.fetch("/api/v1/credentials").await.json();
     assert_eq!(own["data"].as_array().unwrap().len(), 1, "{own}");
     let body = json!({"name": "x", "role": "viewer", "tenant": "default"}).to_string();

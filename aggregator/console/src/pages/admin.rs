@@ -40,7 +40,11 @@ pub(super) fn routes() -> Router {
         .route("/console/admin/sites/{id}/lifecycle", post(sites::retire_or_reopen))
         .route("/console/admin/sites/{id}/contacts", post(contacts::save))
         .route("/console/admin/sites/{id}/networks", post(networks::add))
-        .route("/console/admin/sites/{id}/networks/import", post(networks::import))
+        .form(
+            "/console/admin/sites/{id}/networks/import",
+            networks::import,
+            "POST /api/v1/networks/import",
+        )
         .route("/console/admin/sites/{id}/networks/remove", post(networks::remove))
         .route("/console/admin/sites/{id}/do-not-block", post(networks::protect))
         .route("/console/admin/sensors", get(sensors::list).post(enrolment::create))
@@ -48,18 +52,26 @@ pub(super) fn routes() -> Router {
         .route("/console/admin/sensors/{id}/{change}", post(sensors::change))
         .route("/console/admin/enrolments/{id}/revoke", post(enrolment::revoke))
         .route("/console/admin/sinks", get(sinks::list).post(sinks::add))
-        .route("/console/admin/sinks/{name}/test", post(sinks::test))
+        .form("/console/admin/sinks/{name}/test", sinks::test, "POST /api/v1/sinks/{name}/test")
         .route("/console/admin/sinks/{name}/remove", post(sinks::remove))
         .route("/console/admin/connectors", get(connectors::list).post(connectors::add))
-        .route("/console/admin/connectors/{name}/test", post(connectors::preview))
+        .form(
+            "/console/admin/connectors/{name}/test",
+            connectors::preview,
+            "POST /api/v1/connectors/{name}/test",
+        )
         .route("/console/admin/connectors/{name}/sync", post(connectors::sync))
         .route("/console/admin/connectors/{name}/remove", post(connectors::remove))
         .route("/console/admin/feeds", get(feeds::show))
-        .route("/console/admin/feeds/advisories", post(feeds::import_advisory))
-        .route("/console/admin/captures", post(captures::import))
-        .route("/console/admin/feeds/recalls", post(feeds::import_recalls))
-        .route("/console/admin/feeds/sboms", post(feeds::import_sbom))
-        .route("/console/admin/feeds/scans", post(feeds::import_scan))
+        .form(
+            "/console/admin/feeds/advisories",
+            feeds::import_advisory,
+            "POST /api/v1/advisories/import",
+        )
+        .form("/console/admin/captures", captures::import, "POST /api/v1/captures")
+        .form("/console/admin/feeds/recalls", feeds::import_recalls, "POST /api/v1/recalls/import")
+        .form("/console/admin/feeds/sboms", feeds::import_sbom, "POST /api/v1/sboms/import")
+        .form("/console/admin/feeds/scans", feeds::import_scan, "POST /api/v1/scans/import")
         .route("/console/admin/people", get(people::list).post(people::invite))
         .route("/console/admin/people/{id}", get(people::show).post(people::update))
         .route("/console/admin/people/{id}/reset", post(people::reset))

@@ -36,7 +36,8 @@ pub(super) fn routes() -> Router {
         .route("/console/devices/utilisation", get(utilisation::fleets))
         .route("/console/devices/impact", get(utilisation::impact))
         .route("/console/devices/cmms", get(cmms::show))
-        .route("/console/devices/import", get(import::choose).post(import::submit))
+        .route("/console/devices/import", get(import::choose))
+        .form("/console/devices/import", import::submit, "POST /api/v1/devices/import")
         .route("/console/devices/{id}", get(detail::show).post(labels::save))
 }
 

@@ -7,7 +7,8 @@ const HITS_PER_PAGE: usize = 100;
 
 pub(super) fn routes() -> Router {
     Router::new()
-        .route("/console/hunts", get(list).post(start))
+        .route("/console/hunts", get(list))
+        .form("/console/hunts", start, "POST /api/v1/hunts")
         .route("/console/hunts/{id}", get(show))
         .route("/console/hunts/{id}/stop", post(stop))
 }

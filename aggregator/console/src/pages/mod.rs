@@ -30,6 +30,7 @@ use axum::middleware::from_fn_with_state;
 use axum::response::Redirect;
 
 use crate::prelude::*;
+use crate::router::OperationForm;
 use crate::{export, form, recovery};
 
 mod devices;
@@ -52,14 +53,28 @@ const MOVED: [(&str, &str); 5] = [
 const MOVED_CAMPAIGN: &str = "/console/campaigns/{id}";
 
 /// Every page under `/console`. Requests must carry a [`Visitor`](crate::Visitor) extension.
-pub fn pages() -> Router {
+pub fn pages() -> axum::Router {
+    let views = declared().routes;
+    views
+        .clone()
+        .layer(from_fn_with_state(views, recovery::recover))
+        .layer(DefaultBodyLimit::max(form::BODY_BYTES_MAX))
+}
+
+/// The forms among [`pages`] that stand for an API operation.
+#[must_use]
+pub fn operation_forms() -> Vec<OperationForm> {
+    declared().forms
+}
+
+fn declared() -> Router {
     let moved = MOVED.into_iter().fold(Router::new(), |router, (old, new)| {
         router.route(old, get(async move |page: Page| page.redirect(Link::named(new))))
     });
     let campaign = async |page: Page, Path(id): Path<String>| {
         page.redirect(Link::console("/findings").join(id))
     };
-    let views = moved
+    moved
         .route(MOVED_CAMPAIGN, get(campaign))
         .merge(overview::routes())
         .merge(devices::routes())
@@ -82,9 +97,5 @@ pub fn pages() -> Router {
         .merge(work::routes())
         .merge(segmentation::routes())
         .merge(vulnerabilities::routes())
-        .route("/console/{*unknown}", get(async || Failure::not_found("There is no such page.")));
-    views
-        .clone()
-        .layer(from_fn_with_state(views, recovery::recover))
-        .layer(DefaultBodyLimit::max(form::BODY_BYTES_MAX))
+        .route("/console/{*unknown}", get(async || Failure::not_found("There is no such page.")))
 }

@@ -33,7 +33,7 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/segmentation/hosts", get(hosts::show))
         .route("/console/segmentation", get(list).post(learn))
-        .route("/console/segmentation/import", post(import))
+        .form("/console/segmentation/import", import, "PUT /api/v1/policies/{name}")
         .route("/console/segmentation/traffic", get(traffic::show))
         .route("/console/segmentation/traffic/download", get(traffic::download))
         .route("/console/policies/{name}", get(review::show))

@@ -1,7 +1,8 @@
 //! What `serve` lets the console change on its machine.
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+
+use crate::ToSchema;
 
 /// The machine of a `serve` process. Both functions may block.
 pub trait Machine: Send + Sync + std::fmt::Debug {

@@ -15,6 +15,10 @@ use crate::http::choices::RecordFilters;
 use crate::routes::feeds;
 use crate::routes::prelude::*;
 
+operations! {
+    POST "/api/v1/advisories/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// Result of an import.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(super) struct Imported {
@@ -61,8 +65,7 @@ impl Imported {
 /// Accepts CSAF 2.0 and 2.1, NVD 2.0 feeds and API pages, CVE JSON 5 and OSV records, each alone
 /// or in an archive, CISA's Known Exploited Vulnerabilities catalogue, or FIRST's EPSS scores.
 /// Replaces the publisher's document with the same ID, unless that is newer.
-#[utoipa::path(post, path = "/advisories/import", tag = "advisories",
-    operation_id = "import_advisories",
+#[describe(tag = "advisories", operation_id = "import_advisories",
     params(("force" = Option<bool>, Query, description = "Replace KEV or EPSS data even with an \
         older version."),
         ("filter" = inline(Option<RecordFilters>), Query, description = "Which of several CVE records \
@@ -71,7 +74,7 @@ impl Imported {
     request_body(description = "The document, at most 50 MiB.",
         content((Object = "application/json"), (String = "text/csv"))),
     responses((status = 200, body = Imported)))]
-pub(super) async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let parameters = asked.parameters();
     let force = parameters.read("force")?.unwrap_or(false);
     let filter =

@@ -17,6 +17,10 @@ use crate::routes::prelude::*;
 const REMEDY_BYTES_MAX: usize = 2_000;
 const CVES_MAX: usize = 100;
 
+operations! {
+    POST "/api/v1/letters" => record: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// A manufacturer's statement that some versions of a model have a flaw.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -89,9 +93,9 @@ impl NewLetter {
 /// Record a manufacturer's letter
 ///
 /// For a flaw that has no published advisory. The letter gets an ID that starts with `LETTER-`, and then acts as any advisory.
-#[utoipa::path(post, path = "/letters", tag = "advisories", operation_id = "record_letter",
+#[describe(tag = "advisories", operation_id = "record_letter",
     request_body = NewLetter, responses((status = 201, body = Imported)))]
-pub(super) async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply {
+async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply {
     let replaces = new.replaces.take().map(|id| id.trim().to_uppercase());
     let letter = new.read()?;
     api.freshen(&asked, Consistency::Leader).await?;

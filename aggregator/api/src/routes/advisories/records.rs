@@ -29,15 +29,18 @@ const FAULTS_MAX: usize = 100;
 /// Keys in one command: 4 MiB at their greatest length.
 const KEYS_PER_COMMAND: usize = 512;
 
+operations! {
+    POST "/api/v1/advisories/watch-list" => watch_list: RUN, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// Update and get the watch list
 ///
 /// Adds the products of the inventory and of all SBOMs to the list that filters imports of CVE
 /// records. `wardmesh advisories update` applies it locally, and sends it to no provider.
-#[utoipa::path(post, path = "/advisories/watch-list", tag = "advisories",
-    operation_id = "update_watch_list",
+#[describe(tag = "advisories", operation_id = "update_watch_list",
     responses((status = 200, body = Object, description = "`products` (pairs of key and generation), \
         `exploited` (CVEs in KEV), `stored` (record IDs) and `overdue` (CVEs in KEV that were filtered out).")))]
-pub(super) async fn watch_list(api: Api, asked: Asked) -> Reply {
+async fn watch_list(api: Api, asked: Asked) -> Reply {
     extend(&api, &asked).await?;
     Ok(Json(stored(&api, &asked).await?).into_response())
 }

@@ -13,6 +13,10 @@ use crate::routes::prelude::*;
 /// The default `max_age`.
 const REUSED_FOR: Duration = Duration::from_mins(10);
 
+operations! {
+    GET "/api/v1/detection/coverage" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 type SeenBySite = BTreeMap<SiteId, Seen>;
 
 /// Whether one behaviour can be detected at one site.
@@ -60,11 +64,10 @@ async fn scan(
 /// List detection coverage
 ///
 /// Each behaviour of an intrusion is watched, still being learned or not visible at a site.
-#[utoipa::path(get, path = "/detection/coverage", tag = "findings",
-    operation_id = "list_detection_coverage",
+#[describe(tag = "findings", operation_id = "list_detection_coverage",
     params(("site" = Option<String>, Query, description = "Filter by site."), FullPageParameters, ReadParameters),
     responses((status = 200, body = List<BehaviourCoverage>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let wanted = parameters.read::<SiteId>("site")?;
     let is_wanted = |site: &SiteId| wanted.as_ref().is_none_or(|wanted| wanted == site);

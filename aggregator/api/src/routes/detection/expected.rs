@@ -5,6 +5,12 @@ use wardmesh_domain::state::expectations::{Expectation, is_expectable};
 
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/detection/expected" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/detection/expected/{id}/withdraw" => withdraw: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/findings/{id}/expect" => expect: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// The reason for a decision about an expected behaviour.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -17,12 +23,11 @@ pub(super) struct ExpectationReason {
 /// Mark a finding's behaviour as expected
 ///
 /// Resolves the finding. Its rule no longer reports this source for these targets, but still for others.
-#[utoipa::path(post, path = "/findings/{id}/expect", tag = "findings",
-    operation_id = "expect_behaviour",
+#[describe(tag = "findings", operation_id = "expect_behaviour",
     params(("id" = String, Path, description = "Finding ID.")),
     request_body = ExpectationReason,
     responses((status = 204, description = "The behaviour is expected.")))]
-pub(super) async fn expect(
+async fn expect(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -80,11 +85,10 @@ fn key(row: &&Expectation) -> Vec<u8> {
 }
 
 /// List expected behaviours
-#[utoipa::path(get, path = "/detection/expected", tag = "findings",
-    operation_id = "list_expected_behaviours",
+#[describe(tag = "findings", operation_id = "list_expected_behaviours",
     params(("site" = Option<String>, Query, description = "Filter by site."), FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ExpectedBehaviour>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let site = parameters.read("site")?;
     let state = api.view(&request.asked);
@@ -114,12 +118,11 @@ pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Withdraw an expected behaviour
-#[utoipa::path(post, path = "/detection/expected/{id}/withdraw", tag = "findings",
-    operation_id = "withdraw_expected_behaviour",
+#[describe(tag = "findings", operation_id = "withdraw_expected_behaviour",
     params(("id" = u64, Path, description = "ID of the decision.")),
     request_body = ExpectationReason,
     responses((status = 204, description = "The behaviour is reported again.")))]
-pub(super) async fn withdraw(
+async fn withdraw(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -5,6 +5,10 @@ use url::form_urlencoded::byte_serialize;
 
 use crate::routes::prelude::*;
 
+operations! {
+    PUT "/api/v1/detection/packet-link" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 const PLACEHOLDERS: [&str; 6] =
     ["{community_id}", "{source}", "{destination}", "{port}", "{start}", "{end}"];
 
@@ -62,11 +66,10 @@ pub(super) struct NewPacketLink {
 /// Set a site's link into its packet store
 ///
 /// The site list shows the template. Wardmesh never calls the link itself.
-#[utoipa::path(put, path = "/detection/packet-link", tag = "findings",
-    operation_id = "set_packet_link",
+#[describe(tag = "findings", operation_id = "set_packet_link",
     request_body = NewPacketLink,
     responses((status = 204, description = "The link is set.")))]
-pub(super) async fn set(api: Api, asked: Asked, Body(new): Body<NewPacketLink>) -> Reply {
+async fn set(api: Api, asked: Asked, Body(new): Body<NewPacketLink>) -> Reply {
     let site = new.site.parse().map_err(|cause| Problem::field("/site", cause))?;
     new.template
         .as_deref()

@@ -13,6 +13,10 @@ use crate::routes::prelude::*;
 
 const NOTE_LENGTH_MAX: usize = 2_000;
 
+operations! {
+    POST "/api/v1/devices/{id}/annotations" => change: LABEL, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// A note on a device.
 #[derive(Debug, Hash, Serialize, ToSchema)]
 struct DeviceNote {
@@ -116,12 +120,11 @@ pub(super) fn values(
 }
 
 /// Change a device's notes, tags and custom fields
-#[utoipa::path(post, path = "/devices/{id}/annotations", tag = "devices",
-    operation_id = "annotate_device",
+#[describe(tag = "devices", operation_id = "annotate_device",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
     request_body = NewAnnotations,
     responses((status = 200, body = SurroundingsView)))]
-pub(super) async fn change(
+async fn change(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

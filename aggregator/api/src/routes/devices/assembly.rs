@@ -7,6 +7,11 @@ use super::detail;
 use super::view::DeviceDetail;
 use crate::routes::prelude::*;
 
+operations! {
+    POST "/api/v1/devices/merge" => merge: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/devices/{id}/split" => split: LABEL, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// Devices to merge.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -55,11 +60,10 @@ fn differences(view: &View<'_>, Assembly { device, parts }: &Assembly) -> Vec<St
 /// Merge devices
 ///
 /// The original records are kept, so a split can undo the merge.
-#[utoipa::path(post, path = "/devices/merge", tag = "devices",
-    operation_id = "merge",
+#[describe(tag = "devices", operation_id = "merge",
     request_body = MergeRequest,
     responses((status = 200, body = MergedDevice)))]
-pub(super) async fn merge(api: Api, asked: Asked, Body(request): Body<MergeRequest>) -> Reply {
+async fn merge(api: Api, asked: Asked, Body(request): Body<MergeRequest>) -> Reply {
     if request.parts.is_empty() {
         return Err(Problem::field("/parts", "'parts' must list at least one device"));
     }
@@ -72,12 +76,11 @@ pub(super) async fn merge(api: Api, asked: Asked, Body(request): Body<MergeReque
 /// Split members from a merged device
 ///
 /// Later evidence does not merge them again.
-#[utoipa::path(post, path = "/devices/{id}/split", tag = "devices",
-    operation_id = "split",
+#[describe(tag = "devices", operation_id = "split",
     request_body = SplitRequest,
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
     responses((status = 200, body = MergedDevice)))]
-pub(super) async fn split(
+async fn split(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

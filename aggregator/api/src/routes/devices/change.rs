@@ -17,6 +17,11 @@ use crate::query::propose::text;
 use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
+operations! {
+    POST "/api/v1/devices/labels" => many: LABEL, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/devices/{id}" => change: LABEL, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// Manual labels as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null` removes
 /// a label. Each label is at most 256 bytes.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -139,8 +144,7 @@ impl DeviceChange {
 /// Set manual labels on a device
 ///
 /// Manual labels override observed values and are never overwritten by them.
-#[utoipa::path(patch, path = "/devices/{id}", tag = "devices",
-    operation_id = "update_device",
+#[describe(tag = "devices", operation_id = "update_device",
     request_body(content(
         (DeviceChange = "application/json"), (DeviceChange = "application/merge-patch+json"))),
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
@@ -150,7 +154,7 @@ impl DeviceChange {
             description = "Version of the returned resource."))),
         (status = 412, body = ProblemBody, content_type = "application/problem+json",
             description = "`stale`: the resource has changed; `revision` has the current revision.")))]
-pub(super) async fn change(
+async fn change(
     api: Api,
     Path(id): Path<String>,
     headers: HeaderMap,
@@ -201,12 +205,11 @@ struct Labelled {
 /// Label several devices at once
 ///
 /// Changes up to 10,000 devices in one step, which `/changes` can undo. Returns 409 before apply version 3.
-#[utoipa::path(post, path = "/devices/labels", tag = "devices",
-    operation_id = "label_devices",
+#[describe(tag = "devices", operation_id = "label_devices",
     params(FilterParameters),
     request_body = BulkLabels,
     responses((status = 200, body = Labelled)))]
-pub(super) async fn many(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
+async fn many(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
     api.freshen(&asked, crate::backend::Consistency::Leader).await?;
     let (why, has_category) = (reason(&body.labels.reason, false)?, body.labels.category.is_some());
     let values = body.labels.values()?;

@@ -8,6 +8,10 @@ use super::find;
 use crate::http::page::{LIMIT_MAX, Page};
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/{id}/classification" => classification: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// A classified attribute of a device.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct ClassifiedAttribute {
@@ -35,11 +39,10 @@ struct SupportingFact {
 /// Explain a device's classification
 ///
 /// Unknown attributes are omitted. Requires apply version 2.
-#[utoipa::path(get, path = "/devices/{id}/classification", tag = "devices",
-    operation_id = "explain_device",
+#[describe(tag = "devices", operation_id = "explain_device",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
     responses((status = 200, body = List<ClassifiedAttribute>)))]
-pub(super) async fn classification(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn classification(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.check_version(&asked, Intent::Classify(Verdicts::default()))?;
     let packs = api.packs(&asked).await?;

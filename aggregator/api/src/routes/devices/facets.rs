@@ -9,6 +9,10 @@ use crate::http::choices::DeviceAttributes;
 use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/facets" => facets: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// Counts of the devices that pass the filters.
 #[derive(Serialize, ToSchema)]
 struct DeviceFacets {
@@ -62,13 +66,12 @@ impl DeviceFacets {
 /// Count devices under each of several attributes
 ///
 /// An attribute's counts ignore the filter on that attribute.
-#[utoipa::path(get, path = "/devices/facets", tag = "devices",
-    operation_id = "get_device_facets",
+#[describe(tag = "devices", operation_id = "get_device_facets",
     params(("facet" = inline(Option<Vec<DeviceAttributes>>), Query, description = "Attributes to count by."),
         ("limit" = Option<u32>, Query, description = "Values for each attribute, from 1 to 1,000 (default 100)."),
         FilterParameters, ReadParameters),
     responses((status = 200, body = DeviceFacets)))]
-pub(super) async fn facets(api: Api, request: ListRequest) -> Reply {
+async fn facets(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let wanted = parameters.all_of("facet", &DeviceAttributes::words())?;

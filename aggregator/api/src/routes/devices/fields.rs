@@ -8,6 +8,12 @@ use crate::routes::prelude::*;
 
 const CHOICES_MAX: usize = 100;
 
+operations! {
+    GET "/api/v1/fields" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    PUT "/api/v1/fields/{name}" => define: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/fields/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// A custom field of devices.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -25,11 +31,10 @@ pub(super) struct FieldView {
 }
 
 /// List custom fields
-#[utoipa::path(get, path = "/fields", tag = "devices",
-    operation_id = "list_custom_fields",
+#[describe(tag = "devices", operation_id = "list_custom_fields",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<FieldView>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let view = |field: &CustomField| FieldView {
         name: field.name.clone(),
         r#type: field.kind.clone(),
@@ -47,12 +52,11 @@ pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
 /// Add a custom field
 ///
 /// An equipment list's column of the same name is imported into it. An existing field keeps its type and values.
-#[utoipa::path(put, path = "/fields/{name}", tag = "devices",
-    operation_id = "define_custom_field",
+#[describe(tag = "devices", operation_id = "define_custom_field",
     params(("name" = String, Path, description = "Field name.")),
     request_body = FieldView,
     responses((status = 204, description = "The field exists.")))]
-pub(super) async fn define(
+async fn define(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -96,11 +100,10 @@ pub(super) async fn define(
 }
 
 /// Remove a custom field and all of its values
-#[utoipa::path(delete, path = "/fields/{name}", tag = "devices",
-    operation_id = "remove_custom_field",
+#[describe(tag = "devices", operation_id = "remove_custom_field",
     params(("name" = String, Path, description = "Field name.")),
     responses((status = 204, description = "The field is removed.")))]
-pub(super) async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let name = field_name(&name).map_err(|fault| Problem::parameter("name", fault))?;
     commit(&api, &asked, "", Intent::RemoveField(name.clone()), ("field", name)).await
 }

@@ -1,8 +1,7 @@
 //! The description of the query parameters that select devices.
 
-use utoipa::IntoParams;
-
 use crate::http::choices::{Assessments, CategoryFilters, Criticalities, Lifecycles};
+use crate::http::openapi::IntoParams;
 
 /// Device filters.
 #[derive(IntoParams)]

@@ -7,6 +7,10 @@ use crate::query::format::moment;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/{id}/history" => history: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// An entry in a device's history.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DeviceChanged)]
@@ -33,12 +37,11 @@ pub(super) struct ChangeView {
 /// List a device's history
 ///
 /// Returns observed changes, user actions and findings, newest first.
-#[utoipa::path(get, path = "/devices/{id}/history", tag = "devices",
-    operation_id = "history",
+#[describe(tag = "devices", operation_id = "history",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ChangeView>)))]
-pub(super) async fn history(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn history(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let id = api.resolve_device(&asked, &id).await?;
     api.read_pinned(asked, move |state, asked| {

@@ -7,6 +7,10 @@ use crate::http::table::TableParameters;
 use crate::query::equipment_import::{ImportView, Removals, Request, run};
 use crate::routes::prelude::*;
 
+operations! {
+    POST "/api/v1/devices/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
+}
+
 /// Import a CMMS inventory
 ///
 /// Accepts CSV or xlsx with a header row. Fields: `asset_tag`, `serial`, `mac`, `ip`, `hostname`, `site`, `name`,
@@ -14,8 +18,7 @@ use crate::routes::prelude::*;
 /// `criticality`, `life_support`. Rows are matched by observed serial number, then MAC address, then
 /// assigned serial number, asset tag, host name and IP address. Matched devices take the row's values. Replaces
 /// the list that `site` and `list` select, or else the default list. Both return 409 at apply version 1.
-#[utoipa::path(post, path = "/devices/import", tag = "devices",
-    operation_id = "import_devices",
+#[describe(tag = "devices", operation_id = "import_devices",
     request_body(content = String, content_type = "text/csv", description = "CMMS inventory as \
         CSV or xlsx, at most 50 MiB."),
     params(("dry_run" = Option<bool>, Query, description = "Report the result without changing \
@@ -26,7 +29,7 @@ use crate::routes::prelude::*;
             `removed_entries`, preferring rows with errors or remarks."),
         TableParameters),
     responses((status = 200, body = ImportView)))]
-pub(super) async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
+async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
     let parameters = asked.parameters();
     let site = parameters.read("site")?;
     let request = Request {

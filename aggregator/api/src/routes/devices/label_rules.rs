@@ -11,6 +11,12 @@ use super::annotations::values;
 use crate::query::propose::label;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/label-rules" => list: SEE, Tenant, Page, Seconds, List, Bearer;
+    PUT "/api/v1/label-rules/{name}" => set: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/label-rules/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// Labels for the devices that meet all of its conditions, now or later. A device's own label outranks them.
 #[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -108,11 +114,10 @@ impl RuleView {
 }
 
 /// List label rules
-#[utoipa::path(get, path = "/label-rules", tag = "devices",
-    operation_id = "list_label_rules",
+#[describe(tag = "devices", operation_id = "list_label_rules",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<RuleView>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     request.answer(
         &state,
@@ -123,17 +128,11 @@ pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Add or replace a label rule
-#[utoipa::path(put, path = "/label-rules/{name}", tag = "devices",
-    operation_id = "set_label_rule",
+#[describe(tag = "devices", operation_id = "set_label_rule",
     params(("name" = String, Path, description = "Rule name.")),
     request_body = RuleView,
     responses((status = 204, description = "The rule applies.")))]
-pub(super) async fn set(
-    api: Api,
-    Path(name): Path<String>,
-    asked: Asked,
-    Body(new): Body<RuleView>,
-) -> Reply {
+async fn set(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<RuleView>) -> Reply {
     let name = tag(&name).map_err(|fault| Problem::parameter("name", fault))?;
     let rule = new.read(&api.view(&asked), &asked, name.clone())?;
     commit(&api, &asked, "", Intent::SetLabelRule(rule), ("label rule", name)).await
@@ -142,11 +141,10 @@ pub(super) async fn set(
 /// Remove a label rule
 ///
 /// Its devices lose what it gave them.
-#[utoipa::path(delete, path = "/label-rules/{name}", tag = "devices",
-    operation_id = "remove_label_rule",
+#[describe(tag = "devices", operation_id = "remove_label_rule",
     params(("name" = String, Path, description = "Rule name.")),
     responses((status = 204, description = "The rule is removed.")))]
-pub(super) async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let name = tag(&name).map_err(|fault| Problem::parameter("name", fault))?;
     commit(&api, &asked, "", Intent::RemoveLabelRule(name.clone()), ("label rule", name)).await
 }

@@ -5,6 +5,11 @@ use wardmesh_domain::state::cmms::{List as Stored, ListChange};
 use crate::query::equipment_import::{commit, removal};
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/lists" => all: SEE, Sites, Page, Seconds, List, Bearer;
+    DELETE "/api/v1/devices/lists/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// An imported equipment list.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct EquipmentList {
@@ -23,11 +28,10 @@ pub(super) struct EquipmentList {
 /// List equipment lists
 ///
 /// Sorted by name. Empty at apply version 1.
-#[utoipa::path(get, path = "/devices/lists", tag = "devices",
-    operation_id = "list_equipment_lists",
+#[describe(tag = "devices", operation_id = "list_equipment_lists",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<EquipmentList>)))]
-pub(super) async fn all(api: Api, request: ListRequest) -> Reply {
+async fn all(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     let view = |list: &&Stored| EquipmentList {
         name: list.name.clone(),
@@ -42,11 +46,10 @@ pub(super) async fn all(api: Api, request: ListRequest) -> Reply {
 /// Delete an equipment list
 ///
 /// Devices keep their labels, and lose the list's tags and custom fields. Returns 409 at apply version 1.
-#[utoipa::path(delete, path = "/devices/lists/{name}", tag = "devices",
-    operation_id = "delete_equipment_list",
+#[describe(tag = "devices", operation_id = "delete_equipment_list",
     params(("name" = String, Path, description = "Name of the list.")),
     responses((status = 204, description = "The list was deleted.")))]
-pub(super) async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let current = api.backend.ready_to_read(Consistency::Linearizable).await;
     current.map_err(|cause| api.unready(&cause))?;
     api.check_version(&asked, Intent::ChangeList(ListChange::default()))?;

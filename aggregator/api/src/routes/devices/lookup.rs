@@ -8,17 +8,21 @@ use wardmesh_analysis::search::{Attribute, UNKNOWN};
 use crate::query::summary::DeviceSummarySchema;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/classes" => classes: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/devices/resolve" => resolve: SEE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// Find the one device that a name or address identifies
 ///
 /// Returns 404 if no device matches, and 400 with the candidates if several do.
-#[utoipa::path(get, path = "/devices/resolve", tag = "devices",
-    operation_id = "resolve_device",
+#[describe(tag = "devices", operation_id = "resolve_device",
     params(("name" = String, Query, description = "An ID, name, host name, AE title, IP or MAC \
         address, serial number or asset tag (case-insensitive)."),
         ("site" = Option<Vec<String>>, Query, description = "Sites whose devices are preferred if several match."),
         ReadParameters),
     responses((status = 200, body = DeviceSummarySchema)))]
-pub(super) async fn resolve(api: Api, asked: Asked) -> Reply {
+async fn resolve(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let name = parameters.one("name")?.ok_or_else(|| Problem::parameter("name", "is required"))?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
@@ -35,11 +39,10 @@ struct DeviceClasses {
 }
 
 /// List device classes
-#[utoipa::path(get, path = "/devices/classes", tag = "devices",
-    operation_id = "list_device_classes",
+#[describe(tag = "devices", operation_id = "list_device_classes",
     params(ReadParameters),
     responses((status = 200, body = DeviceClasses)))]
-pub(super) async fn classes(api: Api, asked: Asked) -> Reply {
+async fn classes(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let classes = DeviceClasses { classes: known_classes(&api, &asked).await? };
     Ok(fresh.one(api.view(&asked).applied(), classes))

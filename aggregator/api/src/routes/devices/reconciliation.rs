@@ -12,6 +12,10 @@ use crate::http::page::take;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/reconciliation" => reconciliation: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// A discrepancy between observed devices and the CMMS inventory.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = Reconciled)]
@@ -111,8 +115,7 @@ impl From<Difference> for DifferenceView {
 /// Reconcile devices with the CMMS inventory
 ///
 /// Lists devices missing from every list, entries never observed, and conflicting values.
-#[utoipa::path(get, path = "/devices/reconciliation", tag = "devices",
-    operation_id = "reconciliation",
+#[describe(tag = "devices", operation_id = "reconciliation",
     params(("kind" = inline(Option<Vec<Discrepancies>>), Query,
             description = "Filter by discrepancy type."),
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
@@ -121,7 +124,7 @@ impl From<Difference> for DifferenceView {
             models, firmware and locations."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<ReconciledView>)))]
-pub(super) async fn reconciliation(api: Api, request: ListRequest) -> Reply {
+async fn reconciliation(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();

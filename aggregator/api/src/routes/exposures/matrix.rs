@@ -12,6 +12,10 @@ use crate::query::format::cvss;
 use crate::query::format::severity;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/exposures/matrix" => matrix: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// Devices at one site, by how they stand to an advisory; those without any are left out.
 pub(in crate::routes) type SiteCounts = BTreeMap<String, BTreeMap<&'static str, u32>>;
 
@@ -88,13 +92,12 @@ fn row(survey: &Survey, lead: &Lead) -> Option<MatrixRow> {
 ///
 /// Lists advisories that match at least one device, by descending priority, then severity, then
 /// number of devices.
-#[utoipa::path(get, path = "/exposures/matrix", tag = "advisories",
-    operation_id = "matrix",
+#[describe(tag = "advisories", operation_id = "matrix",
     params(("group" = inline(Option<Groupings>), Query, description = "One row for each software with five or more CVEs."),
         ("software" = Option<Vec<String>>, Query, description = "Only the advisories of a software, with or without its version."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<MatrixRow>)))]
-pub(super) async fn matrix(api: Api, request: ListRequest) -> Reply {
+async fn matrix(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let selection = super::selection(&api, &asked, &parameters).await?;

@@ -14,6 +14,11 @@ use crate::routes::prelude::*;
 /// Bytes of a vendor, model or firmware.
 const NAME_BYTES_MAX: usize = 80;
 
+operations! {
+    GET "/api/v1/dispositions" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/dispositions" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// A disposition for a model.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -113,10 +118,10 @@ pub(in crate::routes) fn read_model(
 /// List the dispositions for models
 ///
 /// Sorted by advisory. Expired and outdated dispositions are left out.
-#[utoipa::path(get, path = "/dispositions", tag = "advisories", operation_id = "list_dispositions",
+#[describe(tag = "advisories", operation_id = "list_dispositions",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ModelDisposition>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let taken = paging.take(
@@ -144,14 +149,10 @@ pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
 /// Set the disposition of a model
 ///
 /// A device's own disposition takes precedence.
-#[utoipa::path(post, path = "/dispositions", tag = "advisories", operation_id = "set_disposition",
+#[describe(tag = "advisories", operation_id = "set_disposition",
     request_body = ModelDispositionRequest,
     responses((status = 200, body = DispositionScope)))]
-pub(super) async fn set(
-    api: Api,
-    asked: Asked,
-    Body(request): Body<ModelDispositionRequest>,
-) -> Reply {
+async fn set(api: Api, asked: Asked, Body(request): Body<ModelDispositionRequest>) -> Reply {
     let model = read_model(request.vendor.as_deref(), &request.model, request.firmware.as_deref());
     let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
     let site: Option<SiteId> = request

@@ -12,6 +12,10 @@ use super::coverage;
 use crate::query::equipment_import::unreadable;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/devices/{id}/software" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// A firmware, operating system, server, toolkit or component.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = Software)]
@@ -78,11 +82,10 @@ impl SoftwareView {
 /// List a device's software
 ///
 /// Derived from its traffic, labels, CMMS entry and SBOMs. The components of SBOMs come last.
-#[utoipa::path(get, path = "/devices/{id}/software", tag = "devices",
-    operation_id = "list_device_software",
+#[describe(tag = "devices", operation_id = "list_device_software",
     params(("id" = String, Path, description = "Device ID, or the `asset_` ID of a CMMS entry."), PageParameters, ReadParameters),
     responses((status = 200, body = List<SoftwareView>)))]
-pub(super) async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
+async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let catalogue = api.catalogue(&asked).await?;
     let entry = Unseen::parse_reference(&name);

@@ -9,6 +9,10 @@ use super::view::ExposureView;
 use crate::http::choices::{Dispositions, not_among};
 use crate::routes::prelude::*;
 
+operations! {
+    PATCH "/api/v1/exposures/{id}" => treat: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// The disposition of an exposure.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -31,12 +35,11 @@ pub(super) struct TreatmentRequest {
 /// Set the disposition of an exposure
 ///
 /// Marks the exposure as mitigated, accepted or fixed, optionally until a given time.
-#[utoipa::path(patch, path = "/exposures/{id}", tag = "advisories",
-    operation_id = "treat",
+#[describe(tag = "advisories", operation_id = "treat",
     request_body = TreatmentRequest,
     params(("id" = String, Path, description = "Exposure ID.")),
     responses((status = 200, body = ExposureView)))]
-pub(super) async fn treat(
+async fn treat(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

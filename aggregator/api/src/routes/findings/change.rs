@@ -14,6 +14,10 @@ use crate::http::problem::ProblemBody;
 use crate::query::propose::text;
 use crate::routes::prelude::*;
 
+operations! {
+    PATCH "/api/v1/findings/{id}" => change: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
 /// clears the assignee or note.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -37,8 +41,7 @@ pub(super) struct FindingChange {
 ///
 /// Succeeds only if `If-Match` matches the current revision. Resolving a campaign also resolves its
 /// open and acknowledged parts.
-#[utoipa::path(patch, path = "/findings/{id}", tag = "findings",
-    operation_id = "update_finding",
+#[describe(tag = "findings", operation_id = "update_finding",
     request_body(content(
         (FindingChange = "application/json"), (FindingChange = "application/merge-patch+json"))),
     params(("id" = String, Path, description = "Finding ID."),
@@ -53,7 +56,7 @@ pub(super) struct FindingChange {
         (status = 503, body = ProblemBody, content_type = "application/problem+json",
             description = "After `timed-out` the update may still take effect; check before \
                 retrying.")))]
-pub(super) async fn change(
+async fn change(
     api: Api,
     Path(id): Path<String>,
     headers: HeaderMap,

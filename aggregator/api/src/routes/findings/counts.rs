@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use crate::http::choices::{FindingStatuses, Rules, Severities, Verdicts};
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/findings/counts" => counts: SEE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// Counts of the findings that pass the filters.
 #[derive(Default, Serialize, ToSchema)]
 struct FindingCounts {
@@ -21,8 +25,7 @@ struct FindingCounts {
 }
 
 /// Count findings by severity and site
-#[utoipa::path(get, path = "/findings/counts", tag = "findings",
-    operation_id = "count_findings",
+#[describe(tag = "findings", operation_id = "count_findings",
     params(
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("device" = Option<Vec<String>>, Query, description = "Filter by device ID."),
@@ -36,7 +39,7 @@ struct FindingCounts {
         ("since" = Option<String>, Query, description = "Only findings raised or last seen at or after this time."),
         ReadParameters),
     responses((status = 200, body = FindingCounts)))]
-pub(super) async fn counts(api: Api, asked: Asked) -> Reply {
+async fn counts(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();

@@ -7,6 +7,10 @@ use super::read_id;
 use crate::http::choices::FindingRoles;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/findings/{id}/devices" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// A device of a finding.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct FindingDevice {
@@ -28,13 +32,12 @@ pub(super) struct FindingDevice {
 /// List the devices of a finding
 ///
 /// Affected devices come first, then those that the source reached.
-#[utoipa::path(get, path = "/findings/{id}/devices", tag = "findings",
-    operation_id = "list_finding_devices",
+#[describe(tag = "findings", operation_id = "list_finding_devices",
     params(("id" = String, Path, description = "Finding ID."),
         ("role" = inline(Option<Vec<FindingRoles>>), Query, description = "Filter by role."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FindingDevice>)))]
-pub(super) async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();

@@ -11,6 +11,10 @@ use crate::http::choices::{FindingStatuses, Verdicts, not_among};
 use crate::query::propose::refused;
 use crate::routes::prelude::*;
 
+operations! {
+    POST "/api/v1/findings/triage" => triage: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// A change to several findings. Omitted fields are unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -45,11 +49,10 @@ pub(super) struct Triaged {
 /// Update several findings at once
 ///
 /// Changes all of them or none, whichever revisions they have. Each gets its own audit entry.
-#[utoipa::path(post, path = "/findings/triage", tag = "findings",
-    operation_id = "triage_findings",
+#[describe(tag = "findings", operation_id = "triage_findings",
     request_body = BulkTriage,
     responses((status = 200, body = Triaged)))]
-pub(super) async fn triage(api: Api, asked: Asked, Body(body): Body<BulkTriage>) -> Reply {
+async fn triage(api: Api, asked: Asked, Body(body): Body<BulkTriage>) -> Reply {
     let BulkTriage { ids, status, assignee, note, verdict } = body;
     if !(1..=TRIAGE_MAX).contains(&ids.len()) {
         return Err(Problem::field(

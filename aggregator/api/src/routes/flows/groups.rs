@@ -17,11 +17,9 @@ use crate::query::Error;
 use crate::query::scans::Weighed;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new()
-        .routes(routes!(matrix))
-        .routes(routes!(dependents))
-        .routes(routes!(super::pairs::list))
+operations! {
+    GET "/api/v1/flows/matrix" => matrix: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}/dependents" => dependents: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
 /// Totals over the span.
@@ -85,8 +83,7 @@ struct CellView {
 /// List traffic between groups
 ///
 /// One item for each pair of classes, zones, VLANs or sites with traffic, the largest first.
-#[utoipa::path(get, path = "/flows/matrix", tag = "events",
-    operation_id = "get_flow_matrix",
+#[describe(tag = "events", operation_id = "get_flow_matrix",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
         SpanParameters, FullPageParameters, ReadParameters),
     responses((status = 200, body = List<CellView>)))]
@@ -168,8 +165,7 @@ struct DependentView {
 /// List the devices that rely on a server
 ///
 /// Lists the inside hosts whose connections the device accepted, by site.
-#[utoipa::path(get, path = "/devices/{id}/dependents", tag = "devices",
-    operation_id = "list_device_dependents",
+#[describe(tag = "devices", operation_id = "list_device_dependents",
     params(("id" = String, Path, description = "Device ID of the server."),
         ("contacted" = Option<bool>, Query, description = "Also list the devices that the server \
             connects to, as when it polls them."),

@@ -15,6 +15,10 @@ use crate::http::reuse::reused;
 use crate::http::traffic::{SpanParameters, ranked, searched};
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/flows/pairs" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+}
+
 /// The flows that one host opened to another.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = HostPair)]
@@ -48,7 +52,7 @@ struct Pairs {
 /// List the pairs of hosts with traffic
 ///
 /// The largest first. `from` and `to` name groups as `/flows/matrix` does.
-#[utoipa::path(get, path = "/flows/pairs", tag = "events", operation_id = "list_flow_pairs",
+#[describe(tag = "events", operation_id = "list_flow_pairs",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
         ("from" = Option<String>, Query, description = "The group of the hosts that opened the flows."),
         ("to" = Option<String>, Query, description = "The group of the hosts that they contacted."),
@@ -57,7 +61,7 @@ struct Pairs {
         ("port" = Option<u16>, Query, description = "The server's port."),
         SpanParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<PairView>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     reused(api, request, answer).await
 }
 

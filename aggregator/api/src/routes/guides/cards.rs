@@ -7,6 +7,11 @@ use crate::http::page::Paging;
 use crate::routes::contacts::SiteContact;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/guides" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/guides/{rule}/cards" => of_rule: SEE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// The subject of a response guide.
 #[derive(Debug, Serialize, ToSchema)]
 struct GuideSummary {
@@ -68,11 +73,10 @@ struct GuideCards {
 }
 
 /// List response guides
-#[utoipa::path(get, path = "/guides", tag = "findings",
-    operation_id = "list_guides",
+#[describe(tag = "findings", operation_id = "list_guides",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<GuideSummary>)))]
-pub(super) async fn list(api: Api, asked: Asked) -> Reply {
+async fn list(api: Api, asked: Asked) -> Reply {
     let paging = Paging::read(&asked)?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let taken = paging.take(
@@ -92,14 +96,13 @@ pub(super) async fn list(api: Api, asked: Asked) -> Reply {
 /// Get a guide's cards for staff, with a site's contacts
 ///
 /// Reads the serving node's state by default, so cards are available without a leader.
-#[utoipa::path(get, path = "/guides/{rule}/cards", tag = "findings",
-    operation_id = "get_guide_cards",
+#[describe(tag = "findings", operation_id = "get_guide_cards",
     params(("rule" = inline(Rules), Path, description = "Rule name, as in a finding's `rule` field."),
         ("site" = Option<String>, Query, description = "Include this site's contacts."),
         ("audience" = inline(Option<Vec<Audiences>>), Query, description = "Filter by staff group."),
         ReadParameters),
     responses((status = 200, body = GuideCards)))]
-pub(super) async fn of_rule(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
+async fn of_rule(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let wanted = parameters.all_of("audience", &Audiences::words())?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;

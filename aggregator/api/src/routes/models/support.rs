@@ -7,6 +7,10 @@ use crate::query::propose::label;
 use crate::routes::exposures::read_model;
 use crate::routes::prelude::*;
 
+operations! {
+    PUT "/api/v1/models/support" => set: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// The end of a model's support.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -25,9 +29,9 @@ pub(super) struct SupportRequest {
 /// Set the end of a model's support
 ///
 /// After that day, its units have the risk factor `end_of_life`. Returns 409 before apply version 4.
-#[utoipa::path(put, path = "/models/support", tag = "devices", operation_id = "set_model_support",
+#[describe(tag = "devices", operation_id = "set_model_support",
     request_body = SupportRequest, responses((status = 204, description = "The date was stored or removed.")))]
-pub(super) async fn set(api: Api, asked: Asked, Body(request): Body<SupportRequest>) -> Reply {
+async fn set(api: Api, asked: Asked, Body(request): Body<SupportRequest>) -> Reply {
     let model = read_model(request.vendor.as_deref(), &request.model, None);
     let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
     let (key, mut support) = (model.id(), ModelSupport::default());

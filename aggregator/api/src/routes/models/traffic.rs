@@ -15,6 +15,10 @@ use crate::routes::prelude::*;
 const UNITS_MAX: usize = 20;
 const NEEDS_MAX: usize = 200;
 
+operations! {
+    GET "/api/v1/models/traffic" => compare: SEE, Sites, Scan, Seconds, Never, Bearer;
+}
+
 /// The connections of a model's units.
 #[derive(Debug, Serialize, ToSchema)]
 struct ModelTraffic {
@@ -98,10 +102,10 @@ fn rules(view: &View<'_>, units: &[DeviceId]) -> Vec<(String, SiteId, bool, Rule
 /// Compare the traffic of a model's firmware versions
 ///
 /// A unit's traffic counts from the time that it first reported its present firmware.
-#[utoipa::path(get, path = "/models/traffic", tag = "devices", operation_id = "compare_model_traffic",
+#[describe(tag = "devices", operation_id = "compare_model_traffic",
     params(ModelParameters, ("since" = Option<String>, Query, description = "Start time. Defaults to `-14d`."), ReadParameters),
     responses((status = 200, body = ModelTraffic)))]
-pub(super) async fn compare(api: Api, asked: Asked) -> Reply {
+async fn compare(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let named = super::named(&parameters)?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;

@@ -12,6 +12,12 @@ use crate::http::body::Table;
 use crate::query::propose::label;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/networks/switches" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/networks/switches" => locate: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/networks/ports/import" => import: PLAN, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// A switch, router, wireless controller or access point that is polled or has a location.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 #[schema(as = Switch)]
@@ -33,11 +39,10 @@ pub(super) struct SwitchView {
 }
 
 /// List switches
-#[utoipa::path(get, path = "/networks/switches", tag = "networks",
-    operation_id = "list_switches",
+#[describe(tag = "networks", operation_id = "list_switches",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SwitchView>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     request.answer(
         &state,
@@ -98,11 +103,10 @@ pub(super) struct NewSwitchLocation {
 /// Set the location of a switch or an access point
 ///
 /// Its devices inherit it, unless they have a location of their own.
-#[utoipa::path(post, path = "/networks/switches", tag = "networks",
-    operation_id = "locate_switch",
+#[describe(tag = "networks", operation_id = "locate_switch",
     request_body = NewSwitchLocation,
     responses((status = 204, description = "The location is set.")))]
-pub(super) async fn locate(api: Api, asked: Asked, Body(new): Body<NewSwitchLocation>) -> Reply {
+async fn locate(api: Api, asked: Asked, Body(new): Body<NewSwitchLocation>) -> Reply {
     let site = Sites::for_change(&api, &asked, new.site.as_deref())
         .await?
         .resolve("")
@@ -139,14 +143,13 @@ struct PortsImported {
 ///
 /// Takes the output of `show mac address-table` and its like. A prompt such as `sw-1#show mac address-table` names the switch
 /// of the rows below it. Returns 409 before apply version 3.
-#[utoipa::path(post, path = "/networks/ports/import", tag = "networks",
-    operation_id = "import_ports",
+#[describe(tag = "networks", operation_id = "import_ports",
     request_body(content = String, content_type = "text/csv", description = "The output as text, with at most 200,000 addresses."),
     params(("site" = Option<String>, Query, description = "Site of the switches. Optional if there is only one."),
         ("switch" = Option<String>, Query, description = "Name or address of the switch, for rows that follow no prompt."),
         ("dry_run" = Option<bool>, Query, description = "Validate and count only.")),
     responses((status = 200, body = PortsImported)))]
-pub(super) async fn import(api: Api, asked: Asked, Table(text): Table) -> Reply {
+async fn import(api: Api, asked: Asked, Table(text): Table) -> Reply {
     let parameters = asked.parameters();
     let (dry_run, switch) =
         (parameters.read("dry_run")?.unwrap_or(false), label("switch", parameters.one("switch")?)?);

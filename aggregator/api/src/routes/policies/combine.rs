@@ -11,8 +11,8 @@ use crate::query::segmentation::refusal;
 use crate::routes::groups::matching;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(combine))
+operations! {
+    GET "/api/v1/sites/{id}/rules" => combine: SEE, Sites, Page, Seconds, File, Bearer;
 }
 
 /// The devices of `vlan` and `device`; `None` for all.
@@ -37,8 +37,7 @@ async fn selected(
 ///
 /// Blocking rules come from each approved revision, and monitoring rules from each latest simulation.
 /// The header names those that are left out.
-#[utoipa::path(get, path = "/sites/{id}/rules", tag = "policies",
-    operation_id = "combine_policies",
+#[describe(tag = "policies", operation_id = "combine_policies",
     params(("id" = String, Path, description = "Site ID."),
         ("vlan" = Option<Vec<u16>>, Query, description = "Only devices in these VLANs."),
         ("device" = Option<Vec<String>>, Query, description = "Only these devices."),

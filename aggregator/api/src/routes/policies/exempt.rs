@@ -4,8 +4,9 @@ use wardmesh_domain::state::segmentation::{Exemption, Prefix};
 
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(get, change))
+operations! {
+    GET "/api/v1/sites/{id}/do-not-block" => get: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sites/{id}/do-not-block" => change: APPROVE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A site's do-not-block list. Central stations are exempt without being listed.
@@ -27,8 +28,7 @@ impl DoNotBlock {
 }
 
 /// Get a site's do-not-block list
-#[utoipa::path(get, path = "/sites/{id}/do-not-block", tag = "policies",
-    operation_id = "get_do_not_block",
+#[describe(tag = "policies", operation_id = "get_do_not_block",
     params(("id" = String, Path, description = "Site ID."), ReadParameters),
     responses((status = 200, body = DoNotBlock)))]
 async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
@@ -56,8 +56,7 @@ struct ChangeDoNotBlock {
 }
 
 /// Change a site's do-not-block list
-#[utoipa::path(post, path = "/sites/{id}/do-not-block", tag = "policies",
-    operation_id = "change_do_not_block",
+#[describe(tag = "policies", operation_id = "change_do_not_block",
     request_body = ChangeDoNotBlock,
     params(("id" = String, Path, description = "Site ID.")),
     responses((status = 200, body = DoNotBlock)))]

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::header;
-use utoipa::IntoParams;
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::rulesets::{Export, Format, Options};
 use wardmesh_analysis::segmentation::level::Level;
@@ -17,6 +16,7 @@ use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::state::segmentation::{Approval, Draft, Prefix, Resolution, Revision};
 
 use super::rollout::enforceable;
+use crate::http::openapi::IntoParams;
 use crate::query::patches::flaws_of;
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
@@ -24,8 +24,9 @@ use crate::routes::prelude::*;
 /// A firewall stops enforcing a list that it can no longer fetch, so the list warns this long before its token expires.
 const TOKEN_NOTICE: Duration = Duration::from_hours(30 * 24);
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(export)).routes(routes!(list_probes))
+operations! {
+    GET "/api/v1/policies/{name}/export" => export: SEE, Sites, Scan, Seconds, File, Basic;
+    GET "/api/v1/policies/{name}/probes" => list_probes: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 fn required<T>(name: &str, value: Option<T>) -> Result<T, Problem> {
@@ -226,8 +227,7 @@ impl Request {
 ///
 /// The default is monitor mode. A node that cannot confirm that its state is current answers 503.
 /// A token is also accepted as the password of HTTP Basic.
-#[utoipa::path(get, path = "/policies/{name}/export", tag = "policies",
-    operation_id = "export_policy",
+#[describe(tag = "policies", operation_id = "export_policy",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = String, Query, description = "Site ID."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
@@ -286,8 +286,7 @@ struct PolicyProbes {
 }
 
 /// Get connections to test a virtual patch with
-#[utoipa::path(get, path = "/policies/{name}/probes", tag = "policies",
-    operation_id = "get_policy_probes",
+#[describe(tag = "policies", operation_id = "get_policy_probes",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = String, Query, description = "Site ID."),
         ("consistency" = Option<String>, Query, description = "Ignored: the read is always linearizable.")),

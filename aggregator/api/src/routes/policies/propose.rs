@@ -16,8 +16,9 @@ use crate::query::patches::{PatchDraft, PatchRequest};
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(learn)).routes(routes!(create_patch))
+operations! {
+    POST "/api/v1/policies/{name}/learn" => learn: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
+    POST "/api/v1/patches" => create_patch: JUDGE, Tenant, Scan, Seconds, Never, Bearer;
 }
 
 /// The devices and the traffic to learn from. At least one of `class`, `vendor` or `model` is required.
@@ -44,8 +45,7 @@ struct LearnPolicy {
 }
 
 /// Learn a least-privilege draft from recorded traffic
-#[utoipa::path(post, path = "/policies/{name}/learn", tag = "policies",
-    operation_id = "learn_policy",
+#[describe(tag = "policies", operation_id = "learn_policy",
     request_body = LearnPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
@@ -119,8 +119,7 @@ struct NewPatch {
 /// Propose a virtual patch for an advisory
 ///
 /// The patch is a policy with the advisory's ID as its name. The answer is 409 if no network rule can help.
-#[utoipa::path(post, path = "/patches", tag = "policies",
-    operation_id = "create_patch",
+#[describe(tag = "policies", operation_id = "create_patch",
     request_body = NewPatch,
     responses((status = 200, body = PolicyView)))]
 async fn create_patch(api: Api, asked: Asked, Body(new): Body<NewPatch>) -> Reply {

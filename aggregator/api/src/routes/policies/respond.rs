@@ -16,8 +16,9 @@ const BLOCK_DEFAULT: Duration = Duration::from_hours(24);
 /// A longer restriction should be a reviewed policy.
 const BLOCK_MAX: Duration = Duration::from_hours(30 * 24);
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(block)).routes(routes!(allow))
+operations! {
+    POST "/api/v1/findings/{id}/block" => block: JUDGE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/findings/{id}/allow" => allow: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
 }
 
 /// A finding with its only site.
@@ -52,8 +53,7 @@ struct NewBlock {
 /// Propose a time-limited block of a finding's offenders
 ///
 /// An incident's offenders are its acting hosts. The block is a policy named `block-` and the finding's ID.
-#[utoipa::path(post, path = "/findings/{id}/block", tag = "policies",
-    operation_id = "propose_block",
+#[describe(tag = "policies", operation_id = "propose_block",
     request_body = NewBlock,
     params(("id" = String, Path, description = "Finding ID.")),
     responses((status = 200, body = PolicyView)))]
@@ -106,8 +106,7 @@ struct NewAllowance {
 /// Propose the smallest revision that lets a finding's blocked traffic pass
 ///
 /// Takes a `policy-interruption` or `policy-violated` finding. The revision is simulated and approved like any other.
-#[utoipa::path(post, path = "/findings/{id}/allow", tag = "policies",
-    operation_id = "propose_allowance",
+#[describe(tag = "policies", operation_id = "propose_allowance",
     request_body = NewAllowance,
     params(("id" = String, Path, description = "Finding ID.")),
     responses((status = 200, body = PolicyView)))]

@@ -8,15 +8,16 @@ use super::view::PolicyView;
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(compare)).routes(routes!(roll_back))
+operations! {
+    GET "/api/v1/policies/{name}/revisions" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/policies/{name}/diff" => compare: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/rollback" => roll_back: ALLOW, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// List the revisions of a policy
 ///
 /// Oldest first. The latest 32 are kept, and any that a site has approved or deployed.
-#[utoipa::path(get, path = "/policies/{name}/revisions", tag = "policies",
-    operation_id = "list_policy_revisions",
+#[describe(tag = "policies", operation_id = "list_policy_revisions",
     params(("name" = String, Path, description = "Policy name."),
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<PolicyView>)))]
@@ -45,8 +46,7 @@ struct PolicyDiff {
 }
 
 /// Compare two revisions of a policy
-#[utoipa::path(get, path = "/policies/{name}/diff", tag = "policies",
-    operation_id = "diff_policy",
+#[describe(tag = "policies", operation_id = "diff_policy",
     params(("name" = String, Path, description = "Policy name."),
         ("from" = Option<u64>, Query, description = "By default the revision before `to`."),
         ("to" = Option<u64>, Query, description = "By default the latest revision."),
@@ -75,8 +75,7 @@ struct PolicyRollback {
 }
 
 /// Restore an earlier revision as the next one
-#[utoipa::path(post, path = "/policies/{name}/rollback", tag = "policies",
-    operation_id = "roll_back_policy",
+#[describe(tag = "policies", operation_id = "roll_back_policy",
     request_body = PolicyRollback,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]

@@ -21,8 +21,10 @@ use crate::query::requester::Requester;
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(approve)).routes(routes!(confirm)).routes(routes!(withdraw))
+operations! {
+    POST "/api/v1/policies/{name}/approve" => approve: APPROVE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/confirm" => confirm: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/withdraw" => withdraw: APPROVE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// The approval that lets a revision block traffic at a site, with the addresses that are still current.
@@ -89,8 +91,7 @@ struct ApprovePolicy {
 ///
 /// Life-support devices need two approvers, one of them a clinical engineer or an administrator.
 /// With `http.require_mfa`, only a console session of a person with a second factor can approve.
-#[utoipa::path(post, path = "/policies/{name}/approve", tag = "policies",
-    operation_id = "approve_policy",
+#[describe(tag = "policies", operation_id = "approve_policy",
     request_body = ApprovePolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
@@ -197,8 +198,7 @@ struct ConfirmPolicy {
 ///
 /// Starts drift detection. For a patch, the exposures of the covered devices become `mitigated` if the
 /// rules keep strangers from each network CVE. Otherwise `not_mitigated` gives the reasons.
-#[utoipa::path(post, path = "/policies/{name}/confirm", tag = "policies",
-    operation_id = "confirm_policy",
+#[describe(tag = "policies", operation_id = "confirm_policy",
     request_body = ConfirmPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
@@ -298,8 +298,7 @@ struct WithdrawPolicy {
 /// End a policy's approval and deployment at a site
 ///
 /// For a patch, the exposures that it mitigated reopen.
-#[utoipa::path(post, path = "/policies/{name}/withdraw", tag = "policies",
-    operation_id = "withdraw_policy",
+#[describe(tag = "policies", operation_id = "withdraw_policy",
     request_body = WithdrawPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]

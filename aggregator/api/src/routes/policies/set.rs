@@ -14,8 +14,8 @@ use crate::http::body::LargeBody;
 use crate::query::scans::visible_devices;
 use crate::routes::prelude::*;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(set))
+operations! {
+    PUT "/api/v1/policies/{name}" => set: ALLOW, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// A segmentation policy to set, from one of `mud`, `definition` and `file`. It needs at least one of
@@ -130,8 +130,7 @@ pub(super) async fn check_selector(
 /// Create a segmentation policy or save its next revision
 ///
 /// Violations raise findings. Wardmesh does not block traffic.
-#[utoipa::path(put, path = "/policies/{name}", tag = "policies",
-    operation_id = "set",
+#[describe(tag = "policies", operation_id = "set",
     request_body = NewPolicy,
     params(("name" = String, Path, description = "Policy name, at most 80 bytes.")),
     responses((status = 200, body = PolicyView)))]

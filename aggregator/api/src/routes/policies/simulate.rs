@@ -17,8 +17,8 @@ use crate::routes::prelude::*;
 /// Blocked conversations in one answer, which then stays below 8 MB.
 const LISTED_MAX: usize = 10_000;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(run))
+operations! {
+    POST "/api/v1/policies/{name}/simulate" => run: JUDGE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 /// The traffic to simulate on.
@@ -183,8 +183,7 @@ impl SiteSimulation {
 }
 
 /// List the recorded flows that a policy would have blocked
-#[utoipa::path(post, path = "/policies/{name}/simulate", tag = "policies",
-    operation_id = "simulate_policy",
+#[describe(tag = "policies", operation_id = "simulate_policy",
     request_body = SimulatePolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicySimulation)))]

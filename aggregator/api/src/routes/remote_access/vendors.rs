@@ -15,8 +15,10 @@ const ITEMS_MAX: usize = 256;
 /// Bytes of a name or an item.
 const TEXT_MAX: usize = 80;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(set, remove))
+operations! {
+    GET "/api/v1/remote-access/vendors" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    PUT "/api/v1/remote-access/vendors/{name}" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/remote-access/vendors/{name}" => remove: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// The terms of a vendor's remote access. An empty list allows any value.
@@ -132,8 +134,7 @@ fn key(api: &Api, asked: &Asked, name: &str, site: Option<SiteId>) -> Result<Ven
 }
 
 /// List vendors with approved remote access
-#[utoipa::path(get, path = "/remote-access/vendors", tag = "remote-access",
-    operation_id = "list_remote_vendors",
+#[describe(tag = "remote-access", operation_id = "list_remote_vendors",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<VendorView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -145,8 +146,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Approve a vendor's remote access
 ///
 /// Replaces the terms with the same name and site. Sessions that earlier terms allowed stay approved.
-#[utoipa::path(put, path = "/remote-access/vendors/{name}", tag = "remote-access",
-    operation_id = "set_remote_vendor",
+#[describe(tag = "remote-access", operation_id = "set_remote_vendor",
     params(("name" = String, Path, description = "Vendor name.")),
     request_body = NewRemoteVendor,
     responses((status = 200, body = VendorView)))]
@@ -192,8 +192,7 @@ async fn set(
 }
 
 /// End a vendor's approval
-#[utoipa::path(delete, path = "/remote-access/vendors/{name}", tag = "remote-access",
-    operation_id = "delete_remote_vendor",
+#[describe(tag = "remote-access", operation_id = "delete_remote_vendor",
     params(("name" = String, Path, description = "Vendor name."),
         ("site" = Option<String>, Query, description = "The site that it was approved for, if any.")),
     responses((status = 204, description = "The approval has ended.")))]

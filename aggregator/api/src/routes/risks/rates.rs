@@ -4,6 +4,10 @@ use wardmesh_domain::state::site_rates::{SiteCounts, SiteRates};
 
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/risks/site-changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// The change of one site's rates, in percentage points. A change is null if either day had no such device.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 struct SiteChange {
@@ -53,10 +57,10 @@ impl SiteChange {
 /// List the change of each site's rates
 ///
 /// Omits a site until it was measured on two days.
-#[utoipa::path(get, path = "/risks/site-changes", tag = "risks", operation_id = "list_site_changes",
+#[describe(tag = "risks", operation_id = "list_site_changes",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SiteChange>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let changes = view.rows::<SiteRates>().filter_map(SiteChange::of);
     request.answer(&view, changes, |one| one.site.clone().into_bytes(), |one| one.clone())

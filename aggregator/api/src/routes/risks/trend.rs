@@ -11,6 +11,10 @@ use crate::routes::prelude::*;
 
 const DAYS_DEFAULT: u64 = 30;
 
+operations! {
+    GET "/api/v1/risks/trend" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// The risk of the devices that were known on one day.
 #[derive(Debug, Serialize, ToSchema)]
 struct RiskDay {
@@ -45,13 +49,12 @@ impl RiskDay {
 /// List the daily risk trend
 ///
 /// Oldest first. Days without a measurement are omitted. For a choice of sites, a device counts at each of them.
-#[utoipa::path(get, path = "/risks/trend", tag = "risks",
-    operation_id = "list_risk_trend",
+#[describe(tag = "risks", operation_id = "list_risk_trend",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("days" = Option<u64>, Query, description = "Length of the period that ends today, from 1 to 400 (default 30)."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<RiskDay>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let period = parameters.read("days")?.unwrap_or(DAYS_DEFAULT);
     if !(1..=DAYS_MAX).contains(&period) {

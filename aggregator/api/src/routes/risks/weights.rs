@@ -8,12 +8,16 @@ use wardmesh_domain::state::weights::Factor;
 use crate::http::choices::not_among;
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/risks/weights" => get: SEE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/risks/weights" => change: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// Get the weights of the risk score
-#[utoipa::path(get, path = "/risks/weights", tag = "risks",
-    operation_id = "get_risk_weights",
+#[describe(tag = "risks", operation_id = "get_risk_weights",
     params(ReadParameters),
     responses((status = 200, body = BTreeMap<String, u8>)))]
-pub(super) async fn get(api: Api, asked: Asked) -> Reply {
+async fn get(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     Ok(fresh.one(view.applied(), current(&view)))
@@ -22,15 +26,10 @@ pub(super) async fn get(api: Api, asked: Asked) -> Reply {
 /// Change weights of the risk score
 ///
 /// Each member sets a weight from 0 to 100, or restores its default if null. Other weights stay.
-#[utoipa::path(patch, path = "/risks/weights", tag = "risks",
-    operation_id = "update_risk_weights",
+#[describe(tag = "risks", operation_id = "update_risk_weights",
     request_body = BTreeMap<String, Option<u8>>,
     responses((status = 200, body = BTreeMap<String, u8>)))]
-pub(super) async fn change(
-    api: Api,
-    asked: Asked,
-    Body(members): Body<BTreeMap<String, Value>>,
-) -> Reply {
+async fn change(api: Api, asked: Asked, Body(members): Body<BTreeMap<String, Value>>) -> Reply {
     let change =
         members.iter().map(|(name, value)| weight(name, value)).collect::<Result<_, _>>()?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::ChangeWeights(change)).await?;

@@ -8,6 +8,12 @@ use super::SiteView;
 use crate::query::site_health::Watch;
 use crate::routes::prelude::*;
 
+operations! {
+    PUT "/api/v1/sites/{id}/end-date" => set_end: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sites/{id}/retire" => retire: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sites/{id}/reopen" => reopen: RUN, Tenant, Page, Seconds, Never, Bearer;
+}
+
 /// Reads an end date. A past one is refused, because a mistyped year would revoke the site's sensors.
 pub(super) fn end_date(text: &str, now: Timestamp) -> Result<Timestamp, Problem> {
     let day = format!("{text}T23:59:59Z").parse().ok();
@@ -64,12 +70,11 @@ pub(super) struct SiteReason {
 }
 
 /// Set or clear the date on which a site is retired
-#[utoipa::path(put, path = "/sites/{id}/end-date", tag = "sites",
-    operation_id = "set_site_end_date",
+#[describe(tag = "sites", operation_id = "set_site_end_date",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteEndDate,
     responses((status = 200, body = SiteView)))]
-pub(super) async fn set_end(
+async fn set_end(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -83,12 +88,11 @@ pub(super) async fn set_end(
 /// Retire a site
 ///
 /// Revokes its sensors and enrolment tokens. Devices that no other site has seen leave the current figures. Their history stays.
-#[utoipa::path(post, path = "/sites/{id}/retire", tag = "sites",
-    operation_id = "retire_site",
+#[describe(tag = "sites", operation_id = "retire_site",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteRetirement,
     responses((status = 200, body = SiteView)))]
-pub(super) async fn retire(
+async fn retire(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -130,12 +134,11 @@ async fn retire_equipment(
 /// Reopen a retired site
 ///
 /// Clears its end date. Revoked sensors stay revoked: enrol them again.
-#[utoipa::path(post, path = "/sites/{id}/reopen", tag = "sites",
-    operation_id = "reopen_site",
+#[describe(tag = "sites", operation_id = "reopen_site",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteReason,
     responses((status = 200, body = SiteView)))]
-pub(super) async fn reopen(
+async fn reopen(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -13,6 +13,10 @@ use crate::routes::prelude::*;
 
 const ONLINE: Duration = Duration::from_mins(15);
 
+operations! {
+    GET "/api/v1/devices/{id}/utilisation" => one: SEE, Sites, Scan, Seconds, Never, Bearer;
+}
+
 /// A device's use.
 #[derive(Debug, Serialize, ToSchema)]
 struct Utilisation {
@@ -97,11 +101,10 @@ fn reason(signal: Option<Signal>, is_hidden: bool, hours: &[HourOfUse]) -> &'sta
 /// Get a device's utilisation
 ///
 /// Whether it is online and in use, and its use by date and by hour of the week. Silence is unknown, never idle.
-#[utoipa::path(get, path = "/devices/{id}/utilisation", tag = "devices",
-    operation_id = "get_utilisation",
+#[describe(tag = "devices", operation_id = "get_utilisation",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), CalendarParameters, ReadParameters),
     responses((status = 200, body = Utilisation)))]
-pub(super) async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (id, packs) = (api.resolve_device(&asked, &id).await?, api.packs(&asked).await?);

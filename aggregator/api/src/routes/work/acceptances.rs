@@ -4,6 +4,10 @@ use wardmesh_domain::state::device_dispositions::Remedy;
 
 use crate::routes::prelude::*;
 
+operations! {
+    GET "/api/v1/acceptances" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// A decision to accept or mitigate an exposure.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Acceptance)]
@@ -35,12 +39,12 @@ struct AcceptanceView {
 /// List accepted and mitigated risks
 ///
 /// Sorted by expiry, those without one last. An expired decision is listed for 30 more days.
-#[utoipa::path(get, path = "/acceptances", tag = "work", operation_id = "list_acceptances",
+#[describe(tag = "work", operation_id = "list_acceptances",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("within" = Option<String>, Query, description = "Only those that have expired or expire within this span, such as `90d`."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<AcceptanceView>)))]
-pub(super) async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let (sites, within) = (parameters.all_read::<SiteId>("site")?, parameters.span("within")?);
     let view = api.view(&request.asked);

@@ -17,6 +17,11 @@ use crate::routes::prelude::*;
 
 const DAY: Duration = Duration::from_hours(24);
 
+operations! {
+    POST "/api/v1/work-items" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/work-items/{id}" => update: JUDGE, Sites, Page, Seconds, Never, Bearer;
+}
+
 /// A new work item. Exactly one of `advisory`, `recall`, `remedy`, `finding`, `devices` and `filter` is required.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -139,10 +144,10 @@ impl WorkUpdate {
 /// Create a work item
 ///
 /// Its units are the equipment that needs the work, including what appears later. Returns 409 before apply version 3.
-#[utoipa::path(post, path = "/work-items", tag = "work", operation_id = "create_work",
+#[describe(tag = "work", operation_id = "create_work",
     request_body = NewWorkItem,
     responses((status = 201, body = WorkView)))]
-pub(super) async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>) -> Reply {
+async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let selected = selection::units(&api, &asked, &new.devices, new.filter.as_deref()).await?;
     let subjects = [
@@ -185,11 +190,11 @@ pub(super) async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>)
 }
 
 /// Update or close a work item, or mark its units
-#[utoipa::path(patch, path = "/work-items/{id}", tag = "work", operation_id = "update_work",
+#[describe(tag = "work", operation_id = "update_work",
     params(("id" = String, Path, description = "Number of the work item.")),
     request_body = WorkUpdate,
     responses((status = 200, body = WorkView)))]
-pub(super) async fn update(
+async fn update(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

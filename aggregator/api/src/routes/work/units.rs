@@ -13,6 +13,10 @@ use crate::routes::prelude::*;
 /// The length of an idle time, in hours.
 const WINDOW: usize = 2;
 
+operations! {
+    GET "/api/v1/work-items/{id}/units" => list: SEE, Sites, Page, Seconds, List, Bearer;
+}
+
 /// One device or listed unit of a work item.
 #[derive(Debug, Default, Serialize, ToSchema)]
 #[schema(as = WorkUnit)]
@@ -53,14 +57,14 @@ struct UnitView {
 /// List the units of a work item
 ///
 /// Open units first, by site and name.
-#[utoipa::path(get, path = "/work-items/{id}/units", tag = "work", operation_id = "list_work_units",
+#[describe(tag = "work", operation_id = "list_work_units",
     params(("id" = String, Path, description = "Number of the work item."),
         ("state" = inline(Option<Vec<UnitStates>>), Query, description = "Filter by state."),
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("tz" = Option<String>, Query, description = "IANA time zone of the idle times. Defaults to UTC."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<UnitView>)))]
-pub(super) async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let number = number(&id)?;
