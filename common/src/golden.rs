@@ -1,6 +1,6 @@
 //! Bytes that are promises: a test's bytes against a committed file, as hexadecimal lines.
 //!
-//! For tests only. A file is changed only by adding; `WARDMESH_WRITE_GOLDEN=1` writes it anew.
+//! For tests only. A file is changed only by adding: `WARDMESH_WRITE_GOLDEN=1` appends new samples, and changes no line.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -19,7 +19,8 @@ pub fn check(path: &Path, samples: &[(&str, &[u8])]) {
         });
         let _ = writeln!(text, "{name} {hex}");
     }
-    if std::env::var_os("WARDMESH_WRITE_GOLDEN").is_some() {
+    let known = std::fs::read_to_string(path).unwrap_or_default();
+    if std::env::var_os("WARDMESH_WRITE_GOLDEN").is_some() && text.starts_with(&known) {
         assert!(std::fs::write(path, &text).is_ok(), "{} cannot be written", path.display());
     }
     let golden = std::fs::read_to_string(path).unwrap_or_default();

@@ -441,7 +441,12 @@ fn training() -> [Intent; 4] {
 fn version_4() -> Vec<Action> {
     use crate::state::belief::{Belief, Beliefs};
     use crate::state::documents::{Batch, Change, Content};
+    use crate::state::evidence::{Evidence, Field};
+    use crate::state::exceptions::Applied;
     use crate::state::links::{Ground, Link, Regrouping};
+    use crate::state::source::Source;
+    use crate::state::suppression_terms::Terms;
+    use crate::state::suppressions::{Scope, Suppress};
 
     let sites = vec!["a".parse().unwrap()];
     let expires_at = Some(Timestamp::from_nanos(1));
@@ -457,10 +462,37 @@ fn version_4() -> Vec<Action> {
     let merges = grounds.map(|ground| Regrouping::Merge((one, Link { to: other, ground })));
     let regroupings =
         [&merges[..], &[Regrouping::Release(one), Regrouping::Separate(one)]].concat();
+    let scope = Scope {
+        rule: Some("port-scan".into()),
+        site: sites.first().cloned(),
+        device: Some(one),
+        subject: Some("subject".into()),
+    };
+    let suppress = Suppress { scope, until: Timestamp::from_nanos(7) };
+    let terms = Terms {
+        from: Some(Timestamp::from_nanos(6)),
+        hosts: vec!["10.0.0.0/8".parse().unwrap(), "fd00::/8".parse().unwrap()],
+        target: Some("example.org".into()),
+    };
+    let conflict = Evidence {
+        field: Field::Model,
+        value: "CT".into(),
+        source: Source::named("dicom.model"),
+        weight: 900,
+        first_seen: Timestamp::from_nanos(5),
+        last_seen: Timestamp::from_nanos(6),
+        sightings: 2,
+        sensor: crate::state::testkit::sensor(1),
+    };
+    let belief = Belief::new(std::iter::empty(), vec![conflict]);
+    let with_conflict = Beliefs { changed: [(one, belief)].into(), ..Beliefs::default() };
     [
         Intent::WriteDocuments(Batch::new(Some(sites), changes)),
         Intent::Believe(beliefs),
         Intent::Regroup(regroupings),
+        Intent::SuppressWithTerms((suppress, terms)),
+        Intent::CountExceptions(vec![Applied { id: "sup_7".into(), at: Timestamp::from_nanos(8) }]),
+        Intent::Believe(with_conflict),
     ]
     .map(decide)
     .into()
@@ -485,6 +517,19 @@ fn commands_match_the_fixture_of_their_version() {
         let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden");
         wardmesh_common::golden::check(&folder.join(format!("command-v{version}.hex")), &samples);
     }
+}
+
+#[test]
+fn all_5_intents_of_version_4_have_a_sample() {
+    let tag = |action: Action| {
+        let Action::Decide(decision) = &action else { panic!("no intent") };
+        let mut bytes = Vec::new();
+        decision.intent.write(&mut bytes);
+        assert_eq!(Command::new(Timestamp::EPOCH, action).apply_version, 4);
+        bytes[0]
+    };
+    let tags: std::collections::BTreeSet<_> = version_4().into_iter().map(tag).collect();
+    assert_eq!(Vec::from_iter(tags), [200, 201, 202, 203, 204]);
 }
 
 #[test]
