@@ -21,7 +21,7 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
                 format!(
                     "{peer} is not bound at {}; the lists are {}",
                     export.site,
-                    join(peers.keys(), ", ")
+                    join(export.resolution.named_peers().map(|(peer, _)| peer), ", ")
                 )
             };
             let mut prefixes = peers.get(peer).ok_or_else(unknown)?.clone();

@@ -21,6 +21,9 @@ pub(super) const ROLLBACK: &str = "remove this file from the manager";
 const ICMP_CONTROL: &[u8] = &[3, 11, 12];
 const ICMPV6_CONTROL: &[u8] = &[1, 2, 3, 4, 130, 131, 132, 133, 134, 135, 136, 143];
 
+/// The types of multicast listener discovery, which is the IGMP of IPv6.
+const MLD: [u8; 4] = [130, 131, 132, 143];
+
 pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
     let definition = &export.policy.content.definition;
     let level = Level::of(definition);
@@ -29,7 +32,9 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
             "mud cannot hold the level {level}, because SNMP would pass as a reply: export cisco-acl or nftables, or learn --level services"
         ));
     }
-    let (mut entries, exempt) = (effective_entries(definition), Peer::role(DO_NOT_BLOCK));
+    let allows_igmp = export.ruleset().allows_igmp;
+    let mut entries = effective_entries(definition, allows_igmp);
+    let exempt = Peer::role(DO_NOT_BLOCK);
     entries.retain(|entry| {
         entry.peer != exempt || !addresses_of(&exempt, export.resolution).is_empty()
     });
@@ -51,7 +56,7 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
         let name = |family| format!("{}-{family}", word(packets));
         mud[format!("{}-policy", word(packets))] = json!({"access-lists": {"access-list": Family::BOTH.map(|family| json!({"name": name(family)}))}});
         lists.extend(Family::BOTH.map(|family| {
-            json!({"name": name(family), "type": format!("{family}-acl-type"), "aces": {"ace": rules(&entries, packets, family)}})
+            json!({"name": name(family), "type": format!("{family}-acl-type"), "aces": {"ace": rules(&entries, packets, family, allows_igmp)}})
         }));
     }
     let file = json!({"ietf-mud:mud": mud, "ietf-access-control-list:acls": {"acl": lists}});
@@ -63,7 +68,7 @@ fn word(direction: Direction) -> &'static str {
 }
 
 /// The replies to the other direction's connections, then this direction's entries. MUD denies the rest.
-fn rules(entries: &[Entry], packets: Direction, family: Family) -> Vec<Value> {
+fn rules(entries: &[Entry], packets: Direction, family: Family, allows_igmp: bool) -> Vec<Value> {
     let entries = entries.iter().filter(|entry| {
         entry.family.is_none_or(|own| own == family)
             && !matches!(entry.peer, Peer::Network(net) if Family::of(net.0.addr()) != family)
@@ -88,7 +93,8 @@ fn rules(entries: &[Entry], packets: Direction, family: Family) -> Vec<Value> {
         let forwarding = if entry.action == Verdict::Allow { "accept" } else { "drop" };
         json!({"name": format!("rule-{number}"), "matches": matches(entry, packets, family), "actions": {"forwarding": forwarding}})
     };
-    let control = family.choose(ICMP_CONTROL, ICMPV6_CONTROL).iter().map(|kind| {
+    let control = family.choose(ICMP_CONTROL, ICMPV6_CONTROL).iter();
+    let control = control.filter(|kind| allows_igmp || !MLD.contains(kind)).map(|kind| {
         json!({"name": format!("icmp-{kind}"), "matches": {"icmp": {"type": kind}}, "actions": {"forwarding": "accept"}})
     });
     control.chain(all.iter().zip(1..).map(rule)).collect()

@@ -43,7 +43,7 @@ impl<'a> Calls<'a> {
         history: &'a History<'_>,
     ) -> Self {
         let (rules, entries) =
-            (Ruleset::new(definition, &deployment.resolution), effective_entries(definition));
+            (Ruleset::new(definition, &deployment.resolution), effective_entries(definition, true));
         let mut answered_at = BTreeMap::new();
         for one in history.conversations.iter().filter(|one| one.answered && one.is_outbound()) {
             let latest = answered_at

@@ -1,12 +1,11 @@
 //! The evaluator: a policy with one site's addresses filled in. Simulation, monitoring and exports all read it.
 
 use std::net::IpAddr;
-use std::net::Ipv4Addr;
 
-use ipnet::IpNet;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::segmentation::{
-    Definition, Direction, Entry, Family, Peer, Ports, Prefix, Protocol, Resolution, Verdict,
+    Definition, Direction, Entry, Family, MULTICAST_GROUPS, Peer, Ports, Prefix, Protocol,
+    Resolution, Verdict,
 };
 
 use super::addresses::AddressSet;
@@ -23,9 +22,6 @@ const DHCPV6: Ports = Ports { first: 546, last: 547 };
 
 const IGMP: Protocol = Protocol::new(2);
 
-/// A host sends every IGMP message to a group (RFC 2236 and RFC 3376).
-const GROUPS: IpNet = IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(224, 0, 0, 0)), 4);
-
 #[derive(Clone, Debug)]
 pub(crate) struct Rule {
     pub(crate) entry: Entry,
@@ -37,10 +33,14 @@ pub struct Ruleset {
     pub(crate) devices: AddressSet,
     /// The last rule of each direction matches everything.
     rules: Vec<Rule>,
+    /// Hosts may announce their multicast groups. False only for an approval that predates this rule.
+    pub(crate) allows_igmp: bool,
 }
 
 /// The entries that precede those of every policy, so that none can override them.
-pub(crate) fn essential_entries() -> Vec<Entry> {
+///
+/// A new entry must not reach the exports of earlier approvals. Have simulations record it, as they do for IGMP.
+fn essential_entries(allows_igmp: bool) -> Vec<Entry> {
     let mut entries = Vec::new();
     for direction in Direction::BOTH {
         let allow = |peer| Entry::new(Verdict::Allow, direction, peer);
@@ -52,10 +52,12 @@ pub(crate) fn essential_entries() -> Vec<Entry> {
         }
         entries.push(allow(Peer::role(DO_NOT_BLOCK)));
     }
-    entries.push(
-        Entry::new(Verdict::Allow, Direction::Outbound, Peer::Network(Prefix(GROUPS)))
-            .on(IGMP, None),
-    );
+    if allows_igmp {
+        entries.push(
+            Entry::new(Verdict::Allow, Direction::Outbound, Peer::Network(MULTICAST_GROUPS))
+                .on(IGMP, None),
+        );
+    }
     for (role, protocol, port) in
         [(DNS, Protocol::UDP, 53), (DNS, Protocol::TCP, 53), (NTP, Protocol::UDP, 123)]
     {
@@ -68,10 +70,10 @@ pub(crate) fn essential_entries() -> Vec<Entry> {
 }
 
 /// All entries in the order of evaluation: the essential ones, the policy's own and the default.
-pub(crate) fn effective_entries(definition: &Definition) -> Vec<Entry> {
+pub(crate) fn effective_entries(definition: &Definition, allows_igmp: bool) -> Vec<Entry> {
     let defaults =
         Direction::BOTH.map(|direction| Entry::new(definition.default, direction, Peer::Any));
-    essential_entries()
+    essential_entries(allows_igmp)
         .into_iter()
         .chain(definition.entries.iter().cloned())
         .chain(defaults)
@@ -139,7 +141,13 @@ impl Rule {
 
 impl Ruleset {
     pub fn new(definition: &Definition, resolution: &Resolution) -> Self {
-        let (entries, mut rules) = (effective_entries(definition), Vec::new());
+        Self::with_igmp(definition, resolution, true)
+    }
+
+    /// The rules of an approval, which may predate the entry for IGMP.
+    pub fn with_igmp(definition: &Definition, resolution: &Resolution, allows_igmp: bool) -> Self {
+        let entries = effective_entries(definition, allows_igmp);
+        let mut rules = Vec::new();
         for direction in Direction::BOTH {
             for entry in entries.iter().filter(|entry| entry.direction == direction).cloned() {
                 let peers = addresses_of(&entry.peer, resolution);
@@ -153,7 +161,7 @@ impl Ruleset {
                 }
             }
         }
-        Self { devices: resolution.devices.keys().copied().collect(), rules }
+        Self { devices: resolution.devices.keys().copied().collect(), rules, allows_igmp }
     }
 
     /// The rules that allow what both allow.
@@ -173,7 +181,8 @@ impl Ruleset {
                 rules.extend((is_reached || rule.matches_all()).then_some(rule));
             }
         }
-        Self { devices: self.devices.intersection(&other.devices), rules }
+        let allows_igmp = self.allows_igmp && other.allows_igmp;
+        Self { devices: self.devices.intersection(&other.devices), rules, allows_igmp }
     }
 
     pub(crate) fn for_devices(self, devices: AddressSet) -> Self {
@@ -326,7 +335,7 @@ impl Ruleset {
             }
             // DHCP is allowed by its destination port in both directions, and a group sends no reply.
             let has_replies = !rule.is_dhcp()
-                && entry.peer != Peer::Network(Prefix(GROUPS))
+                && entry.peer != Peer::Network(MULTICAST_GROUPS)
                 && Derived::of(&entry.peer) != Some(Derived::Multicast);
             let peers = peers.without(&denied);
             if entry.action == Verdict::Allow

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::segmentation::{Direction, Entry, Revision, Simulation};
+use wardmesh_domain::state::segmentation::{Direction, Entry, Resolution, Revision, Simulation};
 
 use super::forecast::Risk;
 use super::forecast::{Forecast, forecast};
@@ -90,6 +90,7 @@ pub fn simulate<'a>(
             .entry(Derived::Care.peer())
             .or_insert_with(|| Derived::Care.addresses(history).into_iter().collect());
     }
+    resolution.record_igmp();
     // Blocking a peer interrupts that peer too.
     let peers =
         blocked.iter().filter(|(one, _)| one.answered).filter_map(|(one, _)| one.peer.device);
@@ -103,6 +104,12 @@ pub fn simulate<'a>(
         warnings,
     };
     (simulation, forecast, blocked)
+}
+
+/// Whether the rules that were simulated allow IGMP. Release 0.4.0 added that entry without a record of it, and the
+/// care networks at the same time.
+pub fn simulated_igmp(resolution: &Resolution) -> bool {
+    resolution.records_igmp() || resolution.peers.contains_key(&Derived::Care.peer())
 }
 
 /// The number of flows, and each blocked conversation with the entry that blocks it, answered ones first.

@@ -62,6 +62,7 @@ pub use resources::{
 pub use storage::digest;
 pub use storage::record::size_of_record;
 pub use tables::Stored;
+pub use versions::Feature;
 pub use vulnerabilities::{
     advisories, descriptions, device_dispositions, dispositions, epss, feeds, imports, kev,
     publications, recalls, records, sboms,

@@ -12,7 +12,30 @@ pub(super) const UPGRADE: Handler<u16> = Handler {
     scope: |_| Scope::Tenant,
 };
 
+/// A behaviour of `apply`, or of the code that reads its state, from apply version 5 on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Feature {
+    /// Each simulation records whether its rules allow IGMP. At version 4, all do.
+    RecordedIgmp,
+}
+
+impl Feature {
+    /// The apply version that introduced it.
+    const fn since(self) -> u16 {
+        match self {
+            Self::RecordedIgmp => 5,
+        }
+    }
+}
+
 impl State {
+    /// Whether the cluster's apply version has a feature.
+    #[doc(hidden)]
+    pub const fn has(&self, feature: Feature) -> bool {
+        self.core.version >= feature.since()
+    }
+
     /// The refusal of an action that is newer than the cluster's apply version.
     ///
     /// Check this before proposing: a node of an older build stops at an entry that it cannot decode.
@@ -30,6 +53,7 @@ impl State {
     /// Raises the apply version to that of a command and migrates the rows.
     pub(super) fn adopt_version(&mut self, command: &Command, effects: &mut Effects) {
         let (was_v1, was_v4) = (self.is_v1(), self.is_v4_or_later());
+        let implied_igmp = self.implies_igmp();
         self.core.version = self.core.version.max(command.apply_version);
         if was_v1 && self.core.cluster.is_some() && !self.is_v1() {
             self.migrate_assets();
@@ -37,6 +61,9 @@ impl State {
             self.migrate_firsts();
             self.migrate_devices();
             self.migrate_incidents();
+        }
+        if implied_igmp && self.has(Feature::RecordedIgmp) {
+            self.record_igmp();
         }
         if !was_v4 && self.tables.site_ends.len() > 0 {
             self.review_retired_sites(None, effects);

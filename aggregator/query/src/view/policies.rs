@@ -20,6 +20,11 @@ use wardmesh_domain::state::v1::policies::PolicySet;
 use super::View;
 
 impl View<'_> {
+    /// Whether every approval allows IGMP, recorded or not.
+    pub fn implies_igmp(&self) -> bool {
+        self.state.implies_igmp()
+    }
+
     pub fn latest_policies(&self) -> Vec<Arc<Revision>> {
         self.state
             .latest_policies(self.tenant())

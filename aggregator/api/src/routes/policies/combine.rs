@@ -88,6 +88,7 @@ async fn combine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
                     policy,
                     resolution: refreshed(simulation.resolution, &site),
                     notes: Vec::new(),
+                    allows_igmp: true,
                 })
             }
         };

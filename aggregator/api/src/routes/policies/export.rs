@@ -11,6 +11,7 @@ use wardmesh_analysis::segmentation::level::Level;
 use wardmesh_analysis::segmentation::probes::probes;
 use wardmesh_analysis::segmentation::resolve::{left_out, new_central_stations, resolve};
 use wardmesh_analysis::segmentation::ruleset::Ruleset;
+use wardmesh_analysis::segmentation::simulate::simulated_igmp;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::state::segmentation::{Approval, Draft, Prefix, Resolution, Revision};
@@ -90,6 +91,8 @@ pub(super) struct Prepared {
     pub(super) policy: Arc<Revision>,
     pub(super) resolution: Resolution,
     pub(super) notes: Vec<String>,
+    /// False for an approval that predates the rule for IGMP.
+    pub(super) allows_igmp: bool,
 }
 
 impl Prepared {
@@ -102,7 +105,11 @@ impl Prepared {
             format!("Simulation: {} of {} flows blocked", simulation.blocked, simulation.flows),
         ];
         notes.extend(simulation.warnings.iter().map(|text| format!("Warning: {text}")));
-        Self { policy, resolution: simulation.resolution, notes }
+        let allows_igmp = simulated_igmp(&simulation.resolution);
+        if !allows_igmp {
+            notes.push("Warning: these rules were approved without IGMP, which multicast needs. Simulate and approve again to allow it.".to_owned());
+        }
+        Self { policy, resolution: simulation.resolution, notes, allows_igmp }
     }
 }
 
@@ -150,7 +157,7 @@ impl Request {
         site: &Site,
         catalogue: &Catalogue,
     ) -> Result<(), String> {
-        let Prepared { policy, resolution, notes } = part;
+        let Prepared { policy, resolution, notes, .. } = part;
         let Draft { definition, target, .. } = &policy.content;
         notes.extend(self.token_end.map(|end| {
             format!("Warning: the token that fetched this list expires at {}.", time(end))
@@ -192,7 +199,8 @@ impl Request {
         part: &'a Prepared,
         site: &'a Site,
     ) -> Result<Export<'a>, String> {
-        let rules = Ruleset::new(&part.policy.content.definition, &part.resolution);
+        let rules =
+            Ruleset::with_igmp(&part.policy.content.definition, &part.resolution, part.allows_igmp);
         let unseen = if self.enforce && self.format.is_port_acl() {
             site.unseen_subnets(&rules)
         } else {
@@ -254,7 +262,10 @@ async fn export(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     } else {
         let work = move |policy: &Arc<Revision>, history: &History<'_>| {
             let (resolution, notes) = resolve(&policy.content.definition, history);
-            render(Prepared { policy: Arc::clone(policy), resolution, notes }, history.site)
+            render(
+                Prepared { policy: Arc::clone(policy), resolution, notes, allows_igmp: true },
+                history.site,
+            )
         };
         at_site((&api, &asked), policy, site, work).await?
     };

@@ -47,6 +47,9 @@ pub(super) async fn enforceable(
     }
     simulation.warnings = api.view(asked).answered_warnings(&policy.name, id, simulation);
     simulation.resolution = refreshed(simulation.resolution.clone(), site);
+    if api.view(asked).implies_igmp() {
+        simulation.resolution.record_igmp();
+    }
     simulation.life_support |=
         site.has_life_support(&packs.knowledge, simulation.resolution.devices.values().copied());
     if !approval.is_complete() {

@@ -176,7 +176,11 @@ impl SiteSimulation {
                 blocked: forecast.blocked,
                 risks,
             },
-            bindings: simulation.resolution.peers.clone(),
+            bindings: simulation
+                .resolution
+                .named_peers()
+                .map(|(peer, prefixes)| (peer.clone(), prefixes.clone()))
+                .collect(),
             review,
         }
     }

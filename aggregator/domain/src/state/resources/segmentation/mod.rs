@@ -43,8 +43,8 @@ pub use groups::{
 };
 #[doc(hidden)]
 pub use revisions::{Draft, Revision, Target};
-pub use rollout::Drift;
 #[doc(hidden)]
 pub use rollout::{Approval, Approve, Confirm, Deployment, Resolution, Rollout, Simulation};
+pub use rollout::{Drift, MULTICAST_GROUPS};
 #[doc(hidden)]
 pub use terms::{Direction, Family, Peer, Ports, Prefix, Protocol, Verdict};

@@ -4,16 +4,17 @@
 //! contain only addresses that were simulated.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::terms::{Peer, Prefix};
-use crate::state::State;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
+use crate::state::{Feature, State};
 
 /// Approvers recorded for one simulation.
 const APPROVERS_MAX: usize = 16;
@@ -30,6 +31,50 @@ pub struct Resolution {
 }
 
 record!(Resolution { devices, peers, owners });
+
+/// A host sends every IGMP message to a group (RFC 2236 and RFC 3376).
+#[doc(hidden)]
+pub const MULTICAST_GROUPS: Prefix =
+    Prefix(IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(224, 0, 0, 0)), 4));
+
+impl Resolution {
+    /// Records that the rules allow IGMP. A network needs no entry among the peers, so this one changes no rule.
+    #[doc(hidden)]
+    pub fn record_igmp(&mut self) {
+        self.peers.insert(Peer::Network(MULTICAST_GROUPS), Vec::new());
+    }
+
+    /// The peers without that record.
+    #[doc(hidden)]
+    pub fn named_peers(&self) -> impl Iterator<Item = (&Peer, &Vec<Prefix>)> {
+        self.peers.iter().filter(|(peer, _)| !matches!(peer, Peer::Network(_)))
+    }
+
+    #[doc(hidden)]
+    pub fn records_igmp(&self) -> bool {
+        self.peers.contains_key(&Peer::Network(MULTICAST_GROUPS))
+    }
+}
+
+impl State {
+    /// Whether every approval allows IGMP, recorded or not: release 0.4.0 has exported them all so.
+    #[doc(hidden)]
+    pub const fn implies_igmp(&self) -> bool {
+        self.is_v4_or_later() && !self.has(Feature::RecordedIgmp)
+    }
+
+    /// Records in each simulation what version 4 implied.
+    pub(in crate::state) fn record_igmp(&mut self) {
+        let keys: Vec<_> = self.tables.rollouts.keys().cloned().collect();
+        for key in keys {
+            let Some(rollout) = self.tables.rollouts.get_mut(&key) else { continue };
+            rollout.simulation.resolution.record_igmp();
+            if let Some(approval) = &mut rollout.approval {
+                approval.simulation.resolution.record_igmp();
+            }
+        }
+    }
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Simulation {

@@ -10,8 +10,9 @@ use crate::state::actor::Actor;
 use crate::state::evidence::Field;
 use crate::state::intents::Intent;
 use crate::state::storage::record::Record;
-use crate::state::testkit::{at, site, tenant};
+use crate::state::testkit::{Fleet, at, site, tenant};
 use crate::state::v1::policies::Policy;
+use crate::state::{Feature, Stored};
 
 fn draft() -> Draft {
     let entry = Entry::new(Verdict::Allow, Direction::Inbound, Peer::role("pacs"))
@@ -79,4 +80,31 @@ fn a_version_1_policy_becomes_revision_1_of_its_successor() {
     assert_eq!(state.save_revision(&actor, "p", &draft()), Ok(2));
     assert_eq!(state.policy_revisions(&tenant, "p")[..1], before);
     assert_eq!((state.policies(&tenant).count(), state.policy_count()), (0, 1));
+}
+
+#[test]
+fn only_an_upgrade_from_version_4_records_igmp_in_approvals() {
+    for (version, allows_igmp) in [(2, false), (3, false), (4, true)] {
+        let mut fleet = Fleet::of_version(version, &["a"]);
+        let simulation = Simulation { revision: 1, flows: 1, ..Simulation::default() };
+        for step in [
+            Step::Save(Some(Box::new(draft()))),
+            Step::Simulate((site("a"), Box::new(simulation))),
+            Step::Approve((site("a"), Approve { revision: 1, is_clinical: true })),
+        ] {
+            fleet.decide(Intent::ChangePolicy(PolicyChange {
+                name: "p".into(),
+                expected: None,
+                step,
+            }));
+        }
+        assert_eq!(fleet.state.implies_igmp(), allows_igmp, "{version}");
+        fleet.decide(Intent::Upgrade(5));
+        fleet.restart();
+        assert!(fleet.state.has(Feature::RecordedIgmp) && !fleet.state.implies_igmp());
+        let rollout = Rollout::all(&fleet.state).next().unwrap();
+        let approved = &rollout.approval.as_ref().unwrap().simulation.resolution;
+        assert_eq!(approved.records_igmp(), allows_igmp, "{version}");
+        assert_eq!(*approved, rollout.simulation.resolution, "a second approver must still count");
+    }
 }
