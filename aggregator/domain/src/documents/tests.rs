@@ -2,16 +2,19 @@
 
 #![allow(clippy::unwrap_used)]
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::*;
+use crate::state::Stored;
 use crate::state::credentials::Role;
 use crate::state::documents::{
-    ABSENT, BODY_BYTES_MAX, Batch, CHANGES_MAX, DOCUMENTS_OF_KIND_MAX, NAME_BYTES_MAX,
+    ABSENT, BODY_BYTES_MAX, BYTES_MAX, Batch, CHANGES_MAX, DOCUMENTS_MAX, DOCUMENTS_OF_KIND_MAX,
+    NAME_BYTES_MAX,
 };
 use crate::state::intents::Intent;
 use crate::state::receipt::Receipt;
-use crate::state::testkit::{Fleet, tenant};
+use crate::state::testkit::{Dice, Fleet, tenant};
 
 /// Version 1 had no `port`.
 #[derive(Debug, PartialEq)]
@@ -249,4 +252,52 @@ fn kinds_keep_their_encoding() {
     let samples: Vec<_> = samples.iter().map(|(name, body)| (&**name, &**body)).collect();
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/documents.hex");
     wardmesh_common::golden::check(&path, &samples);
+}
+
+/// The reference counts every document at each write.
+#[test]
+fn limits_and_expiry_match_a_count_of_all_documents() {
+    let (mut fleet, mut dice) = (Fleet::at(&[]), Dice::new(67));
+    let mut model = BTreeMap::<(String, String), Content>::new();
+    let mut refusals = 0;
+    for round in 0..300 {
+        fleet.now = fleet.now.plus(Duration::from_secs(dice.roll(3)));
+        let mut next = model.clone();
+        next.retain(|_, content| content.expires_at.is_none_or(|at| at > fleet.now));
+        let mut changes = BTreeMap::new();
+        for _ in 0..=dice.roll(4) {
+            let key = (format!("kind-{}", dice.roll(3)), dice.roll(12).to_string());
+            let bytes = if dice.roll(5) == 0 { BODY_BYTES_MAX } else { 1 };
+            let mut change = raw(&key.0, &key.1, 1, vec![0; bytes]);
+            match dice.roll(4) {
+                0 if next.contains_key(&key) => change.content = None,
+                0 => {}
+                _ => change = change.expiring(fleet.now.plus(Duration::from_secs(dice.roll(20)))),
+            }
+            changes.insert(key, change);
+        }
+        for (key, change) in &changes {
+            match &change.content {
+                Some(content) => next.insert(key.clone(), content.clone()),
+                None => next.remove(key),
+            };
+        }
+        let of_kind = |kind: &String| next.keys().filter(|(own, _)| own == kind).count();
+        let fits = next.len() <= DOCUMENTS_MAX
+            && next.keys().all(|(kind, _)| of_kind(kind) <= DOCUMENTS_OF_KIND_MAX)
+            && next.values().map(|content| content.body.len()).sum::<usize>() <= BYTES_MAX;
+        let receipt = write(&mut fleet, changes.into_values());
+        assert_eq!(matches!(receipt, Receipt::Updated { .. }), fits, "round {round}: {receipt:?}");
+        if fits {
+            model = next;
+        } else {
+            refusals += 1;
+        }
+        let stored = Document::all(&fleet.state).map(|row| (row.kind.clone(), row.key.clone()));
+        assert!(stored.eq(model.keys().cloned()), "round {round}");
+        if round % 100 == 99 {
+            fleet.restart();
+        }
+    }
+    assert!((20..280).contains(&refusals), "{refusals}");
 }

@@ -132,6 +132,8 @@ pub struct State {
     plan: Arc<inventory::plan::Plan>,
     /// Rows that are external or at a retired site; follows from `devices`.
     uncounted_devices: usize,
+    /// Follows from `documents`.
+    document_usage: documents::Usage,
     scratch: Scratch,
 }
 
@@ -272,6 +274,7 @@ impl State {
             pending_findings: Default::default(),
             plan: Arc::default(),
             uncounted_devices: 0,
+            document_usage: Default::default(),
             scratch: Scratch::default(),
         }
     }

@@ -143,6 +143,7 @@ impl State {
             pending_findings: Default::default(),
             plan: Arc::default(),
             uncounted_devices: 0,
+            document_usage: Default::default(),
             scratch: Scratch::default(),
         };
         state.read_windows(from, &mut row)?;
@@ -202,5 +203,6 @@ impl State {
             self.causes.insert(finding.cause.clone(), finding.id);
             self.pending_findings.add(finding);
         }
+        self.tables.documents.in_row_order().for_each(|row| self.document_usage.add(row));
     }
 }

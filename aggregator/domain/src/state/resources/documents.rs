@@ -3,7 +3,7 @@
 //! `apply` checks revisions, sites and limits, and never interprets a body. A node therefore stores, replicates and
 //! backs up kinds that it does not know. The typed kinds are in [`crate::documents`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Bound;
 
@@ -18,6 +18,11 @@ use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 
+mod usage;
+
+use usage::Totals;
+pub(in crate::state) use usage::Usage;
+
 /// Changes in one batch.
 pub const CHANGES_MAX: usize = 1_024;
 
@@ -30,7 +35,7 @@ pub const BODY_BYTES_MAX: usize = 1 << 20;
 /// Sites of one document.
 pub const SITES_MAX: usize = 1_024;
 
-/// A tenant's documents. Each batch counts them, so this also bounds its time in `apply`.
+/// A tenant's documents.
 pub const DOCUMENTS_MAX: usize = if cfg!(test) { 16 } else { 65_536 };
 
 /// A tenant's documents of one kind, so that no kind crowds out the others.
@@ -211,7 +216,9 @@ impl State {
     /// A tenant's documents of one kind in key order, without expired ones.
     #[doc(hidden)]
     pub fn documents(&self, tenant: &TenantId, kind: &str) -> impl Iterator<Item = &Document> {
-        let rows = self.stored_documents(tenant, kind).take_while(move |row| row.kind == kind);
+        let from = Bound::Included((tenant.clone(), kind.to_owned(), String::new()));
+        let rows = self.tables.documents.range((from, Bound::Unbounded));
+        let rows = rows.take_while(move |row| row.tenant == *tenant && row.kind == kind);
         rows.filter(|row| !self.has_expired(row))
     }
 
@@ -229,34 +236,33 @@ impl State {
         row.filter(|row| !self.has_expired(row))
     }
 
-    /// A tenant's rows from a kind on, expired ones included.
-    fn stored_documents(&self, tenant: &TenantId, kind: &str) -> impl Iterator<Item = &Document> {
-        let from = Bound::Included((tenant.clone(), kind.to_owned(), String::new()));
-        let rows = self.tables.documents.range((from, Bound::Unbounded));
-        rows.take_while(move |row| row.tenant == *tenant)
-    }
-
     fn has_expired(&self, row: &Document) -> bool {
         row.content.expires_at.is_some_and(|at| at <= self.core.at)
     }
 
     fn write_documents(&mut self, call: &Call<'_>, batch: &Batch) -> Receipt {
         let (tenant, revision) = (call.actor.tenant, call.entry.index);
-        let checked = (batch.check_form().map_err(Receipt::Refused))
-            .and_then(|()| self.check_targets(tenant, batch))
-            .and_then(|()| self.check_room(tenant, batch).map_err(Receipt::Refused));
-        if let Err(refusal) = checked {
+        let checked = batch.check_form().map_err(Receipt::Refused);
+        if let Err(refusal) = checked.and_then(|()| self.check_targets(tenant, batch)) {
             return refusal;
         }
-        let expired = self.stored_documents(tenant, "").filter(|row| self.has_expired(row));
-        let deleted = batch.changes.iter().filter(|change| change.content.is_none());
-        let deleted = deleted.map(|one| (tenant.clone(), one.kind.clone(), one.key.clone()));
-        let gone: Vec<_> = expired.map(Entity::key).chain(deleted).collect();
-        self.tables.documents.remove(gone);
+        let key_of = |one: &Change| (tenant.clone(), one.kind.clone(), one.key.clone());
+        let expired = self.document_usage.expired(tenant, self.core.at);
+        let outgoing: BTreeSet<_> =
+            expired.iter().cloned().chain(batch.changes.iter().map(key_of)).collect();
+        if let Err(refusal) = self.check_room(tenant, &outgoing, batch) {
+            return Receipt::Refused(refusal);
+        }
+        for row in outgoing.iter().filter_map(|key| self.tables.documents.get(key)) {
+            self.document_usage.remove(row);
+        }
+        let deleted = batch.changes.iter().filter(|change| change.content.is_none()).map(key_of);
+        self.tables.documents.remove(expired.into_iter().chain(deleted));
         for Change { kind, key, content, .. } in batch.changes.iter().cloned() {
             if let Some(content) = content {
-                let tenant = tenant.clone();
-                self.tables.documents.insert(Document { tenant, kind, key, revision, content });
+                let row = Document { tenant: tenant.clone(), kind, key, revision, content };
+                self.document_usage.add(&row);
+                self.tables.documents.insert(row);
             }
         }
         Receipt::Updated { revision }
@@ -282,18 +288,21 @@ impl State {
         Ok(())
     }
 
-    /// Checks that the tenant is within its limits after the batch.
-    fn check_room(&self, tenant: &TenantId, batch: &Batch) -> Result<(), String> {
-        let changed: BTreeSet<_> = batch.changes.iter().map(|one| (&one.kind, &one.key)).collect();
-        let kept = self
-            .stored_documents(tenant, "")
-            .filter(|row| !self.has_expired(row) && !changed.contains(&(&row.kind, &row.key)));
-        let put = batch.changes.iter().filter_map(|one| Some((&one.kind, one.content.as_ref()?)));
-        let (mut counts, mut bytes) = (BTreeMap::<_, usize>::new(), 0);
-        for (kind, content) in kept.map(|row| (&row.kind, &row.content)).chain(put) {
-            *counts.entry(kind).or_default() += 1;
-            bytes += content.body.len();
+    /// Checks that the tenant is within its limits after the batch, which replaces or removes the `outgoing` rows.
+    fn check_room(
+        &self,
+        tenant: &TenantId,
+        outgoing: &BTreeSet<Key>,
+        batch: &Batch,
+    ) -> Result<(), String> {
+        let mut totals = self.document_usage.totals(tenant);
+        for row in outgoing.iter().filter_map(|key| self.tables.documents.get(key)) {
+            totals.remove(&row.kind, &row.content);
         }
+        for Change { kind, content, .. } in &batch.changes {
+            content.iter().for_each(|content| totals.add(kind, content));
+        }
+        let Totals { counts, bytes } = totals;
         if let Some((kind, _)) = counts.iter().find(|(_, count)| **count > DOCUMENTS_OF_KIND_MAX) {
             return Err(format!(
                 "the limit of {DOCUMENTS_OF_KIND_MAX} documents of kind {kind} is reached: delete some"

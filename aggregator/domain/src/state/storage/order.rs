@@ -12,7 +12,7 @@ const RUN_LENGTH_MAX: usize = 512;
 
 /// Slots in the order of their keys.
 #[derive(Clone, Debug)]
-pub(super) struct Order<K> {
+pub(in crate::state) struct Order<K> {
     runs: Vec<Arc<Vec<(K, Slot)>>>,
 }
 
