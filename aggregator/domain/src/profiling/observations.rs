@@ -42,6 +42,8 @@ pub(super) struct Observation<'a> {
     pub(super) succession: Succession,
     /// A person has entered a value that appeared with it.
     is_confirmed: bool,
+    /// It is the version that the record has.
+    is_recorded: bool,
     /// It has lasted or is confirmed, and no other value of its attribute has replaced it or is far more frequent.
     pub(super) has_standing: bool,
 }
@@ -62,6 +64,7 @@ impl<'a> Observation<'a> {
             sensor,
             succession,
             is_confirmed: false,
+            is_recorded: false,
             has_standing: false,
         }
     }
@@ -88,12 +91,20 @@ impl<'a> Observation<'a> {
         if let Kind::Evidence(known) = self.kind { Some(known.field) } else { None }
     }
 
+    /// Whether an answer was read from it. A pack may have reworded the value.
+    fn gave(&self, answer: &Evidence) -> bool {
+        answer.source.as_str() == self.key
+            && (*answer.value == *self.value || answer.first_seen == self.period.first)
+    }
+
     fn succeeds(&self, old: &Self) -> Succession {
         let is_confirmed =
             self.is_confirmed && !old.is_confirmed && self.period.last > old.period.last;
+        // A record returns to an earlier version only when that is reported again, whichever release accepted the update.
+        let is_accepted = self.is_recorded && self.period.first > old.period.last;
         if is_confirmed || self.period.has_succeeded(old.period) {
             Succession::Former
-        } else if self.period.replaces(old.period) && !old.is_confirmed {
+        } else if (is_accepted || self.period.replaces(old.period)) && !old.is_confirmed {
             Succession::Replaced
         } else {
             Succession::Current
@@ -123,7 +134,11 @@ pub(super) fn of(device: &Device) -> Vec<Observation<'_>> {
     });
     let mut all: Vec<_> = facts.chain(evidence).chain(services).collect();
     let confirmed = confirmed_times(device, &all);
-    all.iter_mut().for_each(|one| one.is_confirmed = confirmed.contains(&one.period.first));
+    let versions = [Field::Software, Field::Platform].map(|field| device.answer(field));
+    for one in &mut all {
+        one.is_confirmed = confirmed.contains(&one.period.first);
+        one.is_recorded = versions.iter().flatten().any(|answer| one.gave(answer));
+    }
     for at in 0..all.len() {
         let one = all[at];
         let rivals = || all.iter().filter(|other| other.is_rival_of(&one));

@@ -250,3 +250,32 @@ fn a_recheck_reaches_every_device_in_bounded_rounds() {
     assert!(fleet.devices().iter().all(|device| device.is_classified()));
     assert!(sizes.len() == 2 && sizes[0] < 100 * RECHECKED_MAX, "{sizes:?}");
 }
+
+/// Release 0.3.0 accepted a version at its first report.
+#[test]
+fn a_new_leader_keeps_an_accepted_update_until_the_old_version_is_reported_again() {
+    for version in [3, 5] {
+        let (mut fleet, mut feed) = watched(version);
+        for day in 1..5 {
+            hear(&mut fleet, &mut feed, day, &["hl7.firmware=1.0.0"]);
+        }
+        hear(&mut fleet, &mut feed, 5, &["hl7.firmware=90.0.0"]);
+        let device = fleet.device(STATION);
+        assert_eq!(device.firmware(), Some("1.0.0"));
+        let knowledge = &Library::default().compile(&tenant(), Vec::new()).knowledge;
+        let mut accepted = outcome::of(knowledge, device, Occasion::Relearning).outcome;
+        let firmware = accepted.values.iter_mut().find(|one| one.field == Field::Software).unwrap();
+        (firmware.text, firmware.since) = ("90.0.0".to_owned(), at(5 * DAY));
+        let verdict = (device.id, device.input_hash(), Some(accepted));
+        fleet.apply_alone(Intent::Classify(Verdicts::pack(vec![verdict])).into_action(tenant()));
+        for action in recheck(&fleet) {
+            fleet.apply(action);
+        }
+        assert_eq!(fleet.device(STATION).firmware(), Some("90.0.0"), "{version}");
+        hear(&mut fleet, &mut feed, 6, &["hl7.firmware=1.0.0"]);
+        for action in recheck(&fleet) {
+            fleet.apply(action);
+        }
+        assert_eq!(fleet.device(STATION).firmware(), Some("1.0.0"), "{version}");
+    }
+}
