@@ -62,7 +62,7 @@ pub fn unit(equipment: Equipment<'_>, at: Timestamp) -> Unit {
 /// What the device reports, or else its label. A device without firmware has its operating system's version.
 fn version(device: &Device, field: Field) -> Option<Evidence> {
     let reported = device.answer(field).filter(|one| !one.source.is_given()).map(|answer| {
-        let all = device.derived_evidence().into_iter().chain(device.evidence.iter().cloned());
+        let all = device.derived_evidence().into_iter().chain(device.believed().cloned());
         let same = all.filter(|one| {
             one.field == field && one.value == answer.value && !one.source.is_given()
         });
@@ -74,6 +74,20 @@ fn version(device: &Device, field: Field) -> Option<Evidence> {
 
 const UNMATCHED: &str =
     "It no longer matches, but no fixed version was seen. Check it, and mark it done";
+
+const DECLARED: &str = "Its exposure is marked as fixed";
+const CLEARED: &str = "The advisory or the device's software list no longer has it as affected";
+
+/// Ends the reason of a finished unit that would be open if it were judged today.
+const DOUBTED: &str = ". This is no longer confirmed: check it, and reopen it if needed";
+
+fn reports(version: &str) -> String {
+    format!("It reports {version}")
+}
+
+fn labelled(version: &str) -> String {
+    format!("A label or equipment list says {version}. The device has not confirmed it")
+}
 
 /// A device's firmware, and also the reported one if a label or list differs from it. Both are assessed.
 pub fn assessed_firmware(device: &Device) -> String {
@@ -111,18 +125,30 @@ fn need_of(rated: &Rated<'_>) -> Need {
     }
 }
 
-fn need(task: &Task, advisories: &[u32], version: Option<&Evidence>, risk: &Risk<'_>) -> Need {
-    let key = |version: &str| natural_key(version.trim_start_matches(['v', 'V']));
-    let worst = |all: &mut dyn Iterator<Item = Rated<'_>>| {
-        all.map(|rated| need_of(&rated)).min().unwrap_or(Need::Unmatched)
-    };
+/// A device's exposures that a task is about. `None` for a task that is about none.
+fn exposures<'r>(task: &Task, advisories: &[u32], risk: &'r Risk<'_>) -> Option<Vec<Rated<'r>>> {
     match (task.origin, task.subject.split_once(':')) {
         (Origin::Advisory, _) => {
-            worst(&mut advisories.iter().filter_map(|at| risk.assessed.exposure(*at)))
+            Some(advisories.iter().filter_map(|at| risk.assessed.exposure(*at)).collect())
         }
         (Origin::Remedy, Some(("update" | "mitigate" | "verify", product))) => {
-            worst(&mut risk.assessed.exposures().filter(|rated| rated.part.name == product))
+            Some(risk.assessed.exposures().filter(|rated| rated.part.name == product).collect())
         }
+        _ => None,
+    }
+}
+
+fn need(
+    task: &Task,
+    exposures: Option<&[Rated<'_>]>,
+    version: Option<&Evidence>,
+    risk: &Risk<'_>,
+) -> Need {
+    if let Some(exposures) = exposures {
+        return exposures.iter().map(need_of).min().unwrap_or(Need::Unmatched);
+    }
+    let key = |version: &str| natural_key(version.trim_start_matches(['v', 'V']));
+    match (task.origin, task.subject.split_once(':')) {
         (Origin::Remedy, Some(("replace", _))) if !risk.is_unsupported() => Need::Unmatched,
         (Origin::Recall, _) if !task.fixed_version.is_empty() => {
             let numbered = version.filter(|one| {
@@ -144,6 +170,33 @@ fn need(task: &Task, advisories: &[u32], version: Option<&Evidence>, risk: &Risk
     }
 }
 
+/// Whether anything has happened since the leader finished a unit. Without that, another verdict comes from another
+/// release of Wardmesh, which must not reopen it.
+fn has_news(
+    unit: &Unit,
+    device: &Device,
+    seen: Option<&Evidence>,
+    exposures: &[Rated<'_>],
+) -> bool {
+    let reason = unit.reason.trim_end_matches(DOUBTED);
+    let version = seen.map_or("", |one| &one.value);
+    let is_same_version = match reason {
+        DECLARED | CLEARED => version == unit.version,
+        _ => reason == reports(version) || reason == labelled(version),
+    };
+    let is_outdated = seen.is_some_and(|seen| {
+        let mut finished_with = device
+            .believed()
+            .filter(|one| one.field == seen.field && reason == reports(&one.value));
+        finished_with.any(|one| one.last_seen > seen.last_seen)
+    });
+    let has_new_label =
+        device.believed().any(|one| one.source.is_given() && one.first_seen > unit.at);
+    let has_new_advisory = exposures.iter().any(|rated| rated.advisory.since.0 > unit.at);
+    let has_lost_disposition = reason == DECLARED && !exposures.is_empty();
+    !is_same_version && !is_outdated || has_new_label || has_new_advisory || has_lost_disposition
+}
+
 /// The unit as the device shows it now, if that is a change. `advisories` are the catalogue's positions of the task's subject.
 pub fn review(
     task: &Task,
@@ -157,11 +210,10 @@ pub fn review(
     let reported = seen.as_ref().filter(|one| !one.source.is_given());
     let is_ticked = unit.progress == Progress::Done && !unit.by.is_empty();
     let is_new = !version.is_empty() && version != unit.version;
-    let (progress, reason) = match need(task, advisories, seen.as_ref(), risk) {
+    let exposures = exposures(task, advisories, risk);
+    let (progress, reason) = match need(task, exposures.as_deref(), seen.as_ref(), risk) {
         _ if risk.assessed.is_retired => (Progress::Removed, "It is retired".to_owned()),
-        Need::Cleared if reported.is_some() && is_new => {
-            (Progress::Fixed, format!("It reports {version}"))
-        }
+        Need::Cleared if reported.is_some() && is_new => (Progress::Fixed, reports(version)),
         Need::Outdated if unit.progress == Progress::Fixed => {
             (Progress::Open, format!("It reports {version} again"))
         }
@@ -175,15 +227,9 @@ pub fn review(
             )
         }
         _ if is_ticked => return None,
-        Need::Cleared if is_new => (
-            Progress::Done,
-            format!("A label or equipment list says {version}. The device has not confirmed it"),
-        ),
-        Need::Cleared => (
-            Progress::Done,
-            "The advisory or the device's software list no longer has it as affected".to_owned(),
-        ),
-        Need::Declared => (Progress::Done, "Its exposure is marked as fixed".to_owned()),
+        Need::Cleared if is_new => (Progress::Done, labelled(version)),
+        Need::Cleared => (Progress::Done, CLEARED.to_owned()),
+        Need::Declared => (Progress::Done, DECLARED.to_owned()),
         Need::Deferred(standing) => (
             Progress::Deferred,
             format!(
@@ -199,7 +245,7 @@ pub fn review(
                 && task.origin == Origin::Remedy
                 && task.subject.starts_with("replace:") =>
         {
-            (Progress::Fixed, format!("It reports {version}"))
+            (Progress::Fixed, reports(version))
         }
         Need::Unmatched => (Progress::Open, UNMATCHED.to_owned()),
         Need::Outdated | Need::Needed
@@ -209,6 +255,15 @@ pub fn review(
         }
         Need::Outdated | Need::Needed => (Progress::Open, String::new()),
     };
+    let reopens =
+        progress == Progress::Open && matches!(unit.progress, Progress::Fixed | Progress::Done);
+    if reopens
+        && !is_ticked
+        && !has_news(unit, device, seen.as_ref(), &exposures.unwrap_or_default())
+    {
+        let doubted = || Unit { reason: format!("{}{DOUBTED}", unit.reason), ..unit.clone() };
+        return (!unit.reason.ends_with(DOUBTED)).then(doubted);
+    }
     let version = if progress == Progress::Open && reason.is_empty() && is_new {
         version
     } else {

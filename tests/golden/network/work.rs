@@ -10,6 +10,9 @@ use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::Stored;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::work::{Progress, Tracked, Unit, WorkItem};
 
 use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;
@@ -204,6 +207,37 @@ fn a_unit_closes_on_the_fixed_version_and_reopens_on_the_old_one() {
         (&json!("open"), "o")
     );
     assert_eq!(group.occasions(), ["work.updated"]);
+}
+
+#[test]
+fn a_finished_unit_reopens_after_news_and_not_for_another_verdict() {
+    let mut group = Group::new();
+    group.send("POST work-items", json!({"advisory": ADVISORY}));
+    group.update(1, "2.5.0");
+    // Another release has judged the second pump's version to be fixed.
+    let item = WorkItem::all(&group.cluster.offline.state()).next().cloned().unwrap();
+    let unit =
+        item.units.iter().find(|unit| unit.device.to_string() == group.id(2)).cloned().unwrap();
+    let at = group.wait(1);
+    let unit =
+        Unit { progress: Progress::Fixed, reason: "It reports 2.4.1".to_owned(), at, ..unit };
+    let tracked = Tracked { number: 1, revision: item.revision, units: vec![unit], untracked: 0 };
+    group.cluster.offline.apply(Intent::TrackWork(tracked).into_action(item.tenant));
+    group.report(2, "2.4.1");
+    group.wait(1);
+    assert_eq!(group.states(), "ffoooo");
+    let units = group.cluster.list("work-items/1/units");
+    let doubted = units.iter().filter(|unit| {
+        unit["reason"].as_str().is_some_and(|text| text.contains("no longer confirmed"))
+    });
+    assert_eq!(Vec::from_iter(doubted.map(|unit| unit["device"].as_str().unwrap())), [group.id(2)]);
+
+    let revised = include_str!("../../../cli/demo/pump-advisory.json")
+        .replace("2.5.0", "2.6.0")
+        .replace(r#""version": "1""#, r#""version": "2""#);
+    group.cluster.post("advisories/import", &serde_json::from_str(&revised).unwrap());
+    group.wait(1);
+    assert_eq!(group.states(), "oooooo");
 }
 
 #[test]
