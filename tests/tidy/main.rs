@@ -50,6 +50,11 @@ fn the_workspace_lists_every_package_and_dependency() {
 }
 
 #[test]
+fn devices_are_read_by_what_is_believed() {
+    hold(owners::raw_evidence_faults);
+}
+
+#[test]
 fn pure_modules_do_no_io() {
     hold(purity::io_faults);
 }

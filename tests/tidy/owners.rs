@@ -39,7 +39,7 @@ const PRODUCT: &[&str] = &["common/", "sensor/", "aggregator/", "cli/"];
 /// The paths that these rules name.
 pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
     let owners = OWNERS.iter().flat_map(|(_, owners)| *owners);
-    owners.chain(PRODUCT).chain(&[ROUTES, UNCHECKED]).copied()
+    owners.chain(PRODUCT).chain(RAW_EVIDENCE).chain(&[ROUTES, UNCHECKED]).copied()
 }
 
 /// Libraries named outside their folder, tests of the product included.
@@ -73,6 +73,24 @@ pub(crate) fn unseen_faults(source: &Source) -> Vec<String> {
     named.map(|name| source.fault(0, &format!("{name}: routes go through the view"))).collect()
 }
 
+/// The code that needs the observations that are set aside: to weigh them, to show them, or to detect an impostor.
+const RAW_EVIDENCE: &[&str] = &[
+    "aggregator/domain/src/",
+    "aggregator/analysis/src/behaviours/impersonation.rs",
+    "aggregator/api/src/routes/devices/view.rs",
+];
+
+/// Reads of a device's evidence that include what another system has caused.
+pub(crate) fn raw_evidence_faults(source: &Source) -> Vec<String> {
+    let is_under = |paths: &[&str]| paths.iter().any(|path| source.path.starts_with(path));
+    if source.is_test() || !is_under(PRODUCT) || is_under(RAW_EVIDENCE) {
+        return Vec::new();
+    }
+    let code: String = source.product().split_whitespace().collect();
+    let fault = || source.fault(0, "read a device's evidence through believed()");
+    Vec::from_iter(code.contains("device.evidence").then(fault))
+}
+
 /// Code that switches the compiler's checks off.
 pub(crate) fn unsafe_faults(source: &Source) -> Vec<String> {
     let code = source.code();
@@ -86,6 +104,14 @@ fn a_route_past_the_view_is_a_fault() {
     let text = "fn f(api: &Api) { api\n    .backend\n    .state().devices() }";
     assert_eq!(unseen_faults(&Source::of("aggregator/api/src/routes/sites.rs", text)).len(), 1);
     assert_eq!(unseen_faults(&Source::of("aggregator/query/src/view.rs", text)).len(), 0);
+}
+
+#[test]
+fn raw_evidence_elsewhere_is_a_fault() {
+    let faults =
+        |path| raw_evidence_faults(&Source::of(path, "device\n    .evidence.iter()")).len();
+    assert_eq!(faults("aggregator/analysis/src/work.rs"), 1);
+    assert_eq!(faults("aggregator/domain/src/profiling/input.rs"), 0);
 }
 
 #[test]

@@ -20,9 +20,10 @@ pub fn differences(device: &Device, listed: &Listed) -> Vec<Difference> {
         (Field::Serial, serial),
         (Field::Software, listed.value(Field::Software)),
     ];
+    let believed: Vec<_> = device.believed().cloned().collect();
     let compare = |(field, listed): (Field, Option<&str>)| {
         // Reported software may be a component, so only classified firmware counts.
-        let reported = best_observed(&device.evidence, field).filter(|_| field != Field::Software);
+        let reported = best_observed(&believed, field).filter(|_| field != Field::Software);
         let observed = device.answers().map_or(reported, |answers| answers.get(field));
         let (listed, seen) = (listed?, &observed?.value);
         let is_same = observed.into_iter().chain(reported).any(|known| {

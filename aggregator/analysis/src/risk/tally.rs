@@ -64,8 +64,7 @@ pub fn add_to_site(counts: &mut SiteCounts, device: &Device, risk: &Risk<'_>) {
         let is_exposed = risk.is_exposed();
         counts.medical += 1;
         counts.without_model += u64::from(device.value(Field::Model).is_none());
-        counts.unlisted +=
-            u64::from(device.evidence.iter().all(|one| one.source != Source::INVENTORY));
+        counts.unlisted += u64::from(device.believed().all(|one| one.source != Source::INVENTORY));
         counts.exposed += u64::from(is_exposed == Some(true));
         counts.unchecked += u64::from(is_exposed.is_none());
     }

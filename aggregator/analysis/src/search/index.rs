@@ -132,10 +132,10 @@ impl Index {
             is_stand_in: is_stand_in(device.id),
             is_external: device.is_external(),
             is_at_retired_site: device.is_at_retired_site(),
-            is_listed: device.evidence.iter().any(|one| one.source == Source::INVENTORY),
+            is_listed: device.believed().any(|one| one.source == Source::INVENTORY),
             is_vital: supports_life(device),
             is_in_hl7: matches!(device.identity, Identity::Equipment { .. })
-                || device.evidence.iter().any(|one| one.source.as_str().starts_with("hl7.")),
+                || device.believed().any(|one| one.source.as_str().starts_with("hl7.")),
         };
         let before = self.slots.get(&(device.id, row.scope)).map(|slot| self.surveyed(*slot));
         self.vacate(device.id, row.scope);
