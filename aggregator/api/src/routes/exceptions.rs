@@ -7,11 +7,11 @@ use wardmesh_domain::state::exception_list::Exception;
 use wardmesh_domain::state::exceptions::suppression_id;
 use wardmesh_domain::state::flows::owned_domain;
 use wardmesh_domain::state::suppression_terms::{HOSTS_MAX, NEVER, Terms};
-use wardmesh_domain::state::suppressions::Suppress;
+use wardmesh_domain::state::suppressions::{Scope, Suppress};
 
 use super::suppressions::Lifting;
-use super::suppressions::{Preview, covered, read_scope};
-use crate::http::choices::Rules;
+use super::suppressions::{Preview, covered};
+use crate::http::choices::{Rules, not_among};
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
@@ -131,26 +131,31 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// A suppression of the findings that match every given field.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct NewException {
+pub(super) struct NewException {
     /// Match findings of this rule.
     #[schema(value_type = Option<Rules>, inline)]
-    rule: Option<String>,
+    pub(super) rule: Option<String>,
     /// Match findings that concern only this site.
-    site: Option<String>,
+    pub(super) site: Option<String>,
     /// Match findings whose devices all have one of these addresses or prefixes, at most 256.
     #[serde(default)]
-    hosts: Vec<String>,
+    pub(super) hosts: Vec<String>,
     /// Match findings of the behaviour rules whose targets are all under this domain, or in this prefix.
     #[schema(example = "example.com")]
-    target: Option<String>,
+    pub(super) target: Option<String>,
     /// Start time (RFC 3339). The default is now.
-    from: Option<String>,
+    pub(super) from: Option<String>,
     /// End time (RFC 3339). It may be left out with a target, or with a rule and hosts.
     #[schema(example = "2027-01-31T00:00:00Z")]
-    until: Option<String>,
+    pub(super) until: Option<String>,
     /// Reason for the audit log, at most 1,000 bytes.
     #[schema(example = "Switch maintenance")]
-    reason: String,
+    pub(super) reason: String,
+    /// Only `/suppressions` takes a device or a subject.
+    #[serde(skip)]
+    pub(super) device: Option<DeviceId>,
+    #[serde(skip)]
+    pub(super) subject: Option<String>,
 }
 
 fn prefix(text: &str) -> Option<IpNet> {
@@ -182,9 +187,25 @@ fn read_target(text: &str) -> Result<String, Problem> {
     }
 }
 
+fn read_scope(rule: Option<String>, site: Option<String>) -> Result<Scope, Problem> {
+    let rules = Rules::words();
+    if let Some(rule) = rule.as_ref().filter(|rule| !rules.contains(&rule.as_str())) {
+        return Err(Problem::field("/rule", not_among(rule, &rules)));
+    }
+    let site = site
+        .map(|site| site.parse())
+        .transpose()
+        .map_err(|cause| Problem::field("/site", cause))?;
+    Ok(Scope { rule, site, ..Scope::default() })
+}
+
 impl NewException {
-    fn read(self, now: Timestamp) -> Result<(Suppress, Terms), Problem> {
-        let scope = read_scope(self.rule, self.site)?;
+    pub(super) fn read(self, now: Timestamp) -> Result<(Suppress, Terms), Problem> {
+        let scope = Scope {
+            device: self.device,
+            subject: self.subject,
+            ..read_scope(self.rule, self.site)?
+        };
         if self.hosts.len() > HOSTS_MAX {
             return Err(Problem::field(
                 "/hosts",
@@ -226,6 +247,9 @@ impl NewException {
                 ));
             }
             Some(until) if until > now && terms.from < Some(until) => until,
+            Some(_) if terms.from.is_none() => {
+                return Err(Problem::field("/until", "'until' must be in the future"));
+            }
             Some(_) => {
                 return Err(Problem::field(
                     "/until",

@@ -5,9 +5,10 @@ use std::cmp::Reverse;
 
 use wardmesh_domain::state::findings::Finding;
 use wardmesh_domain::state::suppression_terms::Terms;
-use wardmesh_domain::state::suppressions::{Scope, Suppress, Suppression};
+use wardmesh_domain::state::suppressions::{Scope, Suppression};
 
-use crate::http::choices::{Rules, not_among};
+use super::exceptions::NewException;
+use crate::http::choices::Rules;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
@@ -39,6 +40,35 @@ struct NewSuppression {
     /// Reason for the audit log, at most 1,000 bytes.
     #[schema(example = "The new wing opens this month")]
     reason: String,
+}
+
+impl TryFrom<NewSuppression> for NewException {
+    type Error = Problem;
+
+    fn try_from(new: NewSuppression) -> Result<Self, Problem> {
+        let NewSuppression { rule, site, device, subject, until, reason } = new;
+        if [&rule, &site, &device, &subject].into_iter().all(Option::is_none) {
+            return Err(Problem::field(
+                "",
+                "at least one of 'rule', 'site', 'device' or 'subject' is required",
+            ));
+        }
+        let device = device
+            .map(|device| device.parse())
+            .transpose()
+            .map_err(|cause| Problem::field("/device", cause))?;
+        Ok(Self {
+            rule,
+            site,
+            device,
+            subject,
+            hosts: Vec::new(),
+            target: None,
+            from: None,
+            until: Some(until),
+            reason,
+        })
+    }
 }
 
 /// A temporary suppression of findings.
@@ -168,7 +198,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 async fn create(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let why = reason(&new.reason, true)?;
-    let what = read(new, api.view(&asked).at())?;
+    let (what, _) = NewException::try_from(new)?.read(api.view(&asked).at())?;
     if is_preview {
         let preview = api.read_pinned(asked, move |state, _| {
             Ok(Json(Preview::of(state, (&what.scope, None))).into_response())
@@ -185,36 +215,6 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Repl
         Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
     })
     .await
-}
-
-pub(super) fn read_scope(rule: Option<String>, site: Option<String>) -> Result<Scope, Problem> {
-    let rules = Rules::words();
-    if let Some(rule) = rule.as_ref().filter(|rule| !rules.contains(&rule.as_str())) {
-        return Err(Problem::field("/rule", not_among(rule, &rules)));
-    }
-    let site = site
-        .map(|site| site.parse())
-        .transpose()
-        .map_err(|cause| Problem::field("/site", cause))?;
-    Ok(Scope { rule, site, ..Scope::default() })
-}
-
-fn read(new: NewSuppression, now: Timestamp) -> Result<Suppress, Problem> {
-    let mut scope = read_scope(new.rule, new.site)?;
-    let device = new.device.map(|device| device.parse()).transpose();
-    (scope.device, scope.subject) =
-        (device.map_err(|cause| Problem::field("/device", cause))?, new.subject);
-    if !scope.is_bounded() {
-        return Err(Problem::field(
-            "",
-            "at least one of 'rule', 'site', 'device' or 'subject' is required",
-        ));
-    }
-    let until: Timestamp = new.until.parse().map_err(|cause| Problem::field("/until", cause))?;
-    if until <= now {
-        return Err(Problem::field("/until", "'until' must be in the future"));
-    }
-    Ok(Suppress { scope, until })
 }
 
 /// A request to end a suppression or another exception.
