@@ -36,6 +36,7 @@ pub use wardmesh_common::quota as shares;
 pub use wardmesh_connectors::outbound;
 pub use wardmesh_domain::{correlate, packs};
 #[doc(hidden)]
+#[cfg(feature = "testkit")]
 pub use wardmesh_node::fuzzing;
 pub use wardmesh_node::tasks::{
     archive as housekeeping, backfill, renew_certificates as identities,

@@ -62,6 +62,7 @@ use wardmesh_aggregator::exposures::{
     Surveyor as _, Term as _,
 };
 use wardmesh_aggregator::facets::{Facet as _, Facets as _, Narrowed as _};
+#[cfg(feature = "testkit")]
 use wardmesh_aggregator::fuzzing::{
     documents as _, headers as _, packs as _, phrases as _, stored as _, tables as _,
 };

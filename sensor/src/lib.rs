@@ -66,4 +66,5 @@ pub mod vitals;
 pub mod worker;
 
 #[doc(hidden)]
+#[cfg(any(test, feature = "testkit"))]
 pub use snmp::fuzzing::run as fuzz_snmp;

@@ -58,8 +58,10 @@ pub(crate) use matcher::{Placement, Traits};
 pub(crate) use part::CVSS_DEFAULT;
 pub use priority::{Priority, Term};
 pub(crate) use reach::Reach;
+pub(crate) use software::known;
+#[cfg(any(test, feature = "testkit"))]
+pub(crate) use software::names_software;
 pub(crate) use software::windows::Windows;
-pub(crate) use software::{known, names_software};
 pub use survey::{Counts, InstalledCount, Survey, Surveyed, Surveyor};
 #[doc(hidden)]
 pub use {

@@ -39,6 +39,7 @@ pub mod finding_query;
 pub mod findings;
 #[allow(missing_docs)]
 pub mod flows;
+#[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
 pub mod guides;
 #[allow(missing_docs)]

@@ -14,6 +14,7 @@ use crate::outbound::{describe, retry_after, take_login};
 use crate::sinks::Environment;
 use crate::sinks::settings::{holds_secret, is_name};
 
+#[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
 pub mod netbox;
 pub mod plan;

@@ -42,6 +42,7 @@ pub mod backup;
 pub mod cli;
 pub mod config;
 #[doc(hidden)]
+#[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
 pub mod ingest;
 pub mod listener;

@@ -18,6 +18,7 @@ use self::report::Reporter;
 pub(crate) use self::settings::{Source, Table};
 use crate::privacy::PrivacyConfig;
 
+#[cfg(any(test, feature = "testkit"))]
 pub(crate) mod fuzzing;
 mod interfaces;
 mod report;

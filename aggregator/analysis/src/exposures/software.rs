@@ -197,6 +197,7 @@ pub(super) fn contains(range: &str, versions: &[String]) -> Membership {
 }
 
 /// For fuzzing: whether a text is a Windows release, or a banner with a product.
+#[cfg(any(test, feature = "testkit"))]
 pub(crate) fn names_software(text: &str) -> bool {
     let mentions = ["http.server", "ssh.software"].map(|key| banners::mentions(key, text));
     let version = banners::version_at(text.trim_start_matches(|one: char| !one.is_ascii_digit()));

@@ -29,6 +29,7 @@ use crate::access::random_secret;
 use crate::query::Error;
 use crate::query::requester::{Moment, Tolerance};
 
+#[cfg(any(test, feature = "testkit"))]
 pub(super) mod fuzzing;
 mod invitation;
 mod oidc;

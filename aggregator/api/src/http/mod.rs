@@ -46,6 +46,7 @@ pub(crate) mod traffic;
 pub(crate) mod unpacking;
 mod unread;
 
+#[cfg(any(test, feature = "testkit"))]
 pub use console::fuzzing::sign_in as fuzz_sign_in;
 pub use local::LocalApi;
 pub use openapi::openapi_json;

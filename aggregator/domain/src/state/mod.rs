@@ -35,6 +35,7 @@ pub mod snapshot;
 pub(crate) mod storage;
 mod tables;
 #[doc(hidden)]
+#[cfg(any(test, feature = "testkit"))]
 pub mod testkit;
 #[cfg(test)]
 mod tests;

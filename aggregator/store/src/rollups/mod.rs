@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 mod bundle;
 mod disk;
 #[doc(hidden)]
+#[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
 #[allow(missing_docs)]
 mod manifest;
