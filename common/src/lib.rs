@@ -64,6 +64,9 @@ pub mod supervisor;
 #[doc(hidden)]
 pub mod switch_ports;
 pub mod telemetry;
+#[cfg(feature = "testkit")]
+#[doc(hidden)]
+pub mod testkit;
 pub mod text;
 pub mod time;
 pub mod tls;

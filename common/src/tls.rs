@@ -277,7 +277,7 @@ pub fn stranger(alpn: &[u8], pins: Vec<key::Fingerprint>) -> Result<QuicClientCo
 /// # Errors
 /// [`TlsError::Unfit`].
 pub fn pinned_client(alpn: &[u8], pins: Vec<key::Fingerprint>) -> Result<ClientConfig, TlsError> {
-    let judge = Arc::new(pinned::Pinned::new(pins));
+    let judge = Arc::new(Witness::pinned(pins));
     let config = client()?.dangerous().with_custom_certificate_verifier(judge);
     Ok(finished(config.with_no_client_auth(), alpn))
 }

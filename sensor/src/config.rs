@@ -242,7 +242,8 @@ mod tests {
     use std::path::Path;
 
     use wardmesh_common::id::{SensorId, TenantId};
-    use wardmesh_common::tls::authority::Authority;
+    use wardmesh_common::testkit::write_identity;
+    use wardmesh_common::tls::Principal;
 
     use super::*;
 
@@ -266,13 +267,6 @@ mod tests {
         assert!(privacy("EXCLUDE_VLANS", "guest").is_err());
         let networks = privacy("EXCLUDE_NETWORKS", "10.99.0.0/16,fd00::/64").unwrap();
         assert_eq!(networks.exclude_networks.len(), 2);
-    }
-
-    fn write_identity(folder: &Path, principal: &Principal) {
-        let issued = Authority::new("test").unwrap().issue(principal).unwrap();
-        std::fs::write(folder.join("certificate.pem"), issued.certificate).unwrap();
-        std::fs::write(folder.join("key.pem"), issued.key).unwrap();
-        std::fs::write(folder.join("authority.pem"), issued.authority).unwrap();
     }
 
     /// Loads a configuration in which one text is replaced.

@@ -12,7 +12,7 @@ use wardmesh_domain::state::connectors::{Connector, Settings, Source};
 
 use crate::outbound::{describe, retry_after, take_login};
 use crate::sinks::Environment;
-use crate::sinks::settings::{holds_secret, is_name};
+use crate::sinks::settings::{Address, is_name};
 
 #[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
@@ -58,14 +58,6 @@ pub fn check(settings: &Settings) -> Result<(), String> {
             "a connector's name has 1 to 48 lower-case letters, digits, '-', '_' or '.', and starts with a letter or digit",
         ),
         (
-            url.is_some() == settings.url_file.is_some(),
-            "exactly one of --url and --url-file is required",
-        ),
-        (
-            url.as_ref().is_some_and(holds_secret),
-            "the URL contains a credential, which would be stored in backups: use --url-file or --secret-file",
-        ),
-        (
             settings.username.is_some() && !(is_list && settings.secret_file.is_some()),
             "--username applies only to type list, with the password in --secret-file",
         ),
@@ -79,15 +71,13 @@ pub fn check(settings: &Settings) -> Result<(), String> {
                 || settings.columns.iter().any(|column| !column.contains('=')),
             "--column takes FIELD=HEADING, at most 40 times",
         ),
-        (
-            settings.ca.as_ref().is_some_and(|pem| pem.contains("PRIVATE KEY")),
-            "the CA file contains a private key: give only certificates",
-        ),
     ];
-    faults
-        .into_iter()
-        .find(|(applies, _)| *applies)
-        .map_or(Ok(()), |(_, fault)| Err(fault.to_owned()))
+    let address = Address {
+        url: url.as_ref(),
+        has_url_file: settings.url_file.is_some(),
+        ca: settings.ca.as_deref(),
+    };
+    address.check(&faults)
 }
 
 fn parse_url(text: &str) -> Result<Url, String> {

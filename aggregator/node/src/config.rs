@@ -195,17 +195,11 @@ mod tests {
     use std::path::Path;
 
     use wardmesh_common::id::{SensorId, TenantId};
+    use wardmesh_common::testkit::write_identity;
     use wardmesh_common::tls::Principal;
     use wardmesh_common::tls::authority::{Authority, to_pem};
 
     use super::*;
-
-    fn write_identity(folder: &Path, principal: &Principal) {
-        let issued = Authority::new("test").unwrap().issue(principal).unwrap();
-        std::fs::write(folder.join("certificate.pem"), issued.certificate).unwrap();
-        std::fs::write(folder.join("key.pem"), issued.key).unwrap();
-        std::fs::write(folder.join("authority.pem"), issued.authority).unwrap();
-    }
 
     /// Loads a configuration in which one text is replaced.
     fn load(folder: &Path, (from, to): (&str, &str)) -> Result<Config, String> {

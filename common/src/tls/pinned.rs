@@ -3,76 +3,38 @@
 use std::sync::Arc;
 
 use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::CryptoProvider;
+use rustls::client::danger::{ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use rustls::{CertificateError, Error, RootCertStore};
 
 use super::key::{Fingerprint, fingerprint};
 use super::{Principal, server_name};
 
-/// Accepts the nodes of whatever cluster has one of these authorities.
-#[derive(Debug)]
-pub(super) struct Pinned {
-    pins: Vec<Fingerprint>,
-    provider: Arc<CryptoProvider>,
-}
-
-impl Pinned {
-    pub(super) fn new(pins: Vec<Fingerprint>) -> Self {
-        Self { pins, provider: super::provider() }
-    }
-}
-
-impl ServerCertVerifier for Pinned {
-    /// The name that was dialled says nothing, since the cluster is not known yet: that of a node of the
-    /// certificate's own cluster has to hold.
-    fn verify_server_cert(
-        &self,
-        leaf: &CertificateDer<'_>,
-        chain: &[CertificateDer<'_>],
-        _dialled: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let is_pinned = |authority: &&CertificateDer<'_>| {
-            fingerprint(authority).is_some_and(|known| self.pins.contains(&known))
-        };
-        let authority = chain.iter().find(is_pinned);
-        let authority = authority.ok_or(Error::from(CertificateError::UnknownIssuer))?;
-        let mut roots = RootCertStore::empty();
-        roots.add(authority.clone().into_owned())?;
-        let provider = Arc::clone(&self.provider);
-        let judge = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
-        let judge = judge.map_err(|cause| Error::General(cause.to_string()))?;
-        let other = || Error::from(CertificateError::ApplicationVerificationFailure);
-        let Ok(Principal::Node { cluster, .. }) = Principal::of(leaf) else { return Err(other()) };
-        let name = ServerName::try_from(server_name(&cluster)).map_err(|_| other())?;
-        judge.verify_server_cert(leaf, chain, &name, ocsp, now)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        _message: &[u8],
-        _certificate: &CertificateDer<'_>,
-        _signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Err(Error::General("TLS 1.2 is not spoken".to_owned()))
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        rustls::crypto::verify_tls13_signature(message, certificate, signed, algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
-    }
+/// Accepts the nodes of whatever cluster has one of the pinned authorities.
+///
+/// The name that was dialled says nothing, since the cluster is not known yet: that of a node of the
+/// certificate's own cluster has to hold.
+pub(super) fn verify(
+    pins: &[Fingerprint],
+    leaf: &CertificateDer<'_>,
+    chain: &[CertificateDer<'_>],
+    ocsp: &[u8],
+    now: UnixTime,
+) -> Result<ServerCertVerified, Error> {
+    let is_pinned = |authority: &&CertificateDer<'_>| {
+        fingerprint(authority).is_some_and(|known| pins.contains(&known))
+    };
+    let authority = chain.iter().find(is_pinned);
+    let authority = authority.ok_or(Error::from(CertificateError::UnknownIssuer))?;
+    let mut roots = RootCertStore::empty();
+    roots.add(authority.clone().into_owned())?;
+    let provider = super::provider();
+    let judge = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
+    let judge = judge.map_err(|cause| Error::General(cause.to_string()))?;
+    let other = || Error::from(CertificateError::ApplicationVerificationFailure);
+    let Ok(Principal::Node { cluster, .. }) = Principal::of(leaf) else { return Err(other()) };
+    let name = ServerName::try_from(server_name(&cluster)).map_err(|_| other())?;
+    judge.verify_server_cert(leaf, chain, &name, ocsp, now)
 }
 
 #[cfg(test)]
@@ -91,7 +53,7 @@ mod tests {
         let node = Principal::Node { cluster: "demo".into(), node: 7 };
         let (tenant, sensor) = (TenantId::default_tenant(), SensorId([5; 16]));
         let sensor = Principal::Sensor { cluster: "demo".into(), tenant, sensor };
-        let pinned = Pinned::new(vec![ours.fingerprint()]);
+        let pinned = crate::tls::Witness::pinned(vec![ours.fingerprint()]);
         let name = ServerName::try_from("anything").unwrap();
         let now = UnixTime::since_unix_epoch(Duration::from_secs(1_700_000_000));
         let cases = [(&ours, &node, true), (&other, &node, false), (&ours, &sensor, false)];

@@ -10,11 +10,13 @@ use std::time::Duration;
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-use super::{TlsError, certificates};
+use super::key::Fingerprint;
+use super::{TlsError, certificates, pinned};
 use crate::time::Timestamp;
 
 /// How long before its end a certificate is spoken of at the earliest.
@@ -94,9 +96,16 @@ struct Shown {
     distrust: Option<Distrust>,
 }
 
+enum Trust {
+    Authorities(Arc<WebPkiServerVerifier>),
+    /// The fingerprints of authorities.
+    Pins(Vec<Fingerprint>),
+}
+
 /// Remembers the certificate of the latest handshake.
 pub struct Witness {
-    judge: Arc<WebPkiServerVerifier>,
+    trust: Trust,
+    algorithms: WebPkiSupportedAlgorithms,
     shown: Mutex<Option<Shown>>,
 }
 
@@ -111,7 +120,16 @@ impl Witness {
         let provider = super::provider();
         let judge = WebPkiServerVerifier::builder_with_provider(Arc::clone(trusted), provider);
         let judge = judge.build().map_err(|cause| TlsError::Unfit(cause.to_string()))?;
-        Ok(Self { judge, shown: Mutex::default() })
+        Ok(Self::trusting(Trust::Authorities(judge)))
+    }
+
+    pub(super) fn pinned(pins: Vec<Fingerprint>) -> Self {
+        Self::trusting(Trust::Pins(pins))
+    }
+
+    fn trusting(trust: Trust) -> Self {
+        let algorithms = super::provider().signature_verification_algorithms;
+        Self { trust, algorithms, shown: Mutex::default() }
     }
 
     fn shown(&self) -> Option<Shown> {
@@ -140,7 +158,10 @@ impl ServerCertVerifier for Witness {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let verdict = self.judge.verify_server_cert(leaf, chain, name, ocsp, now);
+        let verdict = match &self.trust {
+            Trust::Authorities(judge) => judge.verify_server_cert(leaf, chain, name, ocsp, now),
+            Trust::Pins(pins) => pinned::verify(pins, leaf, chain, ocsp, now),
+        };
         if let Ok(mut shown) = self.shown.lock() {
             let distrust = verdict.as_ref().err().map(Distrust::from);
             *shown = Some(Shown { validity: Validity::of(leaf), distrust });
@@ -154,7 +175,7 @@ impl ServerCertVerifier for Witness {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.judge.verify_tls12_signature(message, certificate, signed)
+        rustls::crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -163,11 +184,11 @@ impl ServerCertVerifier for Witness {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.judge.verify_tls13_signature(message, certificate, signed)
+        rustls::crypto::verify_tls13_signature(message, certificate, signed, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.judge.supported_verify_schemes()
+        self.algorithms.supported_schemes()
     }
 }
 

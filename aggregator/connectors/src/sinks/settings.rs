@@ -66,14 +66,6 @@ pub fn check(settings: &Settings) -> Result<(), String> {
         !settings.to.is_empty() || settings.from.is_some() || settings.username.is_some();
     let faults = [
         (
-            url.is_some() == settings.url_file.is_some(),
-            "exactly one of --url and --url-file is required",
-        ),
-        (
-            url.as_ref().is_some_and(holds_secret),
-            "the URL contains a credential, which would be stored in backups: use --url-file or --secret-file",
-        ),
-        (
             is_email
                 && settings.to.is_empty()
                 && (filter.topics != [Topic::Assignments] || settings.from.is_none()),
@@ -106,15 +98,43 @@ pub fn check(settings: &Settings) -> Result<(), String> {
             filter.topics.contains(&Topic::Heartbeat) && is_digest(*format),
             "mail and chat cannot receive the heartbeat, which comes every minute",
         ),
-        (
-            settings.ca.as_ref().is_some_and(|pem| pem.contains("PRIVATE KEY")),
-            "the CA file contains a private key: give only certificates",
-        ),
     ];
-    faults
-        .into_iter()
-        .find(|(applies, _)| *applies)
-        .map_or(Ok(()), |(_, fault)| Err(fault.to_owned()))
+    let address = Address {
+        url: url.as_ref(),
+        has_url_file: settings.url_file.is_some(),
+        ca: settings.ca.as_deref(),
+    };
+    address.check(&faults)
+}
+
+/// The settings that sinks and connectors share.
+pub(crate) struct Address<'a> {
+    pub(crate) url: Option<&'a Url>,
+    pub(crate) has_url_file: bool,
+    /// The CA certificates, in PEM.
+    pub(crate) ca: Option<&'a str>,
+}
+
+impl Address<'_> {
+    /// Reports the first of its own faults, or else of the caller's, each of which says whether it applies.
+    pub(crate) fn check(&self, others: &[(bool, &str)]) -> Result<(), String> {
+        let faults = [
+            (
+                self.url.is_some() == self.has_url_file,
+                "exactly one of --url and --url-file is required",
+            ),
+            (
+                self.url.is_some_and(holds_secret),
+                "the URL contains a credential, which would be stored in backups: use --url-file or --secret-file",
+            ),
+            (
+                self.ca.is_some_and(|pem| pem.contains("PRIVATE KEY")),
+                "the CA file contains a private key: give only certificates",
+            ),
+        ];
+        let first = faults.iter().chain(others).find(|(applies, _)| *applies);
+        first.map_or(Ok(()), |(_, fault)| Err((*fault).to_owned()))
+    }
 }
 
 pub(super) fn parse_url(kind: SinkType, text: &str) -> Result<Url, String> {
