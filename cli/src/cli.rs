@@ -380,12 +380,11 @@ pub fn run() -> ExitCode {
         }
         Command::Man(args) => manual::pages(&args, Program::command()),
         #[cfg(feature = "sensor")]
-        Command::Sensor(command) => return wardmesh_sensor::cli::run(command),
-        Command::Node(command) => return wardmesh_aggregator::cli::run(command),
+        Command::Sensor(command) => return wardmesh_sensor::cli::run_parsed(command, &matches),
+        Command::Node(command) => return wardmesh_aggregator::cli::run_parsed(command, &matches),
         Command::Config(command) => {
-            return wardmesh_aggregator::cli::run(wardmesh_aggregator::cli::Command::Config(
-                command,
-            ));
+            let command = wardmesh_aggregator::cli::Command::Config(command);
+            return wardmesh_aggregator::cli::run_parsed(command, &matches);
         }
     };
     exit(done).into()

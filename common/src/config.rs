@@ -24,10 +24,13 @@ pub struct Layers {
     pub flags: Vec<(String, String)>,
 }
 
+mod defaults;
 mod error;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use defaults::Defaults;
 pub use error::{ConfigError, EXIT_CODE};
 
 /// One value and the layer that it comes from.
@@ -86,11 +89,26 @@ impl Layers {
     /// # Errors
     /// [`ConfigError`] where a layer cannot be read.
     pub fn show(&self, origin: bool) -> Result<String, ConfigError> {
+        self.show_with(origin, Defaults::default())
+    }
+
+    /// The same, with the defaults of the keys that no layer sets.
+    ///
+    /// # Errors
+    /// [`ConfigError`] where a layer cannot be read.
+    #[doc(hidden)]
+    pub fn show_with(&self, origin: bool, defaults: Defaults) -> Result<String, ConfigError> {
+        let set = self.origins()?.into_iter();
+        let all: BTreeMap<_, _> =
+            defaults.origins().chain(set).map(|one| (one.key.clone(), one)).collect();
         let line = |Origin { key, value, layer }| {
             let layer = if origin { format!("  ({layer})") } else { String::new() };
-            format!("{key} = {value}{layer}\n")
+            format!(
+                "{key} = {value}{layer}
+"
+            )
         };
-        Ok(self.origins()?.into_iter().map(line).collect())
+        Ok(all.into_values().map(line).collect())
     }
 
     fn merge(&self) -> Result<Config, ConfigError> {

@@ -16,7 +16,7 @@ pub const DEFAULT_FILTER: &str = "info,openraft=warn,quinn=warn,sled=warn";
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// A filter such as `info` or `wardmesh_sensor=debug,info`. Default: `info`.
+    /// A filter such as `info` or `wardmesh_sensor=debug,info`. Default: `info,openraft=warn,quinn=warn,sled=warn`.
     pub filter: String,
     /// `text` or `json`. Default: `text`.
     pub format: LogFormat,

@@ -6,7 +6,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{
+    Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum,
+};
 use wardmesh_common::config::{ConfigError, EXIT_CODE, Layers};
 use wardmesh_common::{shutdown, supervisor, telemetry};
 
@@ -157,6 +159,9 @@ pub enum SpoolCommand {
     },
 }
 
+/// A flag of `config show`. It is no field, because the variant is released.
+const DEFAULTS: &str = "defaults";
+
 /// See [`Command::Config`].
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -167,6 +172,7 @@ pub enum ConfigCommand {
         config: PathBuf,
     },
     /// Print the configuration values that are set
+    #[command(arg = Arg::new(DEFAULTS).long(DEFAULTS).action(ArgAction::SetTrue).help("Also print the defaults of the keys that are not set"))]
     Show {
         /// Read the configuration from this TOML file
         #[arg(short, long, value_name = "FILE", env = "WARDMESH_CONFIG", default_value = INSTALLED)]
@@ -188,12 +194,23 @@ struct Arguments {
 /// Reads the command line of `wardmesh-sensor` and carries the command out.
 #[must_use]
 pub fn start() -> ExitCode {
-    run(Arguments::parse().command)
+    let matches = Arguments::command().get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    run_parsed(arguments.command, &matches)
 }
 
 /// Carries a command out; errors go to standard error.
 #[must_use]
 pub fn run(command: Command) -> ExitCode {
+    run_parsed(command, &ArgMatches::default())
+}
+
+/// The same, with the flags that the command's type lacks.
+#[doc(hidden)]
+#[must_use]
+pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
+    let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
+    let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));
     let done = match command {
         Command::Inspect(args) => return exit(inspect(&args)),
         Command::Doctor(args) => return exit(doctor(&args)),
@@ -202,7 +219,7 @@ pub fn run(command: Command) -> ExitCode {
         Command::Replay(args) => run_sensor(&args.common, &[], Some((args.files, args.speed))),
         Command::Spool(SpoolCommand::Status { config }) => spool_status(&config),
         Command::Config(ConfigCommand::Check { config }) => check(&config),
-        Command::Config(ConfigCommand::Show { config, origin }) => show(&config, origin),
+        Command::Config(ConfigCommand::Show { config, origin }) => show(&config, origin, defaults),
         Command::ReadSource => worker::read(),
     };
     exit(done.map(|()| 0))
@@ -355,8 +372,10 @@ fn check(config: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn show(config: &Path, origin: bool) -> anyhow::Result<()> {
-    let shown = Layers::of_process(Some(config), Vec::new()).show(origin)?;
+fn show(path: &Path, origin: bool, with_defaults: bool) -> anyhow::Result<()> {
+    let layers = Layers::of_process(Some(path), Vec::new());
+    let defaults = with_defaults.then(|| crate::config::defaults(&layers)).transpose()?;
+    let shown = layers.show_with(origin, defaults.unwrap_or_default())?;
     Ok(io::stdout().write_all(shown.as_bytes())?)
 }
 

@@ -19,6 +19,7 @@ mod sizing;
 mod source;
 mod uplink;
 
+pub(crate) use file::defaults;
 pub use file::settings;
 pub(crate) use sizing::sized;
 pub use source::SourceConfig;

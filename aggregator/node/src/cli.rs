@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use wardmesh_common::config::{ConfigError, EXIT_CODE, Layers};
 use wardmesh_common::{shutdown, supervisor, telemetry};
 use wardmesh_connectors::clickhouse::History;
@@ -31,6 +31,9 @@ pub enum Command {
     Config(ConfigCommand),
 }
 
+/// A flag of `config show`. It is no field, because the variant is released.
+const DEFAULTS: &str = "defaults";
+
 /// See [`Command::Config`].
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -45,6 +48,7 @@ pub enum ConfigCommand {
     #[command(
         after_help = "Example:\n  wardmesh-aggregator config show --config aggregator.toml --origin"
     )]
+    #[command(arg = Arg::new(DEFAULTS).long(DEFAULTS).action(ArgAction::SetTrue).help("Also print the defaults of the keys that are not set"))]
     Show {
         /// Read the configuration from this TOML file
         #[arg(short, long, value_name = "FILE", env = "WARDMESH_CONFIG")]
@@ -66,16 +70,27 @@ struct Arguments {
 /// Reads the command line of `wardmesh-aggregator` and carries the command out.
 #[must_use]
 pub fn start() -> ExitCode {
-    run(Arguments::parse().command)
+    let matches = Arguments::command().get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    run_parsed(arguments.command, &matches)
 }
 
 /// Carries a command out; errors go to standard error.
 #[must_use]
 pub fn run(command: Command) -> ExitCode {
+    run_parsed(command, &ArgMatches::default())
+}
+
+/// The same, with the flags that the command's type lacks.
+#[doc(hidden)]
+#[must_use]
+pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
+    let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
+    let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));
     let done = match command {
         Command::Run { config } => run_node(&config),
         Command::Config(ConfigCommand::Check { config }) => check(&config),
-        Command::Config(ConfigCommand::Show { config, origin }) => show(&config, origin),
+        Command::Config(ConfigCommand::Show { config, origin }) => show(&config, origin, defaults),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -132,8 +147,10 @@ fn check(path: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn show(path: &Path, origin: bool) -> anyhow::Result<()> {
-    let shown = layers(path).show(origin)?;
+fn show(path: &Path, origin: bool, with_defaults: bool) -> anyhow::Result<()> {
+    let layers = Layers::of_process(Some(path), Vec::new());
+    let defaults = with_defaults.then(|| crate::config::defaults(&layers)).transpose()?;
+    let shown = layers.show_with(origin, defaults.unwrap_or_default())?;
     Ok(io::stdout().write_all(shown.as_bytes())?)
 }
 

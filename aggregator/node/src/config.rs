@@ -17,6 +17,7 @@ mod http;
 
 pub use delivery::DeliveryConfig;
 pub use endpoint::{EndpointConfig, RaftConfig};
+pub(crate) use file::defaults;
 pub use file::{Extras, RollupsConfig};
 
 use wardmesh_api::tls::TlsFiles;

@@ -1,7 +1,7 @@
 //! The sections of the configuration file, which [`Config`] and [`Settings`] share.
 
 use serde::Deserialize;
-use wardmesh_common::config::{ConfigError, Layers};
+use wardmesh_common::config::{ConfigError, Defaults, Layers};
 use wardmesh_common::telemetry::LogConfig;
 use wardmesh_common::tls::IdentityFiles;
 
@@ -10,6 +10,7 @@ use super::uplink::UplinkSection;
 use super::{CaptureConfig, Config, SpoolConfig};
 use crate::pipeline::{PipelineConfig, Settings};
 use crate::privacy::PrivacyConfig;
+use crate::uplink::route::Transport;
 
 /// Each packet is compared with every excluded network.
 const EXCLUDED_MAX: usize = 256;
@@ -30,6 +31,19 @@ pub(super) struct File {
     user: Option<String>,
     privacy: PrivacyConfig,
     pipeline: PipelineConfig,
+}
+
+/// The values of the keys that the layers leave out. A sensor sizes its readers and rings from the link.
+pub(crate) fn defaults(layers: &Layers) -> Result<Defaults, ConfigError> {
+    let file: File = layers.load()?;
+    let defaults = Defaults::default()
+        .with("privacy", &file.privacy)
+        .with("pipeline", &file.pipeline)
+        .with("uplink.transport", Transport::default());
+    Ok(defaults
+        .with("", Config::from(file))
+        .without("capture.readers")
+        .without("capture.ring_bytes"))
 }
 
 impl From<File> for Config {

@@ -7,7 +7,7 @@ use std::{fmt, io};
 
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{IdleTimeout, VarInt};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use wardmesh_common::link::Connection;
@@ -32,7 +32,7 @@ const RECEIVE_WINDOW: u32 = 256 * 1024;
 const HEAD_START_MAX: Duration = Duration::from_millis(1_500);
 
 /// `uplink.transport`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Transport {
     #[default]

@@ -69,6 +69,7 @@ fn the_configuration_keys_are_current() {
     let node = [
         "aggregator/node/src/config",
         "aggregator/node/src/config.rs",
+        "aggregator/api/src/tls.rs",
         "aggregator/query/src/access",
         "aggregator/connectors/src/clickhouse",
         "common/src",
@@ -83,4 +84,53 @@ fn the_configuration_keys_are_current() {
         page += &format!("\n## {title}\n{}", table(&["Key", "Default", "Meaning"], rows));
     }
     check("configuration-keys", &page);
+}
+
+/// A default of the page as `config show` prints it, unless it is described in words.
+fn literal(default: &str) -> Option<String> {
+    let bytes =
+        |unit: &str, shift: u8| Some(default.strip_suffix(unit)?.parse::<u64>().ok()? << shift);
+    let size = bytes(" GiB", 30).or_else(|| bytes(" MiB", 20)).map(|bytes| bytes.to_string());
+    let code = default.strip_prefix('`').and_then(|rest| rest.strip_suffix('`'));
+    size.or_else(|| code.filter(|code| !code.contains('`')).map(str::to_owned))
+}
+
+#[test]
+fn config_show_prints_every_documented_default() {
+    let endpoint = "listen = '127.0.0.1:0'\nadvertise = 'a:1'";
+    let node = format!(
+        "[node]\nname = 'n'\ndata = '/data'\n[ingest]\n{endpoint}\n[raft]\n{endpoint}\n\
+        [http.oidc]\nissuer = 'https://login.example'\naudience = 'a'\n[history.clickhouse]\nurl = 'http://db.example'"
+    );
+    let page = super::read("docs/reference/configuration-keys.md");
+    let (node_keys, sensor_keys) = page.split_once("## Sensor").unwrap();
+    for (role, file, keys) in
+        [("node", &*node, node_keys), ("sensor", "user = 'nobody'", sensor_keys)]
+    {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("config.toml");
+        std::fs::write(&path, file).unwrap();
+        let show = |flags: &[&str]| {
+            let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_wardmesh-under-test"));
+            command.args([role, "config", "show", "--origin", "--config"]).arg(&path).args(flags);
+            let output = command.output().unwrap();
+            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            String::from_utf8(output.stdout).unwrap()
+        };
+        let set = show(&[]);
+        let all = show(&["--defaults"]);
+        let not_default = all.lines().filter(|line| !line.ends_with("(default)"));
+        assert_eq!(Vec::from_iter(not_default), Vec::from_iter(set.lines()));
+        let all = all.replace(['"', '[', ']'], "");
+        let rows = keys.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` | "));
+        let rows = rows.filter(|(key, _)| !key.starts_with("source."));
+        let documented = rows.filter_map(|(key, rest)| {
+            Some(format!("{key} = {}  (default)", literal(rest.split(" | ").next()?)?))
+        });
+        let documented: Vec<_> = documented.collect();
+        assert!(documented.len() > 12, "{documented:?}");
+        for line in documented {
+            assert!(all.lines().any(|own| own == line), "{role} lacks {line}:\n{all}");
+        }
+    }
 }

@@ -70,7 +70,7 @@ impl Client {
             newer: urls.clone().map(|_| AtomicUsize::new(usize::MAX)).collect(),
             servers: urls.map(|url| (url.clone(), trust.agent(url, WRITE_TIMEOUT))).collect(),
             preferred: AtomicUsize::new(0),
-            user: config.user.clone().unwrap_or_else(|| "default".to_owned()),
+            user: config.user().to_owned(),
             password_file: config.password_file.clone(),
         };
         client.authorization().map(|_| client)

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 use url::Url;
+use wardmesh_common::config::Defaults;
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -29,6 +30,26 @@ pub struct ClickHouseConfig {
     /// Whole UTC days for which events are kept after they arrive; 0 keeps all. Default: `180`.
     #[serde(default = "retention_days")]
     pub(crate) retention_days: u16,
+}
+
+impl ClickHouseConfig {
+    pub(super) fn user(&self) -> &str {
+        self.user.as_deref().unwrap_or("default")
+    }
+
+    pub(super) fn is_replicated(&self) -> bool {
+        self.replicated.unwrap_or(self.cluster.is_some())
+    }
+
+    /// Adds the values of its optional keys below a section.
+    #[doc(hidden)]
+    pub fn defaults(&self, defaults: Defaults, section: &str) -> Defaults {
+        defaults
+            .with(&format!("{section}.database"), &self.database.0)
+            .with(&format!("{section}.user"), self.user())
+            .with(&format!("{section}.replicated"), self.is_replicated())
+            .with(&format!("{section}.retention_days"), self.retention_days)
+    }
 }
 
 fn database() -> Identifier {

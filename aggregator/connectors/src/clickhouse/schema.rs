@@ -91,7 +91,7 @@ impl History {
                 self.on_cluster()
             )
         };
-        let engine = match self.config.replicated.unwrap_or(cluster.is_some()) {
+        let engine = match self.config.is_replicated() {
             true => format!(
                 "ReplicatedReplacingMergeTree('/clickhouse/tables/{{shard}}/{database}/{name}', '{{replica}}')"
             ),

@@ -1,7 +1,7 @@
 //! The whole configuration file. [`Config`] is a released struct, so newer sections are carried beside it in [`Extras`].
 
-use serde::Deserialize;
-use wardmesh_common::config::{ConfigError, Layers};
+use serde::{Deserialize, Serialize};
+use wardmesh_common::config::{ConfigError, Defaults, Layers};
 use wardmesh_common::telemetry::LogConfig;
 use wardmesh_query::access::SignInSettings;
 
@@ -34,6 +34,18 @@ pub(super) struct File {
     delivery: DeliveryConfig,
     #[serde(default)]
     history: HistoryConfig,
+}
+
+/// The values of the keys that the layers leave out.
+pub(crate) fn defaults(layers: &Layers) -> Result<Defaults, ConfigError> {
+    let file: File = layers.load()?;
+    let secrets = file.node.data.join(DeliveryConfig::SECRETS);
+    let mut defaults =
+        file.http.defaults().with("rollups", file.rollups).with("delivery.secrets", secrets);
+    if let Some(clickhouse) = &file.history.clickhouse {
+        defaults = clickhouse.defaults(defaults, "history.clickhouse");
+    }
+    Ok(defaults.with("", Config::from(file)).without("http.advertise").without("http.oidc.jwks"))
 }
 
 impl From<File> for Config {
@@ -94,7 +106,7 @@ impl Extras {
 }
 
 /// Retention of traffic rollups.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct RollupsConfig {

@@ -9,6 +9,7 @@ use ipnet::IpNet;
 use serde::Deserialize;
 use url::Url;
 use wardmesh_api::tls::TlsFiles;
+use wardmesh_common::config::Defaults;
 use wardmesh_common::time::span;
 use wardmesh_connectors::outbound::Trust;
 use wardmesh_domain::state::credentials::Role;
@@ -105,6 +106,22 @@ fn fault(key: &str, text: impl Into<String>) -> Fault {
 }
 
 impl HttpSection {
+    /// The defaults of the keys that [`HttpConfig`] lacks.
+    pub(super) fn defaults(&self) -> Defaults {
+        let settings = SignInSettings::default();
+        let is_closed = self.admin_token.is_some()
+            || self.require_mfa
+            || self.oidc.as_ref().is_some_and(|oidc| oidc.client_id.is_some());
+        let defaults = Defaults::default()
+            .with("http.trust_loopback", !is_closed)
+            .with("http.require_mfa", settings.require_mfa)
+            .with(
+                "http.session_lifetime",
+                format!("{}h", settings.session_lifetime.as_secs() / 3_600),
+            );
+        defaults.with("http.oidc.mfa_amr", self.oidc.as_ref().map(|_| [oidc::MFA_AMR]))
+    }
+
     pub(super) fn sign_in(self) -> Result<SignInSettings, Fault> {
         let oidc = self.oidc.map(OidcSection::options).transpose()?.unwrap_or_default();
         if self.trust_loopback == Some(true) && oidc.client.is_some() {

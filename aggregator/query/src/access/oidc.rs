@@ -52,6 +52,10 @@ enum Token<'a> {
 /// Bytes of a token. Entra ID puts up to 200 group IDs in one.
 const TOKEN_LENGTH_MAX: usize = 32 * 1024;
 
+/// The `amr` value of a sign-in with several factors (RFC 8176).
+#[doc(hidden)]
+pub const MFA_AMR: &str = "mfa";
+
 /// By how much the provider's clock may differ from the agreed time.
 const LEEWAY: Duration = Duration::from_secs(60);
 

@@ -210,7 +210,7 @@ impl Oidc {
         let text = |name| words(claims, name).first().copied().unwrap_or_default().to_owned();
         let is_method = |used: &&str| match &self.options.mfa_amr {
             Some(accepted) => accepted.iter().any(|one| one == used),
-            None => *used == "mfa",
+            None => *used == super::MFA_AMR,
         };
         Profile {
             name: text("name"),
