@@ -6,22 +6,18 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
+use anyhow::{Context, Error};
 use bytes::Bytes;
-use quinn::{ClientConfig, Connection, Endpoint, IdleTimeout};
+use quinn::{ClientConfig, Endpoint, IdleTimeout, RecvStream, SendStream};
 use serde_json::json;
 use tokio::sync::mpsc;
-use tokio::time::timeout;
 use wardmesh_cli::local::{CLUSTER, Mesh};
-use wardmesh_common::event::Event;
 use wardmesh_common::id::{SensorId, TenantId};
-use wardmesh_common::link::{Receiver, Sender, Stream};
-use wardmesh_common::tls::{self, INGEST_ALPN, Identity, Principal};
+use wardmesh_common::tls::{INGEST_ALPN, Identity, Principal};
 use wardmesh_common::wire::Lane;
-use wardmesh_common::wire::frame::{Frame, Schema, Seal, seal};
-use wardmesh_common::wire::message::{Hello, Message, Outcome, Receipt};
-use wardmesh_common::wire::v1::BatchBuilder;
+use wardmesh_common::wire::message::{Message, Outcome, Receipt};
 use wardmesh_common::{clock, link};
+use wardmesh_tests::client::{Client, Stream, hello};
 
 /// How long a handshake or a hello may take on a machine that is busy with the bench itself.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -97,55 +93,11 @@ fn enrol_some(
     numbers.iter().map(one).collect()
 }
 
-/// Seals the batches of one sensor's start, in order.
-#[derive(Clone, Debug)]
-pub struct Batches {
-    sensor: SensorId,
-    lane: Lane,
-    epoch: u64,
-    seq: u64,
-    chain: u64,
-}
-
-impl Batches {
-    /// A start that has sealed nothing yet on the bulk lane.
-    #[must_use]
-    pub fn new(sensor: SensorId, epoch: u64) -> Self {
-        Self { sensor, lane: Lane::Bulk, epoch, seq: 0, chain: 0 }
-    }
-
-    /// The next batch, compressed as a sensor does.
-    ///
-    /// # Errors
-    /// Where the events are more than a batch holds.
-    pub fn seal(&mut self, events: impl IntoIterator<Item = Event>) -> anyhow::Result<Bytes> {
-        let mut builder = BatchBuilder::new(self.sensor, &["eth0".to_owned()]);
-        for event in events {
-            anyhow::ensure!(builder.has_room(&event), "more events than a batch holds");
-            builder.push_owned(event);
-        }
-        let (archive, events) = builder.finish().context("archive")?;
-        self.seq += 1;
-        let with = Seal {
-            schema: Schema::Batch,
-            lane: self.lane,
-            events,
-            epoch: self.epoch,
-            seq: self.seq,
-            sealed_at: clock::now(),
-            previous_chain: self.chain,
-        };
-        let bytes = seal(&with, &archive, true);
-        self.chain = Frame::open(&bytes)?.header.chain;
-        Ok(bytes)
-    }
-}
-
 /// A connection of one sensor on which both lanes are open.
 ///
 /// Like a sensor it sends again what the node could not take, from the first such batch on.
 pub struct Session {
-    send: Sender,
+    send: SendStream,
     receipts: mpsc::UnboundedReceiver<Receipt>,
     /// What is not acknowledged yet, and when it was first sent.
     under_way: VecDeque<(Bytes, Instant)>,
@@ -153,7 +105,7 @@ pub struct Session {
     stale: usize,
     // The other lane stays open as long as this one.
     _urgent: Stream,
-    connection: Connection,
+    client: Client,
 }
 
 /// A socket for sensors' connections; they may share one.
@@ -181,16 +133,16 @@ impl Session {
             .keep_alive_interval(Some(KEEP_ALIVE))
             .max_idle_timeout(IdleTimeout::try_from(IDLE_TIMEOUT).ok());
         config.transport_config(Arc::new(transport));
-        let connecting =
-            endpoint.connect_with(config, address.parse()?, &tls::server_name(CLUSTER))?;
-        let connection = timeout(PATIENCE, connecting).await.context("no answer")??;
-        let urgent = greet(&connection, enrolled.sensor, Lane::Urgent, epoch).await?;
-        let Stream { send, receive } =
-            greet(&connection, enrolled.sensor, Lane::Bulk, epoch).await?;
+        let client = Client::connect_from(endpoint.clone(), address, config, PATIENCE)
+            .await
+            .map_err(Error::msg)?;
+        let hello = hello(enrolled.sensor, epoch);
+        let urgent = client.lane(Lane::Urgent, &hello).await.map_err(Error::msg)?;
+        let (send, receive) = client.lane(Lane::Bulk, &hello).await.map_err(Error::msg)?.split();
         let (told, receipts) = mpsc::unbounded_channel();
         tokio::spawn(read(receive, told));
         let under_way = VecDeque::new();
-        Ok(Self { send, receipts, under_way, stale: 0, _urgent: urgent, connection })
+        Ok(Self { send, receipts, under_way, stale: 0, _urgent: urgent, client })
     }
 
     /// Batches that are not acknowledged yet.
@@ -259,49 +211,16 @@ impl Session {
 
     /// Ends the session.
     pub fn close(self) {
-        self.connection.close(0_u32.into(), b"");
+        self.client.connection.close(0_u32.into(), b"");
     }
 }
 
 /// Reads in a task of its own: reading a frame must not be given up half-way.
-async fn read(mut receive: Receiver, told: mpsc::UnboundedSender<Receipt>) {
+async fn read(mut receive: RecvStream, told: mpsc::UnboundedSender<Receipt>) {
     while let Ok(Some((_, frame))) = link::receive(&mut receive).await {
         let Ok(Message::Receipt(receipt)) = Message::open(&frame) else { return };
         if told.send(receipt).is_err() {
             return;
         }
-    }
-}
-
-/// Opens a lane on a connection: says hello and waits for the welcome.
-///
-/// # Errors
-/// Where the node does not serve the sensor, or does not answer.
-async fn greet(
-    connection: &Connection,
-    sensor: SensorId,
-    lane: Lane,
-    epoch: u64,
-) -> anyhow::Result<Stream> {
-    let Stream { mut send, mut receive } = connection.open_bi().await?.into();
-    let at = clock::now();
-    let hello = Message::Hello(Hello {
-        cluster: None,
-        sensor: sensor.0,
-        epoch,
-        tails: Vec::new(),
-        held: Vec::new(),
-        version_min: 1,
-        version_max: 1,
-        compression: true,
-        sent_at: at.as_nanos(),
-        software: "bench".to_owned(),
-    });
-    link::send(&mut send, at, hello.seal(lane, at)?).await?;
-    let answer = timeout(PATIENCE, link::receive(&mut receive)).await.context("no welcome")??;
-    let (_, frame) = answer.context("the stream was finished before the welcome")?;
-    match Message::open(&frame)? {
-        Message::Welcome(_) => Ok(Stream { send, receive }),
-        other => anyhow::bail!("the hello was answered with {other:?}"),
     }
 }

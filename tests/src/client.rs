@@ -23,12 +23,14 @@ pub struct Client {
     _endpoint: Endpoint,
     /// The connection itself.
     pub connection: Connection,
+    patience: Duration,
 }
 
 /// One stream of it.
 pub struct Stream {
     send: SendStream,
     receive: RecvStream,
+    patience: Duration,
 }
 
 /// A hello as the sensor with this id would say it.
@@ -56,37 +58,47 @@ impl Client {
     /// Connects with any configuration.
     pub async fn connect_with(address: &str, tls: QuicClientConfig) -> Result<Self, String> {
         let endpoint = Endpoint::client(SocketAddr::from(([0, 0, 0, 0], 0))).unwrap();
-        let config = ClientConfig::new(Arc::new(tls));
+        Self::connect_from(endpoint, address, ClientConfig::new(Arc::new(tls)), PATIENCE).await
+    }
+
+    /// Connects from a socket that others may share, and waits for each answer as long as `patience`.
+    pub async fn connect_from(
+        endpoint: Endpoint,
+        address: &str,
+        config: ClientConfig,
+        patience: Duration,
+    ) -> Result<Self, String> {
         let name = tls::server_name(CLUSTER);
         let connecting = endpoint.connect_with(config, address.parse().unwrap(), &name).unwrap();
-        let connected = tokio::time::timeout(PATIENCE, connecting).await;
+        let connected = tokio::time::timeout(patience, connecting).await;
         let connection = connected.map_err(|_| "no answer")?.map_err(|cause| cause.to_string())?;
-        Ok(Self { _endpoint: endpoint, connection })
+        Ok(Self { _endpoint: endpoint, connection, patience })
     }
 
     /// Opens a stream and says nothing on it.
     pub async fn stream(&self) -> Result<Stream, String> {
         let (send, receive) = self.connection.open_bi().await.map_err(|cause| cause.to_string())?;
-        Ok(Stream { send, receive })
+        Ok(Stream { send, receive, patience: self.patience })
     }
 
     /// Opens both lanes properly; returns the bulk lane's stream, and the urgent one to be kept.
     pub async fn lanes(&self, hello: &Hello) -> (Stream, Stream) {
-        let mut lanes = Vec::new();
-        for lane in [Lane::Bulk, Lane::Urgent] {
-            let mut stream = self.stream().await.unwrap();
-            match stream.greet(lane, hello.clone()).await {
-                Ok(Message::Welcome(_)) => lanes.push(stream),
-                other => panic!("no welcome on {lane}: {other:?}"),
-            }
+        let bulk = self.lane(Lane::Bulk, hello).await.unwrap();
+        (bulk, self.lane(Lane::Urgent, hello).await.unwrap())
+    }
+
+    /// Opens one lane, and waits for its welcome.
+    pub async fn lane(&self, lane: Lane, hello: &Hello) -> Result<Stream, String> {
+        let mut stream = self.stream().await?;
+        match stream.greet(lane, hello.clone()).await {
+            Ok(Message::Welcome(_)) => Ok(stream),
+            other => Err(format!("no welcome on {lane}: {other:?}")),
         }
-        let urgent = lanes.pop().unwrap();
-        (lanes.pop().unwrap(), urgent)
     }
 
     /// That the peer closes the connection.
     pub async fn cut(&self) {
-        let closed = tokio::time::timeout(PATIENCE, self.connection.closed()).await;
+        let closed = tokio::time::timeout(self.patience, self.connection.closed()).await;
         assert!(closed.is_ok(), "the connection is still open");
     }
 
@@ -100,6 +112,11 @@ impl Client {
 }
 
 impl Stream {
+    /// Its halves, to send and receive at once.
+    pub fn split(self) -> (SendStream, RecvStream) {
+        (self.send, self.receive)
+    }
+
     /// Says hello and returns the answer.
     pub async fn greet(&mut self, lane: Lane, hello: Hello) -> Result<Message, String> {
         let at = clock::now();
@@ -120,7 +137,7 @@ impl Stream {
 
     /// The next message from the peer.
     pub async fn answer(&mut self) -> Result<Message, String> {
-        let received = tokio::time::timeout(PATIENCE, link::receive(&mut self.receive)).await;
+        let received = tokio::time::timeout(self.patience, link::receive(&mut self.receive)).await;
         let received = received.map_err(|_| "no answer")?.map_err(|cause| cause.to_string())?;
         let (_, frame) = received.ok_or("the stream was finished")?;
         Message::open(&frame).map_err(|cause| cause.to_string())

@@ -10,7 +10,7 @@ use wardmesh_common::wire::frame::{self, Frame, HEADER_LENGTH, Schema, Seal};
 use wardmesh_common::wire::v1::BatchBuilder;
 
 /// One lane of one start of a sensor.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub struct Forge {
     sensor: SensorId,
     lane: Lane,
@@ -38,10 +38,26 @@ impl Forge {
 
     /// The next batch, which names this sensor.
     pub fn batch_naming(&mut self, sensor: SensorId) -> Bytes {
+        self.build(sensor, [event(self.seq + 1)]).unwrap()
+    }
+
+    /// The next batch with these events, compressed as a sensor does. Fails if they are more than a batch holds.
+    pub fn batch_of(&mut self, events: impl IntoIterator<Item = Event>) -> anyhow::Result<Bytes> {
+        self.build(self.sensor, events)
+    }
+
+    fn build(
+        &mut self,
+        sensor: SensorId,
+        events: impl IntoIterator<Item = Event>,
+    ) -> anyhow::Result<Bytes> {
         let mut builder = BatchBuilder::new(sensor, &["eth0".to_owned()]);
-        builder.push(&event(self.seq + 1));
-        let (archive, events) = builder.finish().unwrap();
-        self.seal(&archive, events, true)
+        for event in events {
+            anyhow::ensure!(builder.has_room(&event), "more events than a batch holds");
+            builder.push_owned(event);
+        }
+        let (archive, events) = builder.finish()?;
+        Ok(self.seal(&archive, events, true))
     }
 
     /// The next batch, with an archive that is none.

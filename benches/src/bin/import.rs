@@ -5,11 +5,12 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
 use anyhow::ensure;
-use wardmesh_benches::client::{Batches, Session, enrol, socket};
+use wardmesh_benches::client::{Session, enrol, socket};
 use wardmesh_benches::cluster::{self, Cluster, option};
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::clock;
+use wardmesh_tests::forge::Forge;
 
 /// Rows for each device on the network. Half of the devices are listed.
 const ROWS_PER_DEVICE: u64 = 5;
@@ -76,11 +77,14 @@ fn introduce(cluster: &Cluster, devices: u64) -> anyhow::Result<()> {
     tokio::runtime::Runtime::new()?.block_on(async {
         let endpoint = socket()?;
         let mut session = Session::open(&endpoint, &enrolled, address, 1).await?;
-        let mut batches = Batches::new(enrolled.sensor, 1);
+        let mut batches = Forge::new(enrolled.sensor, 1);
         for first in (0..devices).step_by(BATCH as usize) {
             let stations = first..devices.min(first + BATCH);
             session
-                .send(batches.seal(stations.map(|station| event_of(station, 0, 1, clock::now())))?)
+                .send(
+                    batches
+                        .batch_of(stations.map(|station| event_of(station, 0, 1, clock::now())))?,
+                )
                 .await?;
             session.settle().await?;
         }

@@ -9,13 +9,14 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use wardmesh_benches::client::{Batches, Enrolled, Session, enrol, socket};
+use wardmesh_benches::client::{Enrolled, Session, enrol, socket};
 use wardmesh_benches::cluster::{self, Cluster, NODES, option};
 use wardmesh_benches::events::mixed;
 use wardmesh_benches::latencies::Latencies;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::clock;
 use wardmesh_common::id::SensorId;
+use wardmesh_tests::forge::Forge;
 
 /// Sensors at each node.
 const SENSORS_PER_NODE: usize = 2;
@@ -149,14 +150,14 @@ async fn send_all(
     for (number, one) in enrolled.iter().enumerate() {
         let address = &cluster.mesh.nodes()[number % NODES].ingest_address;
         let session = Session::open(&endpoint, one, address, epoch).await?;
-        let mut batches = Batches::new(one.sensor, epoch);
+        let mut batches = Forge::new(one.sensor, epoch);
         let count = (load.seconds as f64 / pause.as_secs_f64()) as u64;
         let first = number as u64 * count * load.batch;
         let frames: Vec<Bytes> = (0..count)
             .map(|batch| first + batch * load.batch)
             .map(|at| {
                 let numbers = at..at + load.batch;
-                batches.seal(numbers.map(|number| mixed(number, DEVICES, clock::now())))
+                batches.batch_of(numbers.map(|number| mixed(number, DEVICES, clock::now())))
             })
             .collect::<anyhow::Result<_>>()?;
         let begin = pause.mul_f64(number as f64 / enrolled.len() as f64);

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use serde_json::{Value, json};
-use wardmesh_benches::client::{Batches, Enrolled, Session, enrol, socket};
+use wardmesh_benches::client::{Enrolled, Session, enrol, socket};
 use wardmesh_benches::cluster::{self, Cluster, option};
 use wardmesh_benches::events::{event_of, mixed};
 use wardmesh_benches::latencies::Latencies;
@@ -17,6 +17,7 @@ use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::clock;
 use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::time::Timestamp;
+use wardmesh_tests::forge::Forge;
 
 const RULE: &str = "host-scan";
 const DEVICES: u64 = 10_000;
@@ -80,7 +81,7 @@ fn bench() -> anyhow::Result<()> {
 async fn ingest(sensor: &Enrolled, address: &str, findings: u64) -> anyhow::Result<Latencies> {
     let endpoint = socket()?;
     let mut session = Session::open(&endpoint, sensor, address, 1).await?;
-    let (mut batches, mut acks) = (Batches::new(sensor.sensor, 1), Latencies::default());
+    let (mut batches, mut acks) = (Forge::new(sensor.sensor, 1), Latencies::default());
     let (mut sent, mut scans, mut due) = (0, 0, Instant::now());
     while scans < findings || session.under_way() > 0 {
         if scans == findings || session.under_way() >= WINDOW {
@@ -98,7 +99,7 @@ async fn ingest(sensor: &Enrolled, address: &str, findings: u64) -> anyhow::Resu
                 Event { kind: EventKind::Signal, attributes, ..event_of(scans, 3, sent, now) };
             (scans, due) = (scans + 1, Instant::now() + PACE);
         }
-        session.send(batches.seal(events)?).await?;
+        session.send(batches.batch_of(events)?).await?;
         sent += BATCH;
     }
     session.close();

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use rustix::process::Pid;
 use rustix::thread::{CpuSet, sched_setaffinity};
-use wardmesh_benches::client::{Batches, Enrolled, Session, enrol, socket};
+use wardmesh_benches::client::{Enrolled, Session, enrol, socket};
 use wardmesh_benches::cluster::{self, Cluster, option};
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::latencies::Latencies;
@@ -21,6 +21,7 @@ use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::clock;
 use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::net::MacAddress;
+use wardmesh_tests::forge::Forge;
 
 mod console;
 mod cves;
@@ -488,12 +489,12 @@ impl Writer {
     async fn introduce(&mut self, address: &str) -> anyhow::Result<()> {
         let endpoint = socket()?;
         let mut session = Session::open(&endpoint, &self.enrolled, address, 1).await?;
-        let mut batches = Batches::new(self.enrolled.sensor, 1);
+        let mut batches = Forge::new(self.enrolled.sensor, 1);
         let all = 10 * self.devices;
         while self.next < all {
             let numbers = self.next..(self.next + INTRODUCED).min(all);
             self.next = numbers.end;
-            session.send(batches.seal(numbers.map(|number| self.event(number)))?).await?;
+            session.send(batches.batch_of(numbers.map(|number| self.event(number)))?).await?;
             if session.under_way() == WINDOW {
                 session.settle().await?;
             }
@@ -516,14 +517,14 @@ impl Writer {
     ) -> anyhow::Result<u64> {
         let endpoint = socket()?;
         let mut session = Session::open(&endpoint, &self.enrolled, &address, 2).await?;
-        let mut batches = Batches::new(self.enrolled.sensor, 2);
+        let mut batches = Forge::new(self.enrolled.sensor, 2);
         let mut pace =
             tokio::time::interval(Duration::from_secs_f64(BATCH as f64 / rate.max(1) as f64));
         while !stop.load(Ordering::Acquire) {
             pace.tick().await;
             let numbers = self.next..self.next + BATCH;
             self.next = numbers.end;
-            session.send(batches.seal(numbers.map(|number| self.event(number)))?).await?;
+            session.send(batches.batch_of(numbers.map(|number| self.event(number)))?).await?;
             session.settle().await?;
             written.fetch_add(BATCH, Ordering::Relaxed);
         }
