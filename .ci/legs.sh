@@ -330,12 +330,11 @@ leg_agreement() {
 
 # Every benchmark runs briefly and verifies its counts. Speed decides nothing here.
 leg_bench() {
-    local names=(apply import ingest traffic utilisation behaviours year latency notify failover query fleet drain)
-    build_bins "${names[@]}" || return
+    build_bins bench || return
     short() {
         local name=$1 fields=$2
         shift 2
-        within 400 "$WARDMESH_BIN/$name" "$@" --json >"$scratch/bench.out" || { cat "$scratch/bench.out"; return 1; }
+        within 400 "$WARDMESH_BIN/bench" "$name" "$@" --json >"$scratch/bench.out" || { cat "$scratch/bench.out"; return 1; }
         grep -v '^{' "$scratch/bench.out"
         python3 tests/system/bench.py "$name" "$fields" "$scratch/bench.out"
     }

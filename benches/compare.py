@@ -19,14 +19,14 @@ def inspect_speed(capture: Path, build: Path) -> float:
 
 
 def ingest_speed(build: Path) -> float:
-    command = [str(build / "ingest"), "--runs", "1", "--product-only", "--json"]
+    command = [str(build / "bench"), "ingest", "--runs", "1", "--product-only", "--json"]
     lines = subprocess.check_output(command, text=True).splitlines()
     return float(json.loads(next(line for line in lines if line.startswith("{")))["events_per_s"])
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("old", type=Path, help="folder with the baseline's wardmesh-sensor and ingest")
+    parser.add_argument("old", type=Path, help="folder with the baseline's wardmesh-sensor and bench")
     parser.add_argument("new", type=Path, help="folder with the same programs of this build")
     parser.add_argument("captures", type=Path, nargs="*", help="inputs for inspect")
     parser.add_argument("--rounds", type=int, default=5)

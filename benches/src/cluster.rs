@@ -1,11 +1,9 @@
 //! A cluster under load: three nodes as processes of the bench's own executable, in a folder that
 //! goes with it, and what they cost meanwhile.
 
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
-use rustix::process::{Resource, getrlimit, setrlimit};
 use wardmesh_cli::local::{Mesh, Node, Plan};
 use wardmesh_common::id::SensorId;
 
@@ -22,35 +20,6 @@ const POLL: Duration = Duration::from_millis(20);
 
 /// A node that is further behind than this has lost something.
 const CATCH_UP: Duration = Duration::from_secs(60);
-
-/// Runs the bench, or the role of a node or sensor where the process was started as one.
-pub fn main(bench: impl FnOnce() -> anyhow::Result<()>) -> ExitCode {
-    if matches!(
-        std::env::args().nth(1).as_deref(),
-        Some("node" | "sensor" | "analyze" | "devices" | "advisories")
-    ) {
-        return wardmesh_cli::run();
-    }
-    open_files();
-    match bench() {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(cause) => {
-            use std::io::Write;
-            // Without a standard error there is nobody to tell.
-            let _ = writeln!(std::io::stderr(), "error: {cause:#}");
-            ExitCode::FAILURE
-        }
-    }
-}
-
-/// Lets this process and its children open as many files as it may: a socket for each sensor is more
-/// than many shells allow by default.
-fn open_files() {
-    let mut limit = getrlimit(Resource::Nofile);
-    limit.current = limit.maximum;
-    // Where that is refused, what does not fit names the limit.
-    let _ = setrlimit(Resource::Nofile, limit);
-}
 
 /// The number after an argument such as `--kills`; `default` where it is not given.
 ///

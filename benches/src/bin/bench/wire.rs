@@ -17,7 +17,7 @@ use wardmesh_common::wire::{EVENTS_PER_BATCH_MAX, Lane};
 const DEVICES: u32 = 200;
 const MINUTES: u32 = 30;
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("site.pcap");
     captures::generate(&path, "a", DEVICES, MINUTES)?;

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::process::ExitCode;
 use std::sync::mpsc::{self, Sender};
 use std::time::{Duration, Instant};
 
@@ -27,11 +26,7 @@ const WINDOW: usize = 32;
 /// The least time between two findings.
 const PACE: Duration = Duration::from_millis(20);
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let findings = option("--findings", 1_000)?;
     let cluster = Cluster::found()?;
     let sensor = enrol(&cluster.mesh, "ward", 1, 1)?.remove(0);

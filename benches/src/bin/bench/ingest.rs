@@ -2,13 +2,12 @@
 //! limits in the same run. The same executable is a node of either.
 
 use std::path::Path;
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use wardmesh_benches::client::enrol;
 use wardmesh_benches::cluster::{self, Cluster};
-use wardmesh_benches::ingest::bare::{self, Pipeline};
+use wardmesh_benches::ingest::bare::Pipeline;
 use wardmesh_benches::ingest::load::{Driven, Driver, Pace, Protocol, drive};
 use wardmesh_benches::ingest::options::Options;
 use wardmesh_benches::ingest::outcome::{Outcome, Outcomes};
@@ -19,22 +18,16 @@ use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::tls::Identity;
 
-fn main() -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    if arguments.first().is_some_and(|role| role == bare::ROLE) {
-        return bare::run(&arguments[1..]);
-    }
+pub(crate) fn run() -> anyhow::Result<()> {
     let (modes, rest): (Vec<_>, Vec<_>) =
-        arguments.into_iter().partition(|one| one == "--rollup-cost" || one == "--nats");
-    cluster::main(|| {
-        let options = Options::parse(rest.into_iter())?;
-        match modes.as_slice() {
-            [] => bench(&options),
-            [mode] if mode == "--nats" => against_nats(&options),
-            [_] => rollup_cost(&options),
-            _ => anyhow::bail!("give only one of --rollup-cost and --nats"),
-        }
-    })
+        std::env::args().skip(2).partition(|one| one == "--rollup-cost" || one == "--nats");
+    let options = Options::parse(rest.into_iter())?;
+    match modes.as_slice() {
+        [] => bench(&options),
+        [mode] if mode == "--nats" => against_nats(&options),
+        [_] => rollup_cost(&options),
+        _ => anyhow::bail!("give only one of --rollup-cost and --nats"),
+    }
 }
 
 fn median(mut values: Vec<f64>) -> f64 {

@@ -1,12 +1,12 @@
 //! Compares the import and reconciliation of a long equipment list with those of a tenth of it.
 
 use std::fmt::Write;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::ensure;
 use wardmesh_benches::client::{Session, enrol, socket};
-use wardmesh_benches::cluster::{self, Cluster, option};
+use wardmesh_benches::cluster::{Cluster, option};
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::clock;
@@ -17,18 +17,16 @@ const ROWS_PER_DEVICE: u64 = 5;
 
 const BATCH: u64 = 500;
 
-fn main() -> ExitCode {
-    cluster::main(|| {
-        let rows = option("--rows", 500_000)?;
-        let mut report = Report::new("import");
-        let (short, long) = (measure(&mut report, rows / 10)?, measure(&mut report, rows)?);
-        report.target("ten times the rows", long / short, "times as long", Target::AtMost(12.0));
-        report.summary("ratio", long / short);
-        report.summary("rows_per_s", rows as f64 / long);
-        // `measure` fails on a wrong reconciliation.
-        report.summary("verified", true);
-        Ok(report.print()?)
-    })
+pub(crate) fn run() -> anyhow::Result<()> {
+    let rows = option("--rows", 500_000)?;
+    let mut report = Report::new("import");
+    let (short, long) = (measure(&mut report, rows / 10)?, measure(&mut report, rows)?);
+    report.target("ten times the rows", long / short, "times as long", Target::AtMost(12.0));
+    report.summary("ratio", long / short);
+    report.summary("rows_per_s", rows as f64 / long);
+    // `measure` fails on a wrong reconciliation.
+    report.summary("verified", true);
+    Ok(report.print()?)
 }
 
 /// The seconds that a new cluster takes to import and reconcile a list.

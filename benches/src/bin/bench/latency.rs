@@ -5,7 +5,6 @@
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::Path;
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -33,10 +32,6 @@ const IDLE: Duration = Duration::from_secs(5);
 /// Appends that are timed for the disk's own figure.
 const SYNCS: usize = 200;
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
 /// What is sent.
 #[derive(Clone, Copy)]
 struct Load {
@@ -48,7 +43,7 @@ struct Load {
     seconds: u64,
 }
 
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let load = Load {
         rate: option("--rate", 1_000)?,
         batch: option("--batch", 10)?,

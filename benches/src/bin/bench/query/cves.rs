@@ -16,7 +16,7 @@ use wardmesh_benches::report::{Report, Target};
 use wardmesh_benches::stopwatch::Stopwatch;
 use wardmesh_common::event::Attribute;
 
-use crate::{Aim, PAGE, once};
+use super::{Aim, PAGE, once};
 
 /// Records for each one that the filter keeps.
 const RECORDS_PER_KEPT: u64 = 8;

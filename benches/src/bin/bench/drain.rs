@@ -1,7 +1,6 @@
 //! `drain`: a sensor that was cut off for long sends its full spool while others go on: how fast it
 //! gets rid of it, beside what the cluster takes at most, and what the others notice.
 
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
@@ -24,11 +23,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// How often it is looked at.
 const LOOK: Duration = Duration::from_millis(1);
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let spooled = option("--spooled", 1_000_000)?;
     let count = usize::try_from(option("--sensors", 30)?)?;
     let cluster = Cluster::found()?;

@@ -30,7 +30,7 @@ const ROUNDS: u64 = 9;
 /// What one command may take, and what a snapshot may hold it up, ms.
 const HELD_MAX: Target = Target::AtMost(50.0);
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let mut report = Report::new("apply");
     let most = option("--devices", u64::MAX)?;
     let mut rates = Vec::new();

@@ -1,11 +1,10 @@
 //! `behaviours`: the behaviour rules on an hour of a fleet, and of one a tenth its size.
 
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use wardmesh_aggregator::offline::Offline;
-use wardmesh_benches::cluster::{self, option};
+use wardmesh_benches::cluster::option;
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::offline::ingest;
 use wardmesh_benches::process::{Usage, forget_peak};
@@ -49,38 +48,36 @@ struct Fleet {
 }
 
 /// The two fleets take turns, so that a change in the machine's speed affects both.
-fn main() -> ExitCode {
-    cluster::main(|| {
-        let devices = option("--devices", 300_000)?.max(10_000);
-        let (mut small, mut large) = (Fleet::learn(devices / 10)?, Fleet::learn(devices)?);
-        (0..ROUNDS).try_for_each(|round| small.follow(round).and_then(|()| large.follow(round)))?;
-        small.verify()?;
-        large.verify()?;
-        // Measured before the flush, whose freed memory would hide the growth.
-        forget_peak();
-        let before = usage()?.resident_bytes;
-        large.start()?;
-        let mib = usage()?.peak_bytes.saturating_sub(before) as f64 / 1_048_576.0;
-        // A new leader reads files.
-        small.offline.flush_rollups()?;
-        large.offline.flush_rollups()?;
-        let pairs = (0..STARTS).map(|_| anyhow::Ok((large.start()?, small.start()?)));
-        let mut pairs = pairs.collect::<anyhow::Result<Vec<_>>>()?;
-        pairs.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
-        let (from_cold, of_tenth) = pairs[STARTS / 2];
-        let (mut report, scaling) = (Report::new("behaviours"), Target::AtMost(12.0));
-        let what = format!("a new leader evaluates {devices} devices");
-        report.target(what, from_cold, "s", Target::AtMost(60.0));
-        report.target("its additional memory", mib, "MiB", Target::AtMost(300.0));
-        report.target("against a tenth of the fleet", from_cold / of_tenth, "x", scaling);
-        report.figure("CPU time to apply the hour's events", large.ingest, "s");
-        report.figure("CPU time of a running leader's rounds in that hour", large.rounds, "s");
-        report.target("against a tenth of the fleet", large.rounds / small.rounds, "x", scaling);
-        report.summary("from_cold_s", from_cold);
-        report.summary("memory_mib", mib);
-        report.summary("verified", true);
-        Ok(report.print()?)
-    })
+pub(crate) fn run() -> anyhow::Result<()> {
+    let devices = option("--devices", 300_000)?.max(10_000);
+    let (mut small, mut large) = (Fleet::learn(devices / 10)?, Fleet::learn(devices)?);
+    (0..ROUNDS).try_for_each(|round| small.follow(round).and_then(|()| large.follow(round)))?;
+    small.verify()?;
+    large.verify()?;
+    // Measured before the flush, whose freed memory would hide the growth.
+    forget_peak();
+    let before = usage()?.resident_bytes;
+    large.start()?;
+    let mib = usage()?.peak_bytes.saturating_sub(before) as f64 / 1_048_576.0;
+    // A new leader reads files.
+    small.offline.flush_rollups()?;
+    large.offline.flush_rollups()?;
+    let pairs = (0..STARTS).map(|_| anyhow::Ok((large.start()?, small.start()?)));
+    let mut pairs = pairs.collect::<anyhow::Result<Vec<_>>>()?;
+    pairs.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
+    let (from_cold, of_tenth) = pairs[STARTS / 2];
+    let (mut report, scaling) = (Report::new("behaviours"), Target::AtMost(12.0));
+    let what = format!("a new leader evaluates {devices} devices");
+    report.target(what, from_cold, "s", Target::AtMost(60.0));
+    report.target("its additional memory", mib, "MiB", Target::AtMost(300.0));
+    report.target("against a tenth of the fleet", from_cold / of_tenth, "x", scaling);
+    report.figure("CPU time to apply the hour's events", large.ingest, "s");
+    report.figure("CPU time of a running leader's rounds in that hour", large.rounds, "s");
+    report.target("against a tenth of the fleet", large.rounds / small.rounds, "x", scaling);
+    report.summary("from_cold_s", from_cold);
+    report.summary("memory_mib", mib);
+    report.summary("verified", true);
+    Ok(report.print()?)
 }
 
 fn flow(station: u64, to: Peer, at: Timestamp) -> Event {

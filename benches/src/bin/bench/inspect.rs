@@ -23,7 +23,7 @@ const MINUTES: u32 = 60;
 
 const KEY: HashKey = HashKey([7; 16]);
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let mut report = Report::new("inspect");
     match captures::shared(LARGEST) {

@@ -1,7 +1,6 @@
 //! `fleet`: a thousand connected sensors: what the nodes need for them, whether that grows, and how
 //! long it takes until all are served again after the leader was killed.
 
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use wardmesh_benches::client::enrol;
@@ -26,11 +25,7 @@ const SETTLING: f64 = 0.3;
 /// Bytes of a MiB.
 const MIB: f64 = 1_048_576.0;
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let count = usize::try_from(option("--sensors", 1_000)?)?;
     let minutes = option("--minutes", 0)?;
     let seconds = if minutes > 0 { minutes * 60 } else { option("--seconds", 15)? };

@@ -4,7 +4,6 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -51,11 +50,7 @@ const CLASSIFIED_WITHIN: Duration = Duration::from_mins(5);
 /// Address blocks (IEEE OUI) of makers, in turn.
 const BLOCKS: [[u8; 3]; 4] = [[0, 9, 0xfb], [0, 0x50, 0x56], [0, 0x1b, 0x21], [0, 0x04, 0xac]];
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     if let seconds @ 1.. = option("--imports", 0)? {
         return imports::bench(Duration::from_secs(seconds));
     }

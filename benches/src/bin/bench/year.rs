@@ -2,14 +2,13 @@
 //!
 //! It fails if memory does not level off below 2 GiB, if anything is refused, or if detection has stopped by the last day.
 
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use wardmesh_aggregator::offline::Offline;
 use wardmesh_aggregator::state::command::{Action, UpdateFinding};
 use wardmesh_aggregator::state::findings::Status;
-use wardmesh_benches::cluster::{self, option};
+use wardmesh_benches::cluster::option;
 use wardmesh_benches::offline::{all_pages, ingest};
 use wardmesh_benches::process::own_peak;
 use wardmesh_benches::report::{Report, Target};
@@ -32,11 +31,11 @@ const PEAK_MIB_MAX: f64 = 2_048.0;
 /// Growth of peak memory in the last quarter of the run.
 const GROWTH_PERCENT_MAX: f64 = 3.0;
 
-fn main() -> ExitCode {
-    cluster::main(|| run(option("--devices", DEVICES)?, option("--days", DAYS)?))
+pub(crate) fn run() -> anyhow::Result<()> {
+    bench(option("--devices", DEVICES)?, option("--days", DAYS)?)
 }
 
-fn run(devices: u64, days: u64) -> anyhow::Result<()> {
+fn bench(devices: u64, days: u64) -> anyhow::Result<()> {
     ensure!(devices >= 200 && days >= 8, "the least is --devices 200 --days 8");
     let (folder, mut report) = (tempfile::tempdir()?, Report::new("year"));
     let mut node = Offline::on_disk(HashKey([7; 16]), START, folder.path())?;

@@ -1,13 +1,12 @@
 //! `traffic`: queries over the rollup files of a fleet and of one a tenth its size, through the API in process.
 
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 use wardmesh_aggregator::http::LocalApi;
 use wardmesh_aggregator::offline::Offline;
-use wardmesh_benches::cluster::{self, option};
+use wardmesh_benches::cluster::option;
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::latencies::Latencies;
 use wardmesh_benches::offline::{get, ingest};
@@ -30,24 +29,22 @@ const SAMPLED: u64 = 25;
 const SIGHTING: u64 = 0;
 const FLOW: u64 = 3;
 
-fn main() -> ExitCode {
-    cluster::main(|| {
-        let (devices, days) = (option("--devices", 5_000)?.max(10), option("--days", 30)?.max(1));
-        let mut report = Report::new("traffic");
-        let small = measure(&mut report, devices / 10, days)?;
-        let large = measure(&mut report, devices, days)?;
-        let [small, large] = alternate([small, large])?;
-        report.target(
-            "one device's flows, against a tenth of the fleet",
-            large / small,
-            "x",
-            Target::AtMost(2.0),
-        );
-        report.summary("device_ms", large);
-        report.summary("fleet_ratio", large / small);
-        report.summary("verified", true);
-        Ok(report.print()?)
-    })
+pub(crate) fn run() -> anyhow::Result<()> {
+    let (devices, days) = (option("--devices", 5_000)?.max(10), option("--days", 30)?.max(1));
+    let mut report = Report::new("traffic");
+    let small = measure(&mut report, devices / 10, days)?;
+    let large = measure(&mut report, devices, days)?;
+    let [small, large] = alternate([small, large])?;
+    report.target(
+        "one device's flows, against a tenth of the fleet",
+        large / small,
+        "x",
+        Target::AtMost(2.0),
+    );
+    report.summary("device_ms", large);
+    report.summary("fleet_ratio", large / small);
+    report.summary("verified", true);
+    Ok(report.print()?)
 }
 
 /// A filled fleet, with the queries for some of its devices' flows.

@@ -4,7 +4,6 @@
 //! The client is the product's own spool and uplink; it offers a small batch every few milliseconds
 //! and is connected now to the leader, now to a follower, as chance has it.
 
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -44,11 +43,7 @@ const FLOWING: Duration = Duration::from_millis(100);
 /// Between a node's return and the next blow: it catches up.
 const REST: Duration = Duration::from_millis(1_500);
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     #[allow(clippy::disallowed_methods, reason = "a bench has no configuration")]
     if let Ok(filter) = std::env::var("WARDMESH_BENCH_LOG") {
         telemetry::init(&LogConfig { filter, ..LogConfig::default() })?;

@@ -2,7 +2,6 @@
 //! against the sensor's stages alone. The same executable is node and sensor too.
 
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant, UNIX_EPOCH};
@@ -34,11 +33,7 @@ const POLL: Duration = Duration::from_millis(5);
 /// A mesh that has not taken everything by then hangs.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-fn main() -> ExitCode {
-    cluster::main(bench)
-}
-
-fn bench() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let mut files = Vec::new();
     for site in SITES {

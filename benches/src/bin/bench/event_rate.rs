@@ -11,7 +11,7 @@ use wardmesh_sensor::pipeline::Pipeline;
 const HOURS: u32 = 2;
 const UNIT: &str = "events per device-hour";
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     let mut report = Report::new("event_rate");
     for devices in [500, 5_000] {
         let scenario = Scenario { devices, minutes: HOURS * 60, ..Scenario::of_site("a", 1) };
