@@ -53,6 +53,10 @@ kubernetes:
     deploy/package/build target/shipped
     tests/system/kubernetes/run target/shipped
 
+# Build the files of a release into target/shipped: `just release v1.2.3`
+release TAG:
+    deploy/package/build target/shipped --tag {{ quote(TAG) }}
+
 # The documentation of the crates, private items included
 doc:
     RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --document-private-items

@@ -442,9 +442,12 @@ build_packages() {
 }
 
 leg_packages() {
-    local flags=() PATH=$PATH:$LLVM_TOOLS/bin
+    local helm=$PWD/target/helm
+    local flags=() PATH=$PATH:$LLVM_TOOLS/bin:$helm/bin
     [ "$install" = no ] || flags=(--install)
-    need systemd iproute2
+    need systemd iproute2 curl
+    command -v helm >/dev/null \
+        || micromamba create --quiet --yes --prefix "$helm" --channel conda-forge --override-channels kubernetes-helm=4.2.0
     build_packages && CARGO_TARGET_DIR=$PWD/target/packages within 3600 tests/system/packages "$scratch/packages" "${flags[@]}"
 }
 
