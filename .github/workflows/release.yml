@@ -1,0 +1,54 @@
+# Builds a tag's release and uploads it as a draft. See docs/develop/testing.md#releases.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions: {}
+
+jobs:
+  # The dependencies' build scripts run here, so this job cannot write to the repository.
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@8e8c483db84b4bee98b60c0593521ed34d9990e8 # v6.0.1
+        with:
+          persist-credentials: false
+      - name: Install the Rust of rust-toolchain.toml, with the tools for profile-guided optimisation
+        run: |
+          rustup toolchain install
+          rustup component add llvm-tools
+      - name: Build the release
+        run: deploy/package/build target/shipped --tag "$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: release
+          path: |
+            target/shipped
+            !target/shipped/image-*/**
+          if-no-files-found: error
+          retention-days: 7
+
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: release
+      - name: Upload the files of SHA256SUMS to a draft release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          sha256sum --check --strict SHA256SUMS
+          mapfile -t files < <(cut -c 67- SHA256SUMS)
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Wardmesh ${GITHUB_REF_NAME#v}" \
+            --notes 'CHANGELOG.md lists the upgrade steps and the changes.' SHA256SUMS "${files[@]}"
