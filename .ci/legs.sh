@@ -43,6 +43,21 @@ leg_python() {
     return $status
 }
 
+# Lints every shell script and the GitHub Actions workflows.
+leg_shell() {
+    local tools=$PWD/target/shell-tools files status=0
+    local PATH=$tools/bin:$PATH
+    { command -v shellcheck && command -v actionlint; } >/dev/null \
+        || micromamba create --quiet --yes --prefix "$tools" --channel conda-forge --override-channels shellcheck=0.11.0 actionlint=1.7.12 \
+        || { left_out 'shellcheck and actionlint cannot be installed: they need micromamba'; return; }
+    mapfile -t files < <(git grep --untracked -lE '^(#!.*[/ ](ba)?sh|# shellcheck shell=.*)$' -- ':!*.md' ':!*.rs')
+    [ ${#files[@]} -gt 0 ] || { left_out 'no git checkout: the shell scripts cannot be listed'; return; }
+    # `A && B || C` and a quoted script for `sh -c` are intended.
+    shellcheck --external-sources --exclude=SC2015,SC2016 "${files[@]}" || status=1
+    actionlint .github/workflows/*.yml || status=1
+    return $status
+}
+
 need_console_tools() {
     command -v npm >/dev/null || need nodejs npm
     within 300 tests/system/console/install || left_out 'the packages of tests/system/console/package.json cannot be installed'
