@@ -4,6 +4,8 @@ source .ci/lib.sh
 
 WARDMESH_BIN=$(realpath -m "${CARGO_TARGET_DIR:-target}/debug")
 export WARDMESH_BIN
+# For the package tests/system/harness.
+export PYTHONPATH=$PWD/tests/system
 # Where there is no developer's build to reuse, compile faster: without the incremental cache and line tables.
 compgen -G "$WARDMESH_BIN/incremental/*" >/dev/null \
     || export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0} CARGO_PROFILE_DEV_DEBUG=${CARGO_PROFILE_DEV_DEBUG:-false}
@@ -36,8 +38,8 @@ leg_python() {
     files=$($tools/bin/ruff check --show-files) || return
     # One at a time: scripts in different folders may share a module name.
     while read -r file; do
-        imports=tests/system/upgrade
-        [[ $file != */tests/system/lab/* ]] || imports=tests/system/lab:tests/system/protect
+        imports=tests/system
+        [[ $file != */tests/system/lab/* ]] || imports=tests/system/lab:tests/system/protect:tests/system
         MYPYPATH=$imports $tools/bin/mypy --strict --follow-imports=silent --cache-dir=target/mypy "$file" || status=1
     done <<<"$files"
     return $status
@@ -384,7 +386,7 @@ leg_history() {
         || { left_out 'ClickHouse, ZooKeeper or libfaketime is not installed'; return; }
     { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r tests/system/history/requirements.txt; } \
         || { left_out 'chdb and DuckDB cannot be installed'; return; }
-    programs && PYTHONPATH=$PWD/tests/system/upgrade within 1800 "$tools/bin/python" tests/system/history/check.py --bin "$WARDMESH_BIN" "${options[@]}"
+    programs && within 1800 "$tools/bin/python" tests/system/history/check.py --bin "$WARDMESH_BIN" "${options[@]}"
 }
 
 # The connector against a real NetBox. Its first run migrates a database for about six minutes.
@@ -396,7 +398,7 @@ leg_netbox() {
         micromamba create --quiet --yes --prefix "$tools" --channel conda-forge --override-channels python=3.12 pip redis-server postgresql \
             && "$tools/bin/pip" install --quiet netbox==4.7.3 'psycopg[binary,pool]'
     } || { left_out 'NetBox cannot be installed: it needs micromamba'; return; }
-    programs && PYTHONPATH=$PWD/tests/system/upgrade within 2400 unshare --net --pid --kill-child --mount-proc python3 tests/system/netbox_sync.py "$tools" "$WARDMESH_BIN"
+    programs && within 2400 unshare --net --pid --kill-child --mount-proc python3 tests/system/netbox_sync.py "$tools" "$WARDMESH_BIN"
 }
 
 release_programs() {
@@ -404,14 +406,14 @@ release_programs() {
 }
 
 leg_import_limits() {
-    release_programs && PYTHONPATH=$PWD/tests/system/upgrade within 900 python3 tests/system/import_limits.py "$WARDMESH_BIN/../release"
+    release_programs && within 900 python3 tests/system/import_limits.py "$WARDMESH_BIN/../release"
 }
 
 leg_soak() {
     unshare --net --pid --fork true || { left_out 'namespaces need root'; return; }
     need iproute2 procps tcpreplay
     release_programs || return
-    PYTHONPATH=$PWD/tests/system/upgrade within 4800 unshare --net --pid --kill-child --mount-proc python3 tests/system/soak/check.py "$WARDMESH_BIN/../release"
+    within 4800 unshare --net --pid --kill-child --mount-proc python3 tests/system/soak/check.py "$WARDMESH_BIN/../release"
 }
 
 # Rolls a cluster from the latest release. UPGRADE_RELEASES holds the commits of other releases to roll from instead.

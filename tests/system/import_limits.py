@@ -21,8 +21,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-from load import Sensor
-from nodes import HTTP, TIMEOUT, Client, Node, run
+from harness.load import Sensor
+from harness.nodes import HTTP, TIMEOUT, Client, Node, run
 
 BUILD = Path(sys.argv[1]).resolve()
 MEMORY_MIB_MAX = 1024

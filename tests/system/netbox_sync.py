@@ -15,8 +15,8 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from load import Sensor
-from nodes import HTTP, TIMEOUT, Client, Node, run, until
+from harness.load import Sensor
+from harness.nodes import HTTP, TIMEOUT, Client, Node, run, until
 
 TOOLS, BUILD = (Path(argument).resolve() for argument in sys.argv[1:])
 LISTED, OBSERVED, BOTH = 2_000, 2_000, 1_000

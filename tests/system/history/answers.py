@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from fleet import EVER, Fleet, metric, say
-from nodes import ENVIRONMENT, Client, until
+from harness.nodes import ENVIRONMENT, Client, until
 from servers import CLUSTER, Endpoint
 
 # The shipper counts a repaired span again after ten seconds.

@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from fleet import EVER, Fleet, say
-from nodes import until
+from harness.nodes import until
 
 
 def nanoseconds(time: str) -> int:

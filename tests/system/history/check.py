@@ -1,4 +1,4 @@
-"""Check event history against ClickHouse, chdb and DuckDB. Needs tests/system/upgrade in PYTHONPATH."""
+"""Check event history against ClickHouse, chdb and DuckDB. Needs tests/system in PYTHONPATH."""
 
 import argparse
 import shutil
@@ -11,7 +11,7 @@ import answers
 import backup
 import faults
 from fleet import Fleet, say
-from nodes import until
+from harness.nodes import until
 from servers import CLEANUP, Endpoint, spawn, start_cluster, start_zookeeper
 
 PARTS = ("faults", "server", "engine", "backup")

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from fleet import EVER, Fleet, metric, say
-from nodes import TIMEOUT, Node, until
+from harness.nodes import TIMEOUT, Node, until
 from servers import CLUSTER, Server
 
 # Appears only inside the first captures.

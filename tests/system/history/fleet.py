@@ -6,8 +6,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from load import Sensor
-from nodes import TIMEOUT, Client, Node, run, until
+from harness.load import Sensor
+from harness.nodes import TIMEOUT, Client, Node, run, until
 from servers import CLEANUP, PASSWORD, USER
 
 EVER = "1970-01-01T00:00:00Z"

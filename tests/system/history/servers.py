@@ -7,7 +7,7 @@ import urllib.request
 from contextlib import ExitStack
 from pathlib import Path
 
-from nodes import ADDRESSES, HTTP, TIMEOUT, until
+from harness.nodes import ADDRESSES, HTTP, TIMEOUT, until
 
 CLEANUP = ExitStack()
 USER, PASSWORD, CLUSTER = "shipper", "it's a test: ü", "two-shards"

@@ -18,8 +18,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from counterparts import LISTED, Counterparts
-from load import Sensor
-from nodes import ENVIRONMENT, TIMEOUT, Client, CommandError, Node, check_digests, run, until
+from harness.load import Sensor
+from harness.nodes import ENVIRONMENT, TIMEOUT, Client, CommandError, Node, check_digests, run, until
 from users import User
 
 BUILD = Path(sys.argv[1]).resolve()

@@ -12,7 +12,7 @@ import urllib.parse
 from collections import Counter
 from collections.abc import Callable
 
-from nodes import TIMEOUT, Node
+from harness.nodes import TIMEOUT, Node
 
 START = "/console"
 LINK = re.compile(r'<a [^>]*?href="(/console[^"#]*)')

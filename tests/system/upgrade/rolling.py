@@ -14,8 +14,8 @@ from pathlib import Path
 from threading import Thread
 from typing import Any
 
-from load import Sensor
-from nodes import TIMEOUT, Client, Node, check_digests, run, until
+from harness.load import Sensor
+from harness.nodes import TIMEOUT, Client, Node, check_digests, run, until
 from writes import write_everything
 from writes_v2 import Writes
 from writes_v3 import EquipmentList, WritesV3

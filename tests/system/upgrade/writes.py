@@ -5,7 +5,7 @@ import uuid
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from nodes import Client, Node, until
+from harness.nodes import Client, Node, until
 
 ADVISORY = Path(__file__).resolve().parents[3] / "cli/demo/advisory.json"
 HTTPS = {"ipv4": {"protocol": 6}, "tcp": {"destination-port": {"operator": "eq", "port": 443}}}

@@ -11,8 +11,8 @@ import uuid
 from pathlib import Path
 from typing import Any
 
-from load import Sensor
-from nodes import HTTP, TIMEOUT, Client, Node, until
+from harness.load import Sensor
+from harness.nodes import HTTP, TIMEOUT, Client, Node, until
 from writes import ADVISORY
 
 PACK = """version = 2

@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
-from nodes import TIMEOUT, Client, Node, until
+from harness.nodes import TIMEOUT, Client, Node, until
 from writes import ADVISORY
 from writes_v2 import MODEL, Writes
 

@@ -5,7 +5,7 @@ import subprocess
 from collections import Counter
 from pathlib import Path
 
-from nodes import ENVIRONMENT, TIMEOUT, Node, run, until
+from harness.nodes import ENVIRONMENT, TIMEOUT, Node, run, until
 
 
 class Sensor:
