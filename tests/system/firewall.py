@@ -9,9 +9,10 @@ import shlex
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+from harness.process import Runner, Waiter
 
 WARDMESH = Path(os.environ["WARDMESH_BIN"]).resolve() / "wardmesh"
 NODE = "192.0.2.1"
@@ -22,26 +23,13 @@ ENVIRONMENT = {
     "WARDMESH_TOKEN_FILE": "nodes/authority/admin-token",
 }
 TIMEOUT = 240
-
-
-def run(line: str, status: int = 0) -> str:
-    done = subprocess.run(
-        shlex.split(line), env=ENVIRONMENT, capture_output=True, text=True, timeout=TIMEOUT, check=False
-    )
-    assert done.returncode == status, f"{line}: exit {done.returncode}: {done.stdout}{done.stderr}"
-    return done.stdout + done.stderr if status else done.stdout
+run = Runner(TIMEOUT, ENVIRONMENT)
+until = Waiter(TIMEOUT, pause=0.5)
 
 
 def spawn(name: str, line: str) -> subprocess.Popen[bytes]:
     with Path(f"{name}.out").open("w") as out, Path(f"{name}.log").open("w") as log:
         return subprocess.Popen(shlex.split(line), env=ENVIRONMENT, stdout=out, stderr=log)
-
-
-def until(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + TIMEOUT
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.5)
 
 
 def ask(line: str) -> Any:
@@ -98,7 +86,7 @@ def start_node() -> None:
 
 
 def enrol(site: str) -> None:
-    run(f"{site} {WARDMESH} sites list", 7)
+    run(f"{site} {WARDMESH} sites list", status=7)
     for variable in ("WARDMESH_PROXY", "HTTPS_PROXY"):
         proxied = f"{site} env {variable}=http://sensor:secret@{NODE}:3128 {WARDMESH}"
         command = json.loads(run(f"{proxied} token create --site a -o json"))["command"]

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from harness.process import CommandError
 from product import RULE, TIMEOUT, Server, leaks, until
 from receivers import ACCEPTED, Answer, Hooks, Receivers
 
@@ -74,7 +75,7 @@ class Ward:
     def failure_of(self, command: str) -> str:
         try:
             answer = self.server(command)
-        except ChildProcessError as error:
+        except CommandError as error:
             return str(error)
         raise AssertionError(f"'{command}' passed: {answer}")
 

@@ -14,6 +14,7 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
+from harness.process import CommandError
 from product import ADVISORY, CLEANUP, LEAK_ADDRESS, RULE, WARDMESH, Server, json_lines, leaks, run, spawn, until
 from receivers import Hooks, Receivers, create_certificates
 from refusals import refusals
@@ -70,7 +71,7 @@ def check_untrusted(server: Server, sinks: Sinks) -> None:
         server(f"sinks add untrusted --type {sinks[name][0]}")
         try:
             answer = server("sinks test untrusted")
-        except ChildProcessError as error:
+        except CommandError as error:
             answer = error
         assert "certificate" in str(answer), answer
         server("sinks remove untrusted")

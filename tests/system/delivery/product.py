@@ -2,50 +2,29 @@
 
 import json
 import os
-import random
 import shlex
 import socket
 import struct
 import subprocess
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+from harness.process import ENVIRONMENT, CommandError, Runner, Waiter, free_ports
+
 WARDMESH = Path(os.environ["WARDMESH_BIN"]).resolve() / "wardmesh"
 ADVISORY = Path(__file__).resolve().parents[3] / "cli/demo/advisory.json"
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("WARDMESH_")}
 TIMEOUT = 240
 CLEANUP = ExitStack()
 # Appears only inside captures.
 LEAK_ADDRESS = "93.184.216.34"
 # The rule of the findings that `leaks` raises.
 RULE = "clinical-data-in-clear"
-
-
-def free_ports() -> Iterator[int]:
-    """Yield ports below the ephemeral range, which no client takes while a server restarts."""
-    for port in random.sample(range(10_000, 32_000), 1_000):
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
-            try:
-                tcp.bind(("127.0.0.1", port))
-                udp.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        yield port
-
-
 PORTS = free_ports()
-
-
-def run(line: str, stdin: str = "") -> str:
-    done = subprocess.run(
-        shlex.split(line), input=stdin, env=ENVIRONMENT, capture_output=True, text=True, timeout=TIMEOUT, check=False
-    )
-    if done.returncode:
-        raise ChildProcessError(f"{line}: {done.stdout}{done.stderr}")
-    return done.stdout
+run = Runner(TIMEOUT, ENVIRONMENT)
+# A failed request counts as false.
+until = Waiter(TIMEOUT, pause=0.5, tolerated=(OSError, CommandError))
 
 
 def spawn(name: str, line: str) -> subprocess.Popen[bytes]:
@@ -55,17 +34,6 @@ def spawn(name: str, line: str) -> subprocess.Popen[bytes]:
     CLEANUP.callback(process.wait)
     CLEANUP.callback(process.kill)
     return process
-
-
-def until(what: str, condition: Callable[[], Any]) -> Any:
-    """Return a condition's first true value. A failed request counts as false."""
-    deadline = time.monotonic() + TIMEOUT
-    while time.monotonic() < deadline:
-        with suppress(OSError):
-            if value := condition():
-                return value
-        time.sleep(0.5)
-    raise AssertionError(f"timed out waiting for {what}: {condition()}")
 
 
 def json_lines(name: str) -> list[Any]:

@@ -5,7 +5,8 @@ import subprocess
 from collections import Counter
 from pathlib import Path
 
-from harness.nodes import ENVIRONMENT, TIMEOUT, Node, run, until
+from harness.nodes import TIMEOUT, Node, run, until
+from harness.process import ENVIRONMENT
 
 
 class Sensor:

@@ -1,60 +1,25 @@
 """Aggregator processes on loopback, each of which can be restarted on another build."""
 
 import json
-import os
-import random
-import socket
 import subprocess
-import time
 import urllib.parse
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from harness.process import ENVIRONMENT, CommandError, Runner, Waiter, free_ports
+
 TIMEOUT = 120
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("WARDMESH_")}
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-class CommandError(Exception):
-    """A program exited with an error."""
+ADDRESSES = (f"127.0.0.1:{port}" for port in free_ports())
+# A failed request counts as not yet.
+until = Waiter(TIMEOUT, pause=0.2, tolerated=(OSError,))
 
 
 def run(*command: str | Path) -> str:
     """Return a program's standard output."""
-    done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, timeout=3 * TIMEOUT, check=False)
-    if done.returncode:
-        raise CommandError(f"{command[:3]} exited with {done.returncode}: {done.stdout}{done.stderr[-2000:]}")
-    return done.stdout
-
-
-def until(what: str, condition: Callable[[], object]) -> None:
-    """Wait for a condition; a failed request counts as not yet."""
-    deadline, cause = time.monotonic() + TIMEOUT, None
-    while time.monotonic() < deadline:
-        try:
-            if condition():
-                return
-        except OSError as error:
-            cause = error
-        time.sleep(0.2)
-    raise AssertionError(f"timed out waiting for {what}") from cause
-
-
-def free_addresses() -> Iterator[str]:
-    """Yield ports below the ephemeral range, which no client can take while a node restarts."""
-    for port in random.sample(range(10_000, 32_000), 1_000):
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
-            try:
-                tcp.bind(("127.0.0.1", port))
-                udp.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        yield f"127.0.0.1:{port}"
-
-
-ADDRESSES = free_addresses()
+    return Runner(3 * TIMEOUT, ENVIRONMENT)(command)
 
 
 class Node:

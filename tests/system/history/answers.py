@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from fleet import EVER, Fleet, metric, say
-from harness.nodes import ENVIRONMENT, Client, until
+from harness.nodes import Client, until
+from harness.process import ENVIRONMENT
 from servers import CLUSTER, Endpoint
 
 # The shipper counts a repaired span again after ten seconds.

@@ -7,10 +7,12 @@ import shlex
 import shutil
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+
+from harness.process import Runner, Waiter
 
 PROGRAM = Path(os.environ["WARDMESH_BIN"], "wardmesh").resolve()
 HERE = Path(__file__).resolve().parent
@@ -20,28 +22,13 @@ PEER = ["10.2.0.5", "fd02::5"]
 STRANGER = ["10.3.0.66", "fd03::66"]
 SERVER = "http://127.0.0.1:8443"
 SURICATA = "%YAML 1.1\n---\nexception-policy: ignore\nunix-command: {enabled: no}\n"
-
-
-def attempt(command: str, text: str = "") -> "subprocess.CompletedProcess[str]":
-    return subprocess.run(shlex.split(command), input=text, capture_output=True, text=True, timeout=180, check=False)
-
-
-def run(command: str, text: str = "") -> str:
-    done = attempt(command, text)
-    if done.returncode:
-        raise RuntimeError(f"{command}: {done.stdout}{done.stderr}")
-    return done.stdout
+run = Runner(timeout=180)
+attempt = run.attempt
+wait_for = Waiter(timeout=90, pause=0.3)
 
 
 def succeeds(command: str) -> bool:
     return attempt(command).returncode == 0
-
-
-def wait_for(subject: str, condition: Callable[[], object], seconds: int = 90) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out waiting for {subject}"
-        time.sleep(0.3)
 
 
 def stop(process: "subprocess.Popen[bytes]") -> None:

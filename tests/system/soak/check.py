@@ -19,7 +19,8 @@ from pathlib import Path
 
 from counterparts import LISTED, Counterparts
 from harness.load import Sensor
-from harness.nodes import ENVIRONMENT, TIMEOUT, Client, CommandError, Node, check_digests, run, until
+from harness.nodes import TIMEOUT, Client, Node, check_digests, run, until
+from harness.process import ENVIRONMENT, CommandError
 from users import User
 
 BUILD = Path(sys.argv[1]).resolve()
