@@ -19,6 +19,7 @@ from harness.nodes import TIMEOUT, Client, Node, check_digests, run, until
 from writes import write_everything
 from writes_v2 import Writes
 from writes_v3 import EquipmentList, WritesV3
+from writes_v4 import WritesV4
 
 # The apply version from which a cluster records its latest backup.
 BACKUPS_SINCE = 4
@@ -71,7 +72,8 @@ class Scenario:
         write_everything(self.cli, node, self.folder)
         syslog = f"127.0.0.1:{self.syslog.getsockname()[1]}"
         if self.apply_version >= 3:
-            self.rounds.append(WritesV3(self.cli, node, self.folder, syslog, f"127.0.0.1:{self.cmms.server_port}"))
+            writes = WritesV4 if self.apply_version >= 4 else WritesV3
+            self.rounds.append(writes(self.cli, node, self.folder, syslog, f"127.0.0.1:{self.cmms.server_port}"))
             self.rounds[-1].write_all()
         elif self.apply_version == 2:
             Writes(self.cli, node, self.folder, syslog).write_all()
