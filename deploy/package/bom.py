@@ -44,7 +44,8 @@ def page():
 
 root = next(one for one in metadata["packages"] if one["name"] == package)
 parts = linked(root["id"])
-pages = [page()] if any(packages[name]["name"] == "wardmesh-aggregator" for name in parts) else []
+registry = next(one for one in metadata["packages"] if one["name"] == "oui-data")  # Packed by a build script too.
+pages = [page(), component(registry)] if any(packages[name]["name"] == "wardmesh-aggregator" for name in parts) else []
 print(json.dumps({
     "bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
     "metadata": {"component": {**component(root), "type": "application", "name": program}},

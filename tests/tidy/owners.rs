@@ -16,7 +16,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("pcap_parser", &["sensor/src/capture"]),
     ("etherparse", &["sensor/src/decode"]),
     ("quick_xml", &["sensor/src/dissect/reader"]),
-    ("oui_data", &["aggregator/domain/src/state"]),
+    ("oui_data", &["aggregator/domain/build.rs", "aggregator/domain/src/state/inventory/oui"]),
     ("libc", &["sensor/src/capture/live", "sensor/src/confine"]),
     ("aho_corasick", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
     ("regex_automata", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
@@ -88,7 +88,10 @@ pub(crate) fn raw_evidence_faults(source: &Source) -> Vec<String> {
     }
     let code: String = source.product().split_whitespace().collect();
     let fault = || source.fault(0, "read a device's evidence through believed()");
-    Vec::from_iter(code.contains("device.evidence").then(fault))
+    Vec::from_iter(
+        (code.matches("device.evidence").count() > code.matches("device.evidence_").count())
+            .then(fault),
+    )
 }
 
 /// Code that switches the compiler's checks off.

@@ -18,6 +18,8 @@ use crate::state::storage::pages::Slot;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Table};
 
+mod built_in;
+
 /// Blocks of one command.
 pub const BLOCKS_PER_COMMAND_MAX: usize = 4_096;
 
@@ -72,10 +74,7 @@ fn registrant<'a>(newer: &'a Table<Blocks>, tenant: &TenantId, digits: &str) -> 
     let first = first_of(digits)?;
     let row = Some(first).filter(|_| newer.len() > 0);
     let row = row.and_then(|first| newer.get(&(tenant.clone(), first)));
-    row.and_then(|row| row.of(digits)).or_else(|| {
-        let known = oui_data::lookup(digits).filter(|known| known.oui().len() == digits.len());
-        known.map(oui_data::OuiData::organization)
-    })
+    row.and_then(|row| row.of(digits)).or_else(|| built_in::registrant(digits))
 }
 
 /// Whether anybody registered the block that an address is in. One that nobody did is made up, as those are that a flood of
