@@ -39,6 +39,7 @@ pub mod consistency;
 pub mod denials;
 pub mod derived;
 pub mod device_filter;
+pub mod device_row;
 pub mod equipment_import;
 mod error;
 pub mod events;

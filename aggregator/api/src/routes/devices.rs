@@ -26,7 +26,6 @@ mod list;
 mod lists;
 pub(super) mod lookup;
 mod reconciliation;
-mod row;
 mod view;
 
 use view::{DeviceDetail, EvidenceView};

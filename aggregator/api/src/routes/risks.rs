@@ -15,7 +15,6 @@ mod trend;
 mod view;
 mod weights;
 
-pub(super) use view::RiskView;
 use view::{RankedAction, RankedDevice};
 
 operations! {

@@ -7,8 +7,8 @@ use wardmesh_analysis::annotations;
 use wardmesh_domain::state::annotations::{AnnotationChange, Values};
 use wardmesh_domain::state::surroundings::Surroundings;
 
-use super::attachments::AttachmentView;
 use super::find;
+use crate::query::device_row::AttachmentView;
 use crate::routes::prelude::*;
 
 const NOTE_LENGTH_MAX: usize = 2_000;

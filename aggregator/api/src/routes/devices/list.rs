@@ -6,10 +6,10 @@ use wardmesh_analysis::risk::Risk;
 use wardmesh_analysis::search::{Attribute, Order, Position};
 use wardmesh_domain::state::devices::Device;
 
-use super::row::{DeviceRow, ROW_LENGTH_MAX};
 use super::view::DeviceDetail;
 use crate::http::choices::{DeviceAttributes, Expansions};
 use crate::http::page::Rows;
+use crate::query::device_row::{DeviceRow, ROW_LENGTH_MAX};
 use crate::query::search::{Found, PageQuery};
 use crate::routes::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
@@ -50,12 +50,11 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         move |rows: &mut Rows, view: &View<'_>, device: &Device, risk: &Risk<'_>| match is_detailed
         {
             true => rows.push(&DeviceDetail::of(view, device, risk)),
-            false => rows.push(&DeviceRow::of(
-                device,
-                view.network_of(device),
-                &view.surroundings(device),
-                risk.into(),
-            )),
+            false => {
+                let around = view.surroundings(device);
+                let row = DeviceRow::of(device, view.network_of(device), &around, risk.into());
+                rows.push_by(|text| row.write(text));
+            }
         };
     let read = move |found: &Found<'_>, page: &PageQuery| {
         let (ids, last) = page.run(&found.index);

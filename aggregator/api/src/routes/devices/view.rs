@@ -11,8 +11,8 @@ use wardmesh_domain::state::evidence::{Evidence, Field};
 use wardmesh_domain::state::surroundings::Surroundings;
 
 use super::annotations::SurroundingsView;
+use crate::query::device_row::RiskView;
 use crate::routes::prelude::*;
-use crate::routes::risks::RiskView;
 
 /// A device. Unknown values are null or empty.
 #[derive(Debug, Serialize, ToSchema)]

@@ -4,8 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use serde::Serialize;
 use wardmesh_analysis::summary::{display_name, unit_id};
+use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::networks::Network;
@@ -13,21 +16,25 @@ use wardmesh_domain::state::profile::Category;
 
 use wardmesh_domain::state::surroundings::Surroundings;
 
-use super::attachments::AttachmentView;
-use crate::query::format::{displayed, displayed_all, moment};
-use crate::routes::prelude::*;
-use crate::routes::risks::RiskView;
+use crate::ToSchema;
+use crate::format::{displayed, displayed_all, moment};
+
+mod attachment;
+mod risk;
+
+pub use attachment::AttachmentView;
+pub use risk::RiskView;
 
 /// Bytes of a row beyond which its lists are cut. The values of `category`, `os`, `firmware`, `serial`,
 /// `asset_tag`, `unit_id`, `network`, `zone`, `display_name` and `risk` come on top, so that they never displace a site or an address.
-pub(super) const ROW_LENGTH_MAX: usize = 573;
+pub const ROW_LENGTH_MAX: usize = 573;
 
 /// Bytes of a row whose texts are null and lists empty, with ten digits of events.
 const BARE_LENGTH: usize = 339;
 
 /// A device summary; get the device for full details. Unknown values are null or empty.
 #[derive(Debug, Serialize, ToSchema)]
-pub(super) struct DeviceRow<'a> {
+pub struct DeviceRow<'a> {
     /// Device ID.
     #[serde(serialize_with = "displayed")]
     #[schema(value_type = String)]
@@ -117,7 +124,7 @@ pub(super) struct DeviceRow<'a> {
 }
 
 impl<'a> DeviceRow<'a> {
-    pub(super) fn of(
+    pub fn of(
         device: &'a Device,
         network: Option<&'a Network>,
         around: &'a Surroundings<'_>,
@@ -161,6 +168,11 @@ impl<'a> DeviceRow<'a> {
         };
         row.cut();
         row
+    }
+
+    /// Appends the row as JSON. Not generic, so that this crate compiles it, for speed.
+    pub fn write(&self, text: &mut Vec<u8>) -> serde_json::Result<()> {
+        serde_json::to_writer(text, self)
     }
 
     /// Leaves out the last of the longest list until the row fits; one of each stays.
