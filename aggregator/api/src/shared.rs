@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::Router;
+use futures::future::BoxFuture;
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::connectors::Connector;
@@ -15,7 +16,7 @@ use crate::query::requester::Requester;
 use crate::query::upkeep::Upkeep;
 use crate::query::{QueryApi, connectors, follow_up, risk_trend};
 
-/// The API of one node.
+/// The API of one node. Its jobs are boxed, so that a calling crate does not compile them again.
 #[derive(Clone)]
 pub struct NodeApi(Api);
 
@@ -40,8 +41,8 @@ impl NodeApi {
     }
 
     /// Refreshes derived data in the background until the future is dropped.
-    pub async fn keep_current(&self) {
-        self.0.keep_current().await;
+    pub fn keep_current(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.0.keep_current())
     }
 
     /// A tenant's current catalogue.
@@ -54,17 +55,17 @@ impl NodeApi {
     }
 
     /// Follows work items, sends reminders and delivers saved views. A failure is logged, and the next call tries again.
-    pub async fn follow_up(&self) {
-        follow_up::run(&self.0, &self.0).await;
+    pub fn follow_up(&self) -> BoxFuture<'_, ()> {
+        Box::pin(follow_up::run(&self.0, &self.0))
     }
 
     /// Measures and commits the risk of each tenant that has no measurement in this clock hour.
-    pub async fn record_risk(&self) {
-        risk_trend::record_due(&self.0).await;
+    pub fn record_risk(&self) -> BoxFuture<'_, ()> {
+        Box::pin(risk_trend::record_due(&self.0))
     }
 
     /// Runs a connector's sync and records its outcome.
-    pub async fn sync_connector(self, connector: Connector) {
-        connectors::run(self.0.queries, connector).await;
+    pub fn sync_connector(self, connector: Connector) -> BoxFuture<'static, ()> {
+        Box::pin(connectors::run(self.0.queries, connector))
     }
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::Context;
+use futures::future::BoxFuture;
 use quinn::{Endpoint, VarInt};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -64,6 +65,16 @@ impl Aggregator {
     /// # Errors
     /// As for [`start`](Self::start).
     pub async fn start_with(config: Config, extras: Extras) -> anyhow::Result<Self> {
+        Self::starting(config, extras).await
+    }
+
+    /// Each calling crate compiles an `async fn` again. This one is boxed, so only this crate does.
+    #[inline(never)]
+    fn starting(config: Config, extras: Extras) -> BoxFuture<'static, anyhow::Result<Self>> {
+        Box::pin(Self::open(config, extras))
+    }
+
+    async fn open(config: Config, extras: Extras) -> anyhow::Result<Self> {
         crate::allocator::limit_pages_per_thread();
         let history = extras.history.clickhouse.map(History::new).transpose();
         let history =

@@ -89,7 +89,11 @@ impl Table {
         items: impl IntoIterator<Item = T>,
         cells: impl FnMut(T) -> Markup,
     ) -> Markup {
-        let rows: Vec<_> = items.into_iter().map(cells).collect();
+        self.render(items.into_iter().map(cells).collect())
+    }
+
+    /// Not generic, so that every table shares it.
+    fn render(self, rows: Vec<Markup>) -> Markup {
         let export = self.export.filter(|_| !rows.is_empty());
         html! {
             div.table {

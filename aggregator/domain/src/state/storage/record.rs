@@ -316,6 +316,12 @@ impl<K: Record + Ord, V: Record> Record for BTreeMap<K, V> {
 
     fn read(from: &mut &[u8]) -> Option<Self> {
         let length = u32::read(from)?;
-        (0..length).map(|_| <(K, V)>::read(from)).collect()
+        // `collect` would compile a sort for each type of map.
+        let mut map = Self::new();
+        for _ in 0..length {
+            let (key, value) = <(K, V)>::read(from)?;
+            map.insert(key, value);
+        }
+        Some(map)
     }
 }

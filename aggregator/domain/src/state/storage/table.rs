@@ -344,16 +344,26 @@ impl<E: Removable> Table<E> {
                 origins.insert(slot, origin);
             }
         }
-        let moves: BTreeMap<_, _> = origins.into_iter().map(|(to, from)| (from, to)).collect();
-        let follow = |slot: &mut Slot| {
-            let is_kept = !slots.contains(slot);
-            *slot = moves.get(slot).copied().unwrap_or(*slot);
-            is_kept
-        };
-        self.changed.retain_mut(follow);
-        self.stale.retain_mut(follow);
+        follow_removal(&slots, origins, &mut self.changed, &mut self.stale);
         slots.len()
     }
+}
+
+/// Drops the removed slots from both lists, and gives moved rows their new ones. Not generic, so that all tables share it.
+fn follow_removal(
+    removed: &BTreeSet<Slot>,
+    origins: BTreeMap<Slot, Slot>,
+    changed: &mut Vec<Slot>,
+    stale: &mut VecDeque<Slot>,
+) {
+    let moves: BTreeMap<_, _> = origins.into_iter().map(|(to, from)| (from, to)).collect();
+    let follow = |slot: &mut Slot| {
+        let is_kept = !removed.contains(slot);
+        *slot = moves.get(slot).copied().unwrap_or(*slot);
+        is_kept
+    };
+    changed.retain_mut(follow);
+    stale.retain_mut(follow);
 }
 
 /// The keyed hash of an entity and its kind.
