@@ -176,6 +176,12 @@ leg_compat_surface() {
     compat check-surface
 }
 
+# The data of each release keeps its finished work and the rules of its approved exports.
+leg_decisions() {
+    [ -d ../shared/compat ] || { left_out '../shared/compat is missing'; return; }
+    programs && within 600 python3 tests/system/decisions/check.py ../shared/compat "$WARDMESH_BIN"
+}
+
 # Renders the Helm charts, tests the alerts and gives the rendered configuration to the binaries.
 leg_charts() {
     need prometheus openssl
