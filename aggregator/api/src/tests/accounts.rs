@@ -418,5 +418,7 @@ async fn with_require_mfa_no_token_opens_the_console_or_approves() {
         assert!(client.post(approve, "{}").await.text.contains("second factor"));
     }
     node.send(&person, approve, &json!({})).await.is_problem(404, "not-found");
+    // A task of its own raises the finding, and no request above is sure to let it run.
+    tokio::task::yield_now().await;
     assert_eq!(findings().await[0]["title"], "The admin token was used from 192.0.2.7");
 }
