@@ -6,6 +6,8 @@ use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Instant;
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use serde_json::{Value, json};
 use tokio::runtime::{Builder, Runtime};
 use wardmesh_aggregator::aggregator::Aggregator;
@@ -171,9 +173,12 @@ fn files_folders_gzip_and_standard_input_give_one_inventory() {
     for copy in ["vlan=7.pcap", "folder/inner/dump"] {
         fs::copy(workspace.path("ward.pcap"), workspace.path(copy)).unwrap();
     }
-    assert!(
-        Command::new("gzip").arg(workspace.path("folder/inner/dump")).status().unwrap().success()
-    );
+    let dump = workspace.path("folder/inner/dump");
+    let mut packed =
+        GzEncoder::new(fs::File::create(dump.with_extension("gz")).unwrap(), Compression::fast());
+    std::io::copy(&mut fs::File::open(&dump).unwrap(), &mut packed).unwrap();
+    packed.finish().unwrap();
+    fs::remove_file(dump).unwrap();
     let expected = comparable(workspace.list("ward.pcap", "devices"));
     assert!(expected.len() >= 26);
     for input in ["-", "local=-", "vlan=7.pcap", "local=vlan=7.pcap", "folder"] {

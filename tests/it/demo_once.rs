@@ -74,7 +74,7 @@ fn the_running_demo_classifies_every_medical_device_and_can_enrol_sensors() {
         String::from_utf8(Command::new(PROGRAM).args(arguments).output().unwrap().stdout).unwrap();
     let arguments = ["devices", "list", "--limit", "1000", "-o", "json", "--server", server];
     let listed = Command::new(PROGRAM).args(arguments).output().unwrap();
-    Command::new("kill").arg(demo.id().to_string()).status().unwrap();
+    wardmesh_tests::signal::send("TERM", demo.id());
     assert!(demo.wait().unwrap().success());
     assert!(token.status.success(), "{}", String::from_utf8_lossy(&token.stderr));
     let count = |site: &str, class: &str| {
@@ -190,9 +190,7 @@ fn interrupt(case: &Interruption) {
     // The pids are taken before the end, when they are still its children.
     let started = children(demo.id());
     assert_eq!(entries(temporary.path()), 1, "{what}");
-    let group = format!("-{}", demo.id());
-    let kill = Command::new("kill").args(["-s", signal, "--", &group]).status().unwrap();
-    assert!(kill.success(), "{what}");
+    wardmesh_tests::signal::send(signal, format!("-{}", demo.id()));
     let begun = Instant::now();
     wait_until("the demo ends", || demo.try_wait().unwrap().is_some());
     assert!(begun.elapsed() < END_WITHIN, "{what}: ended after {:?}", begun.elapsed());

@@ -1,7 +1,6 @@
 //! The leader stops for a while without dying, as a suspended machine does, and wakes up believing
 //! that it leads: what it says then changes nothing.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -13,8 +12,7 @@ use crate::harness::{World, drained, judge, scenario, wait_until};
 const STEP: usize = 4;
 
 fn signal(world: &World, node: usize, name: &str) {
-    let pid = world.mesh.nodes()[node].child().unwrap().id().to_string();
-    assert!(Command::new("kill").args([name, &pid]).status().unwrap().success());
+    wardmesh_tests::signal::send(name, world.mesh.nodes()[node].child().unwrap().id());
 }
 
 /// How long the woken leader is read from: longer than any lease.
@@ -35,7 +33,7 @@ fn a_leader_that_wakes_up_answers_no_read_from_before_its_sleep() {
     let leader = world.leader();
     let other = (leader + 1) % world.running().len();
     assert_eq!(title(&world, leader, "linearizable").as_deref(), Some("before"));
-    signal(&world, leader, "-STOP");
+    signal(&world, leader, "STOP");
     let renamed = serde_json::json!({ "site": "ward", "title": "after" });
     wait_until("the others go on without it", || {
         let client = world.mesh.nodes()[other].client();
@@ -56,7 +54,7 @@ fn a_leader_that_wakes_up_answers_no_read_from_before_its_sleep() {
         let consistencies = ["linearizable", "leader", "linearizable", "leader"];
         let readers = consistencies.map(read);
         std::thread::sleep(Duration::from_millis(500));
-        signal(&world, leader, "-CONT");
+        signal(&world, leader, "CONT");
         readers.map(|reader| reader.join().unwrap()).concat()
     });
     let fresh = answered.iter().flatten().filter(|title| *title == "after").count();
@@ -74,13 +72,13 @@ fn a_leader_that_wakes_up_late_changes_nothing() {
     let acked = |of: usize| Ledger::read(&sites[of].files.ledger).acked.len();
     wait_until("batches are acknowledged", || acked(0).min(acked(1)) >= STEP);
     let leader = world.leader();
-    signal(&world, leader, "-STOP");
+    signal(&world, leader, "STOP");
     let before = [acked(0), acked(1)];
     wait_until("the others go on", || (0..2).all(|of| acked(of) >= before[of] + STEP));
     for sensor in &mut sensors {
         assert!(sensor.is_running().unwrap(), "the leader slept too late");
     }
-    signal(&world, leader, "-CONT");
+    signal(&world, leader, "CONT");
     for (site, summary) in sites.iter().zip(sensors.map(drained)) {
         let ledger = Ledger::read(&site.files.ledger);
         assert_eq!(summary["events_acked"], ledger.events());

@@ -25,7 +25,7 @@ pub(crate) fn inside(test: &str) -> bool {
 /// The same in a network namespace of its own, whose loopback is up.
 #[track_caller]
 pub(crate) fn on_a_network(test: &str) -> bool {
-    let probe = "ip link add probe0 type veth peer name probe1";
+    let probe = "ip link add probe0 type veth peer name probe1 && python3 --version";
     within(test, &["--net"], probe)
 }
 
@@ -43,7 +43,7 @@ fn within(test: &str, namespaces: &[&str], probe: &str) -> bool {
     if !allowed.is_ok_and(|output| output.status.success()) {
         super::left_out(
             test,
-            &format!("'{probe}' is not allowed in a namespace here (needs root)"),
+            &format!("'{probe}' fails in a namespace here (needs root and these programs)"),
         );
         return false;
     }

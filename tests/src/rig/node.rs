@@ -11,7 +11,6 @@ use serde_json::Value;
 
 use super::{NODES, PATIENCE, Rig};
 use crate::door::Door;
-use crate::shell::run;
 
 /// How old a node's word may be to count.
 const FRESH: Duration = Duration::from_secs(2);
@@ -300,6 +299,7 @@ impl Rig {
     /// Where it does not run.
     pub fn signal(&self, node: usize, name: &str) -> anyhow::Result<()> {
         let pid = self.pid(node).context("the node does not run")?;
-        run(&["kill", "-s", name, &pid.to_string()]).map(drop)
+        crate::signal::send(name, pid);
+        Ok(())
     }
 }
