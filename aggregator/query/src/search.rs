@@ -52,7 +52,16 @@ impl PageQuery {
 
 impl Found<'_> {
     /// Passes devices and stand-ins to `show` in order, as they are now. Those that are gone are skipped.
-    pub fn show(&self, mut ids: &[DeviceId], mut show: impl FnMut(&View<'_>, &Device, &Risk<'_>)) {
+    pub fn show(&self, ids: &[DeviceId], mut show: impl FnMut(&View<'_>, &Device, &Risk<'_>)) {
+        self.score_each(ids, &mut show);
+    }
+
+    /// Not generic, so that the scoring is compiled here and not in `api`, which is optimised for size.
+    fn score_each(
+        &self,
+        mut ids: &[DeviceId],
+        show: &mut dyn FnMut(&View<'_>, &Device, &Risk<'_>),
+    ) {
         let Self { api, principal, .. } = *self;
         let wanted: BTreeSet<_> = ids.iter().filter(|id| is_stand_in(**id)).collect();
         let items = self.lists.iter().flat_map(|lists| listed(lists, principal));
