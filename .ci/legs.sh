@@ -411,6 +411,11 @@ release_programs() {
     within 3600 cargo build --locked --release --bin wardmesh --bin wardmesh-aggregator --bin wardmesh-sensor
 }
 
+# No crate's machine code, and so its compile time, outgrows its budget.
+leg_size() {
+    within 3600 cargo build --locked --release -p wardmesh-cli && python3 tests/system/code_size.py "$WARDMESH_BIN/../release"
+}
+
 leg_import_limits() {
     release_programs && within 900 python3 tests/system/import_limits.py "$WARDMESH_BIN/../release"
 }

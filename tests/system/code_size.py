@@ -1,0 +1,45 @@
+"""Compares each crate's machine code in a release build with its budget. Code size follows compile time, not load.
+
+Usage: code_size.py FOLDER, where FOLDER is Cargo's `release` folder.
+"""
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+# In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
+BUDGETS = {
+    "analysis": 6_100,
+    "api": 6_600,
+    "cli": 5_200,
+    "common": 900,
+    "connectors": 800,
+    "console": 2_500,
+    "domain": 5_400,
+    "node": 4_900,
+    "query": 1_700,
+    "raft": 900,
+    "sensor": 3_700,
+    "store": 500,
+}
+
+
+def code_kilobytes(library: Path) -> int:
+    sections = subprocess.run(["size", "-A", library], capture_output=True, text=True, check=False).stdout
+    return sum(int(size) for size in re.findall(r"^\.text\S*\s+(\d+)", sections, re.MULTILINE)) // 1_000
+
+
+def main(folder: str) -> int:
+    status = 0
+    for crate, budget in BUDGETS.items():
+        library = max(Path(folder, "deps").glob(f"libwardmesh_{crate}-*.rlib"), key=lambda path: path.stat().st_mtime)
+        size = code_kilobytes(library)
+        is_within = 0 < size <= budget
+        print(f"{crate:<12}{size:>6} of {budget} kB{'' if is_within else ': NOT within its budget'}")
+        status |= not is_within
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
