@@ -103,10 +103,7 @@ impl Layers {
             defaults.origins().chain(set).map(|one| (one.key.clone(), one)).collect();
         let line = |Origin { key, value, layer }| {
             let layer = if origin { format!("  ({layer})") } else { String::new() };
-            format!(
-                "{key} = {value}{layer}
-"
-            )
+            format!("{key} = {value}{layer}\n")
         };
         Ok(all.into_values().map(line).collect())
     }

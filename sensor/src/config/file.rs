@@ -39,6 +39,7 @@ pub(crate) fn defaults(layers: &Layers) -> Result<Defaults, ConfigError> {
     let defaults = Defaults::default()
         .with("privacy", &file.privacy)
         .with("pipeline", &file.pipeline)
+        .with("pipeline.summarise_flows", true)
         .with("uplink.transport", Transport::default());
     Ok(defaults
         .with("", Config::from(file))
