@@ -19,6 +19,20 @@ pub const SELECTION_PREFIX: &str = "selection:";
 /// A report that was on its way when a person ticked the unit off does not reopen it.
 const REPORT_DELAY: Duration = Duration::from_mins(15);
 
+/// A label or import reopens finished units for this long. The leader reviews them every few seconds, so an older one
+/// cannot be the cause of a changed assessment.
+pub const RECENT: Duration = Duration::from_hours(24);
+
+/// The facts that the reviews of an item's units share.
+pub struct Context<'a> {
+    pub task: &'a Task,
+    /// The catalogue's positions of the task's subject.
+    pub advisories: &'a [u32],
+    pub now: Timestamp,
+    /// The latest [`RECENT`] import or removal of an SBOM, VEX document or pack.
+    pub latest_import: Option<Timestamp>,
+}
+
 /// The time that work of a severity may take. An incident has less.
 pub fn allowance(origin: Origin, severity: Severity) -> Duration {
     let days = if origin == Origin::Finding { [1, 3, 14, 30] } else { [7, 30, 90, 180] };
@@ -170,9 +184,10 @@ fn need(
     }
 }
 
-/// Whether anything has happened since the leader finished a unit. Without that, another verdict comes from another
+/// Whether an input of a finished unit's assessment has changed. Without that, another verdict comes from another
 /// release of Wardmesh, which must not reopen it.
-fn has_news(
+fn has_new_input(
+    context: &Context<'_>,
     unit: &Unit,
     device: &Device,
     seen: Option<&Evidence>,
@@ -190,21 +205,24 @@ fn has_news(
             .filter(|one| one.field == seen.field && reason == reports(&one.value));
         finished_with.any(|one| one.last_seen > seen.last_seen)
     });
+    let has_new_version = !is_same_version && !is_outdated;
+    let since = unit.at.max(context.now.minus(RECENT));
     let has_new_label =
-        device.believed().any(|one| one.source.is_given() && one.first_seen > unit.at);
-    let has_new_advisory = exposures.iter().any(|rated| rated.advisory.since.0 > unit.at);
+        device.believed().any(|one| one.source.is_given() && one.first_seen > since);
+    let has_new_advisory = exposures.iter().any(|rated| rated.advisory.since.0 > since);
+    let has_new_import = context.latest_import.is_some_and(|at| at > since);
     let has_lost_disposition = reason == DECLARED && !exposures.is_empty();
-    !is_same_version && !is_outdated || has_new_label || has_new_advisory || has_lost_disposition
+    has_new_version || has_new_label || has_new_advisory || has_lost_disposition || has_new_import
 }
 
-/// The unit as the device shows it now, if that is a change. `advisories` are the catalogue's positions of the task's subject.
+/// The unit as the device shows it now, if that is a change.
 pub fn review(
-    task: &Task,
-    advisories: &[u32],
+    context: &Context<'_>,
     unit: &Unit,
-    (device, risk): (&Device, &Risk<'_>),
-    now: Timestamp,
+    device: &Device,
+    risk: &Risk<'_>,
 ) -> Option<Unit> {
+    let Context { task, advisories, now, .. } = *context;
     let seen = version(device, Field::Software);
     let version = seen.as_ref().map_or("", |one| &one.value);
     let reported = seen.as_ref().filter(|one| !one.source.is_given());
@@ -259,7 +277,7 @@ pub fn review(
         progress == Progress::Open && matches!(unit.progress, Progress::Fixed | Progress::Done);
     if reopens
         && !is_ticked
-        && !has_news(unit, device, seen.as_ref(), &exposures.unwrap_or_default())
+        && !has_new_input(context, unit, device, seen.as_ref(), &exposures.unwrap_or_default())
     {
         let doubted = || Unit { reason: format!("{}{DOUBTED}", unit.reason), ..unit.clone() };
         return (!unit.reason.ends_with(DOUBTED)).then(doubted);

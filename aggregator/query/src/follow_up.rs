@@ -51,8 +51,13 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
             tracing::warn!(what, cause = problem.message(), "a follow-up failed and is repeated");
         }
     };
+    let mut imports = BTreeMap::new();
     for (tenant, number) in items {
-        log("work item", track(api, &Principal::system(tenant), number).await);
+        let principal = Principal::system(tenant.clone());
+        let latest_import = *imports
+            .entry(tenant)
+            .or_insert_with(|| api.view_of(&principal).latest_product_import());
+        log("work item", track(api, &principal, number, latest_import).await);
     }
     for tenant in tenants {
         log("reminders", remind(api, &Principal::system(tenant)).await);
@@ -62,12 +67,17 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
     }
 }
 
-async fn track(api: &QueryApi, principal: &Principal, number: u64) -> Result<(), Error> {
+async fn track(
+    api: &QueryApi,
+    principal: &Principal,
+    number: u64,
+    latest_import: Option<Timestamp>,
+) -> Result<(), Error> {
     let Some(item) = api.view_of(principal).work_item(number).map(std::borrow::Cow::into_owned)
     else {
         return Ok(());
     };
-    match api.track(principal, item).await? {
+    match api.track(principal, item, latest_import).await? {
         Some(tracked) => api.record_decision(&principal.tenant, Intent::TrackWork(tracked)).await,
         None => Ok(()),
     }

@@ -7,6 +7,7 @@ use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_analysis::work;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::work::{Origin, Progress, Task, Tracked, UNITS_MAX, Unit, WorkItem};
 
 use super::aside;
@@ -108,6 +109,7 @@ impl QueryApi {
         &self,
         principal: &Principal,
         item: WorkItem,
+        latest_import: Option<Timestamp>,
     ) -> Result<Option<Tracked>, Error> {
         let is_open = item.closed_at.is_none();
         let needed = if is_open { self.units_of(principal, &item.task).await? } else { Vec::new() };
@@ -116,16 +118,19 @@ impl QueryApi {
         let (api, principal) = (self.clone(), principal.clone());
         aside(move || {
             let mut needed: BTreeMap<_, _> = needed.into_iter().map(|unit| (unit.device, unit)).collect();
-            let (advisories, mut scorer) = (assessor.catalogue.select(&item.task.subject), assessor.scorer());
+            let now = assessor.now;
+            let advisories = &assessor.catalogue.select(&item.task.subject);
+            let context = work::Context { task: &item.task, advisories, now, latest_import };
+            let mut scorer = assessor.scorer();
             let mut review = |unit: &Unit, is_needed: bool| {
-                let (view, now) = (api.view_of(&principal), assessor.now);
+                let view = api.view_of(&principal);
                 let set = |progress, reason: &str| {
                     let is_changed = (unit.progress, unit.reason.as_str()) != (progress, reason);
                     is_changed.then(|| Unit { progress, reason: reason.to_owned(), by: String::new(), at: now, ..unit.clone() })
                 };
                 match view.device(unit.device).filter(|_| unit.is_seen) {
                     Some(whole) if whole.id != unit.device => set(Progress::Removed, "It was merged into another device"),
-                    Some(device) => scorer.assess(&device, None, |risk| work::review(&item.task, &advisories, unit, (&device, risk), now)),
+                    Some(device) => scorer.assess(&device, None, |risk| work::review(&context, unit, &device, risk)),
                     None if matches!(unit.progress, Progress::Done | Progress::Fixed) => None,
                     None if unit.is_seen => set(Progress::Open, "It is no longer in the inventory. Check it, and mark it done"),
                     None if is_needed => set(Progress::Open, ""),

@@ -210,7 +210,7 @@ fn a_unit_closes_on_the_fixed_version_and_reopens_on_the_old_one() {
 }
 
 #[test]
-fn a_finished_unit_reopens_after_news_and_not_for_another_verdict() {
+fn a_finished_unit_reopens_after_a_changed_advisory_and_not_for_another_verdict() {
     let mut group = Group::new();
     group.send("POST work-items", json!({"advisory": ADVISORY}));
     group.update(1, "2.5.0");
@@ -238,6 +238,38 @@ fn a_finished_unit_reopens_after_news_and_not_for_another_verdict() {
     group.cluster.post("advisories/import", &serde_json::from_str(&revised).unwrap());
     group.wait(1);
     assert_eq!(group.states(), "oooooo");
+}
+
+#[test]
+fn a_unit_that_vex_cleared_reopens_when_the_statement_is_reversed() {
+    let mut group = Group::new();
+    let advisory = include_str!("../../../cli/demo/pump-advisory.json")
+        .replace(ADVISORY, "FICTIONAL-26-900")
+        .replace("Fluxline", "Libraries")
+        .replace("FluxPump 4", "Parser");
+    let mut advisory: Value = serde_json::from_str(&advisory).unwrap();
+    advisory["vulnerabilities"][0]["cve"] = json!("CVE-2099-0001");
+    group.cluster.post("advisories/import", &advisory);
+    let attach = "sboms/import?vendor=Fluxline&model=FluxPump+4&firmware=2.4.1";
+    let component = json!({"name": "parser", "version": "1.2", "bom-ref": "p"});
+    group.cluster.post(attach, &json!({"bomFormat": "CycloneDX", "components": [component]}));
+    group.send("POST work-items", json!({"advisory": "FICTIONAL-26-900"}));
+    // This pump stays affected, and so keeps the item open.
+    group.cluster.post(
+        &attach.replace("2.4.1", "2.4.2"),
+        &json!({"bomFormat": "CycloneDX", "components": [component]}),
+    );
+    group.update(6, "2.4.2");
+    for (state, expected) in [("not_affected", "dddddo"), ("exploitable", "oooooo")] {
+        group.wait(48);
+        let statement =
+            json!({"id": "CVE-2099-0001", "analysis": {"state": state}, "affects": [{"ref": "p"}]});
+        group
+            .cluster
+            .post(attach, &json!({"bomFormat": "CycloneDX", "vulnerabilities": [statement]}));
+        group.wait(1);
+        assert_eq!(group.states(), expected, "{state}");
+    }
 }
 
 #[test]

@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use wardmesh_analysis::summary::display_name;
+use wardmesh_analysis::work::RECENT;
 use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::credentials::Role;
 use wardmesh_domain::state::device_dispositions::{Remedy, Treatment};
@@ -45,6 +47,13 @@ impl View<'_> {
         WorkItem::all(&self.state)
             .filter(|item| item.number == number)
             .find_map(|item| self.shown_work(item))
+    }
+
+    /// The latest recent import or removal of an SBOM, VEX document or pack. Only the audit log has these times.
+    pub(crate) fn latest_product_import(&self) -> Option<Timestamp> {
+        let since = self.at().minus(RECENT);
+        let mut recent = self.state.deeds(self.tenant(), None).take_while(|entry| entry.at > since);
+        recent.find(|entry| matches!(entry.what.as_str(), "sbom" | "pack")).map(|entry| entry.at)
     }
 
     fn shown_work<'w>(&self, item: &'w WorkItem) -> Option<Cow<'w, WorkItem>> {
