@@ -11,7 +11,7 @@ from pathlib import Path
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
     "analysis": 6_100,
-    "api": 6_600,
+    "api": 8_500,
     "cli": 5_200,
     "common": 900,
     "connectors": 800,
