@@ -27,7 +27,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: wardmesh-bootstrap-e97d05fa
+  name: wardmesh-bootstrap-1bb573bb
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh

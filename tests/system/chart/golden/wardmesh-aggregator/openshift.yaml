@@ -4,7 +4,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: wardmesh-bootstrap-7da1e465
+  name: wardmesh-bootstrap-4099ffcf
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh

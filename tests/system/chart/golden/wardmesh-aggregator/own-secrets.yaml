@@ -47,7 +47,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: inventory-backup-first-0bed1a6e
+  name: inventory-backup-first-c6ffe837
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
@@ -214,7 +214,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: inventory-bootstrap-66ca3f3c
+  name: inventory-bootstrap-2c101cf7
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh

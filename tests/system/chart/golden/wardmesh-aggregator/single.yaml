@@ -4,7 +4,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: wardmesh-bootstrap-9130857c
+  name: wardmesh-bootstrap-98eef9c0
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
