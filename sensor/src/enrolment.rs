@@ -273,10 +273,10 @@ async fn converse(connection: &dyn Connection, request: &Message) -> anyhow::Res
     Ok(Message::open(&frame)?)
 }
 
-/// Whether a certificate has used up two thirds of its life.
+/// Whether a certificate has used up two thirds of its life, or was issued by a clock that was ahead.
 #[must_use]
 pub fn is_due(Validity { from, until }: Validity, now: Timestamp) -> bool {
-    now > until.minus(until.since(from) / 3)
+    now < from || now > until.minus(until.since(from) / 3)
 }
 
 #[cfg(test)]

@@ -84,7 +84,8 @@ impl Keeper {
     pub fn refresh(&self, now: Timestamp) -> Result<bool, TlsError> {
         let Some(origin) = &self.origin else { return Ok(false) };
         let kept = self.kept();
-        let is_due = kept.renew_at.is_some_and(|at| now >= at);
+        // A renewal that is further off than a whole life shows that the clock was set back.
+        let is_due = kept.renew_at.is_some_and(|at| now >= at || at.since(now) > LIFE);
         if !is_due && origin.hash() == kept.read {
             return Ok(false);
         }
@@ -211,5 +212,8 @@ mod tests {
         assert!(keeper.refresh(now().plus(20 * DAY)).unwrap());
         let until = keeper.identity().validity().map(|validity| validity.until);
         assert_eq!(until, Some(now().plus(20 * DAY).plus(LIFE)));
+        let corrected = now().minus(400 * DAY);
+        assert!(keeper.refresh(corrected).unwrap());
+        assert!(keeper.identity().validity().unwrap().from < corrected);
     }
 }
