@@ -69,6 +69,14 @@ impl Timestamp {
         Self(self.0.saturating_add_signed(nanos))
     }
 
+    /// Nanoseconds by which this time is later than another; negative if it is earlier. Saturates.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn offset_from(self, other: Self) -> i64 {
+        let nanos = i64::try_from(self.0.abs_diff(other.0)).unwrap_or(i64::MAX);
+        if self < other { -nanos } else { nanos }
+    }
+
     /// RFC 3339 UTC with three fractional digits, the form that the HTTP API answers with.
     #[must_use]
     pub fn to_rfc3339_millis(self) -> String {

@@ -141,6 +141,10 @@ impl Machine for Witness {
         self.replica.retired()
     }
 
+    fn times(&self) -> Option<wardmesh_domain::state::calendar::Times> {
+        self.replica.times()
+    }
+
     fn freeze(&self) -> Box<dyn Frozen> {
         self.replica.freeze()
     }

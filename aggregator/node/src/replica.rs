@@ -14,12 +14,13 @@ use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::message::Reason;
 use wardmesh_common::wire::v1::ArchivedEvent;
 use wardmesh_domain::profiling::Library;
-use wardmesh_domain::state::State;
+use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::command::Command;
 use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::snapshot::Picture;
+use wardmesh_domain::state::{Feature, State};
 use wardmesh_query::backend::{Pins, renewed};
 use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::History;
@@ -204,6 +205,11 @@ impl<R: Rows> Machine for Replica<R> {
     fn latest_digest(&self) -> Option<Digest> {
         let state = self.state();
         state.digest_at(state.applied())
+    }
+
+    fn times(&self) -> Option<Times> {
+        let state = self.state();
+        state.has(Feature::Calendar).then(|| state.times())
     }
 
     fn freeze(&self) -> Box<dyn Frozen> {

@@ -40,7 +40,7 @@ impl Known {
     pub fn now(&self, agreed: Timestamp) -> Timestamp {
         let mut time = self.time.lock();
         let (at, learned) = match *time {
-            Some(known) if known.0 >= agreed => known,
+            Some(known) if known.0 == agreed => known,
             _ => *time.insert((agreed, Instant::now())),
         };
         at.plus(learned.elapsed())
@@ -68,14 +68,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_agreed_time_goes_on_by_itself_and_never_back() {
+    fn the_agreed_time_goes_on_by_itself_and_follows_a_step() {
         let known = Known::default();
         let at = Timestamp::from_nanos(1_000);
         let first = known.now(at);
-        assert!(first >= at && known.now(Timestamp::from_nanos(5)) >= first);
+        assert!(first >= at && known.now(at) >= first);
         assert!(
             known.now(first.plus(Duration::from_hours(1))) >= first.plus(Duration::from_hours(1))
         );
+        assert!(known.now(at) < at.plus(Duration::from_hours(1)));
         assert!(known.is_due(7) && !known.is_due(7) && known.is_due(8));
     }
 }

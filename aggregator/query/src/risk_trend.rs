@@ -48,7 +48,9 @@ fn due(state: &State) -> BTreeSet<TenantId> {
     Site::all(state)
         .filter(|site| site.devices > 0)
         .map(|site| site.tenant.clone())
-        .filter(|tenant| state.risk_recorded_at(tenant).map(hour) != Some(hour(state.at())))
+        .filter(|tenant| {
+            state.risk_recorded_at(tenant).map(hour) != Some(hour(state.times().later()))
+        })
         .filter(|tenant| {
             state
                 .needs_upgrade(&Intent::RecordRisk(Vec::new()).into_action(tenant.clone()))

@@ -104,6 +104,10 @@ impl View<'_> {
         self.state.at()
     }
 
+    pub fn times(&self) -> wardmesh_domain::state::calendar::Times {
+        self.state.times()
+    }
+
     pub fn applied(&self) -> u64 {
         self.state.applied()
     }

@@ -2,11 +2,13 @@
 //!
 //! It never goes back or stands still. A wall clock that is ahead by more than [`STEP_MAX`] has stepped
 //! and is not followed, unless a majority of the members' clocks confirms it ([`CommandClock::observe`]);
-//! one that is behind is waited for at half the pace. Pure: wall clock and monotonic time are arguments.
+//! one that is behind is waited for at half the pace. Where the state keeps a calendar, wall clocks are compared with
+//! that, and a backward step sets it instead of being waited for. Pure: wall clock and monotonic time are arguments.
 
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::calendar::Times;
 
 /// How much further than the elapsed monotonic time stamps may go: a leader's clock may be slewed by
 /// NTP and a failover may take a second; what is larger is a step of the wall clock. It is earned back as
@@ -30,6 +32,8 @@ pub struct CommandClock {
     held: u64,
     /// Since when the wall clock has differed by more than [`OFF_MAX`].
     off_since: Option<Duration>,
+    /// `None` before apply version 5.
+    times: Option<Times>,
 }
 
 /// What a look at the wall clock showed.
@@ -45,14 +49,16 @@ impl CommandClock {
     /// The time to stamp a command with. `wall` is the machine's wall clock and `monotonic` a time
     /// since any fixed point that never goes back. The very first stamp is the wall clock.
     pub fn stamp(&mut self, wall: Timestamp, monotonic: Duration) -> Timestamp {
+        let wall = wall.plus(self.lead());
         let at = match self.last {
             None => wall,
             Some((last, then)) => {
                 let elapsed = monotonic.saturating_sub(then);
                 self.spent = self.spent.saturating_sub(elapsed);
                 let due = last.plus(elapsed);
-                let (earliest, allowed) =
-                    (last.plus(elapsed / 2), STEP_MAX.saturating_sub(self.spent));
+                let stepped_back = self.has_calendar() && due.since(wall) > OFF_MAX;
+                let earliest = if stepped_back { due } else { last.plus(elapsed / 2) };
+                let allowed = STEP_MAX.saturating_sub(self.spent);
                 let stepped = wall > due.plus(STEP_MAX);
                 let latest = if stepped { due } else { due.plus(allowed) };
                 self.bounded += u64::from(wall > latest);
@@ -74,12 +80,39 @@ impl CommandClock {
         }
     }
 
+    /// Takes the times of the applied state.
+    pub(crate) fn learn(&mut self, times: Times, monotonic: Duration) {
+        self.observe(times.log, monotonic);
+        self.times = Some(times);
+    }
+
+    pub(crate) const fn has_calendar(&self) -> bool {
+        self.times.is_some()
+    }
+
+    /// How far the log's time is ahead of the calendar.
+    fn lead(&self) -> Duration {
+        self.times.map_or(Duration::ZERO, |times| times.log.since(times.calendar))
+    }
+
+    /// The size of a step of the wall clock that can be followed; zero if there is none.
+    pub(crate) fn step(&self, wall: Timestamp, monotonic: Duration) -> Duration {
+        let agreed = self.agreed(monotonic).unwrap_or(wall);
+        let may_go_back = self.times.is_some_and(|times| wall >= times.floor);
+        if wall.since(agreed) > STEP_MAX {
+            wall.since(agreed)
+        } else if may_go_back && agreed.since(wall) > OFF_MAX {
+            agreed.since(wall)
+        } else {
+            Duration::ZERO
+        }
+    }
+
     /// Holds the wall clock against the time that the cluster agreed on.
     pub fn look(&mut self, wall: Timestamp, monotonic: Duration) -> Look {
         let Some(agreed) = self.agreed(monotonic) else { return Look { offset: 0, wrong: false } };
-        let (ahead, behind) = (wall.since(agreed), agreed.since(wall));
-        let offset = nanos(ahead).saturating_sub(nanos(behind));
-        if ahead.max(behind) <= OFF_MAX {
+        let offset = wall.offset_from(agreed);
+        if Duration::from_nanos(offset.unsigned_abs()) <= OFF_MAX {
             self.off_since = None;
             return Look { offset, wrong: false };
         }
@@ -98,7 +131,7 @@ impl CommandClock {
     }
 
     fn agreed(&self, monotonic: Duration) -> Option<Timestamp> {
-        self.last.map(|(last, then)| last.plus(monotonic.saturating_sub(then)))
+        self.last.map(|(last, then)| last.minus(self.lead()).plus(monotonic.saturating_sub(then)))
     }
 
     /// The last stamp that was made or heard of.
@@ -118,10 +151,6 @@ impl CommandClock {
     pub fn held(&self) -> u64 {
         self.held
     }
-}
-
-fn nanos(span: Duration) -> i64 {
-    i64::try_from(span.as_nanos()).unwrap_or(i64::MAX)
 }
 
 #[cfg(test)]

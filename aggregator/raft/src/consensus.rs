@@ -149,6 +149,12 @@ impl Consensus {
         self.node.clock.now()
     }
 
+    /// Nanoseconds by which the wall clock is ahead of the cluster's time.
+    #[doc(hidden)]
+    pub fn clock_offset(&self) -> i64 {
+        self.node.clock.look().offset
+    }
+
     /// Proposes any other command, on any node, and waits until the leader has applied it.
     ///
     /// # Errors

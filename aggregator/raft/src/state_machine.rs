@@ -15,6 +15,7 @@ use wardmesh_common::id::NodeId;
 use wardmesh_common::offload;
 use wardmesh_common::space::is_full;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::command::Command;
 use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::receipt::Receipt;
@@ -56,6 +57,12 @@ pub trait Machine: Send + Sync + 'static {
 
     /// The latest digest of the state, if the machine keeps any.
     fn latest_digest(&self) -> Option<Digest> {
+        None
+    }
+
+    /// The state's times, if it keeps a calendar apart from the log's time.
+    #[doc(hidden)]
+    fn times(&self) -> Option<Times> {
         None
     }
 

@@ -7,6 +7,7 @@ use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::findings::{Finding, Status};
@@ -65,22 +66,34 @@ impl Candidate {
 pub fn changes(
     members: Option<&BTreeMap<DeviceId, Member>>,
     matching: &BTreeMap<DeviceId, Candidate>,
-    now: Timestamp,
+    times: Times,
 ) -> Vec<(DeviceId, Option<Member>)> {
+    let now = times.calendar;
     let known = |id| members.and_then(|all| all.get(id)).copied();
     let present = matching.iter().map(|(id, candidate)| {
         let since = if members.is_none() { candidate.since.min(now) } else { now };
-        let old = known(id).filter(|old| old.leaves_at.is_none_or(|end| end > now));
-        let joins_at = old.map_or(since.plus(JOINS_AFTER), |old| old.joins_at);
+        let old = known(id).filter(|old| old.leaves_at.is_none_or(|end| end > times.earlier()));
+        let joins_at =
+            old.map_or(since.plus(JOINS_AFTER), |old| old.joins_at.min(now.plus(JOINS_AFTER)));
+        let was_joined = old.is_some_and(|old| old.has_joined);
         let joins_at = if candidate.is_labelled { joins_at.min(now) } else { joins_at };
         let is_medical = candidate.is_medical || old.is_some_and(|old| old.is_medical);
-        (*id, Some(Member { joins_at, has_joined: joins_at <= now, leaves_at: None, is_medical }))
+        (
+            *id,
+            Some(Member {
+                joins_at,
+                has_joined: was_joined || joins_at <= now,
+                leaves_at: None,
+                is_medical,
+            }),
+        )
     });
     let absent = members.into_iter().flatten().filter(|(id, _)| !matching.contains_key(id)).map(
         |(id, old)| {
+            let latest = times.later().plus(MEDICAL_STAYS);
             let leaving =
-                Member { leaves_at: old.leaves_at.or(Some(now.plus(MEDICAL_STAYS))), ..*old };
-            (*id, Some(leaving).filter(|one| one.is_medical && one.is_listed(now)))
+                Member { leaves_at: Some(old.leaves_at.unwrap_or(latest).min(latest)), ..*old };
+            (*id, Some(leaving).filter(|one| one.is_medical && one.is_listed(times.earlier())))
         },
     );
     present
@@ -136,12 +149,37 @@ mod tests {
         Timestamp::from_parts(number * 86_400, 0)
     }
 
+    fn times(calendar: u64, steady: u64) -> Times {
+        let mut times = State::new().times();
+        times.calendar = day(calendar);
+        times.steady = day(steady);
+        times
+    }
+
+    #[test]
+    fn no_member_leaves_because_of_a_step() {
+        let member = Member {
+            joins_at: day(99),
+            has_joined: true,
+            leaves_at: Some(day(103)),
+            is_medical: true,
+        };
+        let members = BTreeMap::from([(ID, member)]);
+        let pump = Candidate { is_labelled: false, is_medical: true, since: day(0) };
+        for stepped in [times(500, 100), times(5, 100)] {
+            assert_eq!(changes(Some(&members), &BTreeMap::new(), stepped), []);
+            let back = changes(Some(&members), &[(ID, pump)].into(), stepped);
+            assert!(back[0].1.is_some_and(|member| member.has_joined));
+        }
+        assert_eq!(changes(Some(&members), &BTreeMap::new(), times(500, 500)), [(ID, None)]);
+    }
+
     /// Whether the device is listed on each day, given the days on which it matches.
     fn listed(candidate: Candidate, matches: &str) -> String {
         let mut members = None::<BTreeMap<_, _>>;
         let days = (100..).zip(matches.chars()).map(|(number, sign)| {
             let matching = BTreeMap::from_iter((sign == 'x').then_some((ID, candidate)));
-            let changed = changes(members.as_ref(), &matching, day(number));
+            let changed = changes(members.as_ref(), &matching, times(number, number));
             let members = members.get_or_insert_default();
             for (id, member) in changed {
                 members.remove(&id);

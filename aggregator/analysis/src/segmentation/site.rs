@@ -63,6 +63,8 @@ pub struct Site {
     pub(super) silent_sensors: Vec<String>,
     wholes: BTreeMap<DeviceId, DeviceId>,
     last_event: Timestamp,
+    /// While a step of the clock is unconfirmed, no address ages beyond this time.
+    ages_until: Option<Timestamp>,
     /// The latest sight of any device. Unlike `last_event`, it leaves out the sensors' own reports.
     last_traffic: Timestamp,
 }
@@ -145,6 +147,7 @@ impl Site {
             silent_sensors: silent.map(|sensor| sensor.name.clone()).collect(),
             wholes: BTreeMap::new(),
             last_event: state.site(tenant, id).and_then(|site| site.last_event).unwrap_or_default(),
+            ages_until: state.times().is_in_doubt().then(|| state.times().earlier()),
             last_traffic: Timestamp::EPOCH,
         }
     }
@@ -181,8 +184,9 @@ impl Site {
     }
 
     fn without_stale(mut self) -> Self {
+        let now = self.ages_until.map_or(self.last_traffic, |limit| limit.min(self.last_traffic));
         for Host { device, addresses } in self.hosts.values_mut() {
-            let is_fresh = |one: &&Address| self.last_traffic.since(one.last_seen) < STALE_AFTER;
+            let is_fresh = |one: &&Address| now.since(one.last_seen) < STALE_AFTER;
             addresses.retain(|ip| device.ips.iter().filter(is_fresh).any(|one| one.ip == *ip));
         }
         self

@@ -29,17 +29,27 @@ struct LastUse {
     shared_at: Timestamp,
     /// The end of the session.
     until: Timestamp,
+    /// The sum of the calendar's steps at the use.
+    stepped: i64,
 }
 
-fn shared_use(view: &View<'_>, session: &Session) -> Timestamp {
-    view.session_activity(session).map_or(session.at, |at| at.max(session.at))
+impl LastUse {
+    /// A time of this record, moved back as far as the calendar has gone back since.
+    fn moved(&self, time: Timestamp, stepped: i64) -> Timestamp {
+        time.shifted(stepped.saturating_sub(self.stepped).min(0))
+    }
 }
 
 impl Api {
     pub(crate) fn is_idle(&self, view: &View<'_>, session: &Session, now: Timestamp) -> bool {
         self.sign_in.idle_limit(session).is_some_and(|limit| {
-            let own = self.last_uses.0.lock().get(&session.login.id()).map(|last| last.at);
-            now.since(shared_use(view, session).max(own.unwrap_or_default())) >= limit
+            let own = self
+                .last_uses
+                .0
+                .lock()
+                .get(&session.login.id())
+                .map(|last| last.moved(last.at, view.times().stepped));
+            now.since(view.session_activity(session).max(own.unwrap_or_default())) >= limit
         })
     }
 
@@ -48,13 +58,19 @@ impl Api {
         let Some(session) = self.backend.state().session(&hash(cookie)).cloned() else { return };
         let Some(limit) = self.sign_in.idle_limit(&session) else { return };
         let (now, system) = (self.now(), Principal::system(session.tenant.clone()));
-        let (shared_at, until) =
-            (shared_use(&self.view_of(&system), &session), session.login.until);
+        let shared_at = self.view_of(&system).session_activity(&session);
+        let stepped = self.view_of(&system).times().stepped;
+        let until = session.login.until;
         {
             let mut all = self.last_uses.0.lock();
-            let last =
-                all.entry(session.login.id()).or_insert(LastUse { at: now, shared_at, until });
-            last.at = now;
+            let last = all.entry(session.login.id()).or_insert(LastUse {
+                at: now,
+                shared_at,
+                until,
+                stepped,
+            });
+            *last =
+                LastUse { at: now, shared_at: last.moved(last.shared_at, stepped), until, stepped };
             if now.since(last.shared_at.max(shared_at)) < limit / WRITES_PER_LIMIT {
                 return;
             }

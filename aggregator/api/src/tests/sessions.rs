@@ -75,7 +75,7 @@ pub(super) fn advance(fake: &Fake, span: Duration) {
     let (by, reason) = Default::default();
     let action = Action::Decide(Decision { tenant: tenant(), by, reason, intent: Intent::Use(0) });
     let mut state = fake.state.lock();
-    let command = Command::new(state.at().plus(span), action);
+    let command = Command::new(state.times().log.plus(span), action);
     Profiler::following(&state).apply(&mut state, &command);
 }
 

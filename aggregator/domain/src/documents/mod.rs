@@ -33,6 +33,7 @@ pub use figures::FigureDays;
 pub use lists::ListDates;
 pub use people::{
     Account, Holder, Invitation, PROVIDER_PREFIX, Person, PersonalCredential, SessionActivity,
+    UsedCodes,
 };
 pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult};
 pub use setup::SkippedSteps;

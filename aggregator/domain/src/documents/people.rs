@@ -76,7 +76,7 @@ pub struct Account {
     pub password: Secret,
     /// The encrypted TOTP seed.
     pub seed: Secret,
-    /// The time step of the latest accepted code. Only later ones are accepted.
+    /// The highest time step of an accepted code.
     pub step: u64,
     /// Keyed hashes of the unused recovery codes.
     pub recovery_codes: Vec<Secret>,
@@ -95,6 +95,47 @@ impl Account {
     /// An account that has accepted no code, and has no recovery codes.
     pub fn new(key: String, password: Secret, seed: Secret, issuer: String) -> Self {
         Self { key, password, seed, step: 0, recovery_codes: Vec::new(), issuer }
+    }
+}
+
+/// The time steps of a person's latest codes, under the person's key.
+///
+/// After the clock was set back, [`Account::step`] lies in the future, and these tell which earlier codes are unused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UsedCodes {
+    /// Every step up to this one counts as used.
+    through: u64,
+    /// In ascending order.
+    steps: Vec<u64>,
+}
+
+record!(UsedCodes { through, steps });
+
+impl Kind for UsedCodes {
+    const NAME: &str = "used-codes";
+    const VERSION: u16 = 1;
+}
+
+impl UsedCodes {
+    const STEPS_MAX: usize = 128;
+
+    /// A record in which every step up to `through` is used.
+    pub const fn through(through: u64) -> Self {
+        Self { through, steps: Vec::new() }
+    }
+
+    /// The latest used step up to `limit`, or a later one if it is not known.
+    pub fn latest(&self, limit: u64) -> u64 {
+        self.steps.iter().copied().rfind(|step| *step <= limit).unwrap_or(self.through)
+    }
+
+    /// Records the step of an accepted code.
+    pub fn add(&mut self, step: u64) {
+        self.steps.insert(self.steps.partition_point(|known| *known < step), step);
+        if self.steps.len() > Self::STEPS_MAX {
+            self.through = self.steps.remove(0);
+        }
     }
 }
 

@@ -15,7 +15,7 @@ pub use super::detection::raise::{ReportCertificate, ReportClock};
 pub use super::detection::update::UpdateFinding;
 pub use super::fleet::dedup::OpenEpoch;
 pub use super::fleet::registry::{DefineSite, Enrol, Skip};
-use super::intents::{Decision, Intent};
+use super::intents::{Carried, Decision, Intent};
 pub use super::pipeline::ingest::Submission;
 use super::vulnerabilities::advisories::Notice;
 
@@ -35,7 +35,7 @@ pub fn newest_version() -> u16 {
 pub struct Command {
     /// The version of `apply` that it needs.
     pub apply_version: u16,
-    /// The leader's time: never goes back from command to command.
+    /// The log's time: never goes back from command to command.
     pub at: Timestamp,
     /// What to do.
     pub action: Action,
@@ -116,6 +116,16 @@ impl Action {
         match self.unsigned().0 {
             Self::Decide(decision) => decision.intent.since(),
             _ => 1,
+        }
+    }
+
+    /// The time to which the action sets the calendar, if it does.
+    #[doc(hidden)]
+    pub const fn calendar_step(&self) -> Option<Timestamp> {
+        let Self::Decide(decision) = self else { return None };
+        match decision.intent.carried() {
+            Some(Carried::SetCalendar(to)) => Some(*to),
+            _ => None,
         }
     }
 

@@ -256,6 +256,8 @@ declare::intents! {
         203 => SuppressWithTerms((super::suppressions::Suppress, super::suppression_terms::Terms)), since 4, super::suppression_terms::SUPPRESS;
         /// Counts the occasions on which the leader's rules met exceptions.
         204 => CountExceptions(Vec<super::exceptions::Applied>), since 4, super::exceptions::COUNT;
+        /// The leader sets the calendar to its wall clock.
+        220 => SetCalendar(Timestamp), since 5, super::calendar::SET;
         /// A note that needs apply version 3.
         #[cfg(test)]
         255 => TestNote(Note), since 3, NOTE;

@@ -18,6 +18,8 @@ use wardmesh_common::time::Timestamp;
 #[allow(missing_docs)]
 mod actor;
 pub mod audit;
+#[doc(hidden)]
+pub mod calendar;
 pub mod command;
 mod detection;
 pub mod effects;
@@ -229,7 +231,10 @@ impl Clone for Scratch {
 #[derive(Debug)]
 struct Entry {
     cluster: ClusterId,
+    /// By the calendar.
     at: Timestamp,
+    /// By the log's time.
+    logged_at: Timestamp,
     index: u64,
     ordinal: u32,
     position: u32,
@@ -238,7 +243,7 @@ struct Entry {
 
 impl Entry {
     fn mint(&mut self) -> MintedId {
-        let id = MintedId::mint(self.cluster, self.at, self.index, self.minted);
+        let id = MintedId::mint(self.cluster, self.logged_at, self.index, self.minted);
         self.minted = self.minted.wrapping_add(1);
         id
     }
@@ -286,12 +291,16 @@ impl State {
             self.settle(index);
             return Effects { receipt, ..Effects::default() };
         }
-        self.core.at = self.core.at.max(command.at);
+        // With a forward step the log's time jumps too, which is no running time.
+        if command.action.calendar_step().is_none_or(|to| to < command.at) {
+            self.pass_time(command.at);
+        }
         let mut effects = Effects::default();
         self.adopt_version(command, &mut effects);
         let mut entry = Entry {
             cluster: self.core.cluster.unwrap_or_default(),
             at: self.core.at,
+            logged_at: self.times().log.max(command.at),
             index,
             ordinal: 0,
             position: 0,
@@ -339,6 +348,7 @@ impl State {
             (Some(_), Action::Enrol(enrol)) => self.enrol(enrol),
             (Some(_), Action::Revoke(sensor)) => self.revoke(entry, *sensor),
             (Some(_), Action::Tick) => {
+                self.confirm_step(effects);
                 self.retire_ended_sites(entry, effects);
                 self.record_unsuppressed();
                 self.watch_sensors(entry);

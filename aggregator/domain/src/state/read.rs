@@ -37,7 +37,7 @@ impl State {
         HashKey(self.core.key)
     }
 
-    /// The leader's time of the latest command.
+    /// The calendar at the latest command. From apply version 5, it goes back when a wrong clock is corrected.
     #[must_use]
     pub fn at(&self) -> Timestamp {
         self.core.at

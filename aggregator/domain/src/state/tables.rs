@@ -249,4 +249,6 @@ tables! {
     suppression_terms: super::suppression_terms::SuppressionTerms, "terms of suppressions", since 4;
     exception_counts: super::exceptions::ExceptionCount, "counts of exceptions", since 4;
     provenances: super::audit::Provenance, "credentials of audit entries", since 4;
+    calendar: super::calendar::Calendar, "calendar", since 5;
+    lifetimes: super::calendar::Lifetime, "lifetimes", since 5;
 }

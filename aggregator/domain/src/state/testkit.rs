@@ -194,6 +194,13 @@ impl Feed {
     }
 }
 
+/// Steps the calendar as the leader does.
+pub fn step_clock(state: &mut State, seconds: i64) {
+    let to = state.at().shifted(seconds * 1_000_000_000);
+    let action = Intent::SetCalendar(to).into_action(tenant());
+    state.apply(state.applied() + 1, &Command::new(state.times().log.max(to), action));
+}
+
 /// A founded state whose log goes on by itself.
 #[derive(Clone, Debug)]
 pub struct Fleet {
@@ -260,6 +267,12 @@ impl Fleet {
         for _ in 0..entries {
             self.state.note_deed(self.now, (&tenant(), "", ""), ("", String::new(), String::new()));
         }
+    }
+
+    /// Steps the calendar as the leader does. `now` remains the log's time.
+    pub fn step_clock(&mut self, seconds: i64) {
+        step_clock(&mut self.state, seconds);
+        self.now = self.state.times().log;
     }
 
     /// Continues from a snapshot of the state.

@@ -18,13 +18,15 @@ pub(super) const UPGRADE: Handler<u16> = Handler {
 pub enum Feature {
     /// Each simulation records whether its rules allow IGMP. At version 4, all do.
     RecordedIgmp,
+    /// The calendar follows the wall clock in both directions, apart from the log's time.
+    Calendar,
 }
 
 impl Feature {
     /// The apply version that introduced it.
     const fn since(self) -> u16 {
         match self {
-            Self::RecordedIgmp => 5,
+            Self::RecordedIgmp | Self::Calendar => 5,
         }
     }
 }

@@ -61,7 +61,12 @@ pub(crate) struct Leader {
 impl Leader {
     /// Runs the leader tasks whenever this node leads, until `stop` turns true.
     pub(crate) async fn run(self, stop: watch::Receiver<bool>) {
-        while_leading(|| self.node.consensus.leading(), |tasks| self.start(tasks), stop).await;
+        // They also start anew when the calendar goes back, because they remember times.
+        let period = || {
+            let term = self.node.consensus.leading()?;
+            Some(term.wrapping_add(self.node.replica.state().times().setbacks))
+        };
+        while_leading(period, |tasks| self.start(tasks), stop).await;
     }
 
     fn start(&self, tasks: &mut LeaderTasks) {

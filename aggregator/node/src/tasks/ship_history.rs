@@ -212,7 +212,7 @@ impl Shipper {
     /// Applies the retention period, first to the spans so that no reader expects dropped rows.
     async fn expire(&self) -> Result<()> {
         self.blocking(|this| Ok(this.history.migrate()?)).await?;
-        let Some(limit) = self.history.retained_from(self.replica.state().at()) else {
+        let Some(limit) = self.history.retained_from(self.replica.state().times().earlier()) else {
             return Ok(());
         };
         let newest = self

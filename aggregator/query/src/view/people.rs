@@ -59,8 +59,12 @@ impl View<'_> {
         Holder::of(&self.state, &token.tenant, &token.grant.name, &token_id(&token.grant))
     }
 
-    pub fn session_activity(&self, session: &Session) -> Option<Timestamp> {
-        self.access_record::<SessionActivity>(&session.id()).map(|stored| stored.value.at)
+    /// The latest shared use of a session, moved back with the calendar.
+    pub fn session_activity(&self, session: &Session) -> Timestamp {
+        match self.access_record::<SessionActivity>(&session.id()) {
+            Some(stored) => stored.value.at.minus(self.state.setback_of_document(stored.row)),
+            None => session.at.minus(self.state.setback_of_session(session)),
+        }
     }
 
     /// Whoever created a token or an account of this name.

@@ -235,7 +235,9 @@ impl Machine for Observed {
         if let Some(command) = command {
             self.clock.observe(command.at);
         }
-        self.machine.apply(index, command)
+        let receipt = self.machine.apply(index, command);
+        self.clock.learn(self.machine.times());
+        receipt
     }
 
     fn reconfigure(&self, index: u64, gone: &[NodeId]) -> Receipt {
@@ -258,6 +260,7 @@ impl Machine for Observed {
 
     fn restore(&self, index: u64, reader: &mut dyn Read) -> io::Result<()> {
         self.machine.restore(index, reader)?;
+        self.clock.learn(self.machine.times());
         self.standing.learn(self.machine.retired());
         Ok(())
     }

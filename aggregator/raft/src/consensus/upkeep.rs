@@ -9,15 +9,16 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::WaitError;
 use tokio::time::{Instant, MissedTickBehavior};
 use wardmesh_common::clock;
-use wardmesh_common::id::NodeId;
+use wardmesh_common::id::{NodeId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::command::{Action, ReportClock};
+use wardmesh_domain::state::intents::Intent;
 
 use super::STATUS_PATIENCE;
 use super::node::{Node, index, peer};
 use super::purge::purge;
 use super::settings::Compaction;
-use crate::clock::{OFF_MAX, STEP_MAX};
+use crate::clock::OFF_MAX;
 use crate::log_store::LogStore;
 use crate::proposer::Unavailable;
 use crate::rpc::{Reply, Request};
@@ -98,14 +99,30 @@ impl Node {
     }
 }
 
-/// After an outage of the whole cluster the commands' clock is hours behind. It may step only where
-/// a majority of the members' clocks agrees with this one's.
+/// Follows a step of the wall clock, or the end of an outage, if a majority of the members' clocks agrees with this one's.
 async fn follow_wall_clock(node: &Node) {
-    let wall = clock::now();
-    let behind = node.clock.read().last().map_or(Duration::ZERO, |last| wall.since(last));
-    if behind <= TICK + STEP_MAX {
+    let step = node.clock.step();
+    if step.is_zero() {
         return;
     }
+    // The tick counts the running time before the step, and has the whole log applied.
+    if node.propose_here(Action::Tick).await.is_err() || node.clock.step().is_zero() {
+        return;
+    }
+    if !majority_agrees(node).await {
+        return tracing::warn!(?step, "this node's clock differs from the others'");
+    }
+    tracing::info!(?step, "the cluster's time follows the members' clocks");
+    if !node.clock.read().has_calendar() {
+        return node.clock.observe(clock::now());
+    }
+    let action = Intent::SetCalendar(clock::now()).into_action(TenantId::default_tenant());
+    if let Err(cause) = node.propose_here(action).await {
+        tracing::debug!(%cause, "the calendar was not set");
+    }
+}
+
+async fn majority_agrees(node: &Node) -> bool {
     let membership = node.membership();
     let voters: Vec<_> = membership.voter_ids().collect();
     let others = voters.iter().filter(|id| **id != node.id);
@@ -118,12 +135,7 @@ async fn follow_wall_clock(node: &Node) {
     );
     let agreeing = futures::future::join_all(asking).await;
     let agreeing = 1 + agreeing.into_iter().filter(|agrees| *agrees).count();
-    if agreeing * 2 > voters.len() {
-        tracing::info!(?behind, agreeing, "the commands' clock follows the members' clocks");
-        node.clock.observe(clock::now());
-    } else {
-        tracing::warn!(?behind, agreeing, "this node's clock is ahead of the others'");
-    }
+    agreeing * 2 > voters.len()
 }
 
 fn agree(one: Timestamp, other: Timestamp) -> bool {

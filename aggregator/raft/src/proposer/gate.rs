@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use wardmesh_common::clock;
 use wardmesh_common::space::{Level, Space};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::receipt::Receipt;
 
@@ -45,23 +46,37 @@ impl StampClock {
     /// After an outage of the whole cluster, commands wait for the clock to catch up.
     /// Stamped with the time before it, sensors' backlogs would lie in the future and lose their times.
     async fn caught_up(&self) {
-        let is_behind =
-            || self.clock.lock().last().is_some_and(|last| clock::now().since(last) > OFF_MAX);
         for _ in 0..CATCH_UP_POLLS {
-            if self.is_compared.load(Ordering::Acquire) || !is_behind() {
+            if self.is_compared.load(Ordering::Acquire) || self.step() <= OFF_MAX {
                 return;
             }
             tokio::time::sleep(CATCH_UP_POLL).await;
         }
     }
 
-    fn stamp(&self) -> Timestamp {
-        self.clock.lock().stamp(clock::now(), self.started.elapsed())
+    /// The log's time is never behind the calendar, so it takes part in a forward step.
+    fn stamp(&self, action: &Action) -> Timestamp {
+        let stamp = self.clock.lock().stamp(clock::now(), self.started.elapsed());
+        let Some(to) = action.calendar_step() else { return stamp };
+        self.observe(to);
+        stamp.max(to)
     }
 
     /// Another leader's command, or one of an earlier life, was stamped with `at`.
     pub(crate) fn observe(&self, at: Timestamp) {
         self.clock.lock().observe(at, self.started.elapsed());
+    }
+
+    /// Takes the times of the applied state.
+    pub(crate) fn learn(&self, times: Option<Times>) {
+        if let Some(times) = times {
+            self.clock.lock().learn(times, self.started.elapsed());
+        }
+    }
+
+    /// The size of a step of the wall clock that can be followed; zero if there is none.
+    pub(crate) fn step(&self) -> std::time::Duration {
+        self.clock.lock().step(clock::now(), self.started.elapsed())
     }
 
     /// Holds the wall clock against what the cluster agreed on.
@@ -106,7 +121,8 @@ impl Gate {
     /// it, or not a majority's has. What a node says of itself and of time is small, and goes on while
     /// the reserve is not touched.
     fn refusal(&self, action: &Action) -> Option<Unavailable> {
-        let small = matches!(action, Action::Tick | Action::ReportNode(_));
+        let small = matches!(action, Action::Tick | Action::ReportNode(_))
+            || action.calendar_step().is_some();
         let least = if small { Level::Low } else { Level::Ample };
         let level = self.space.level();
         if level < least {
@@ -139,13 +155,15 @@ impl Gate {
         if let Some(refusal) = self.refusal(&action) {
             return Err(refusal);
         }
-        if !matches!(action, Action::Tick | Action::ReportClock(_)) {
+        if !matches!(action, Action::Tick | Action::ReportClock(_))
+            && action.calendar_step().is_none()
+        {
             self.clock.caught_up().await;
         }
         let (responder, receiver) = ProgressResponder::complete_only();
         let handed = {
             let _order = self.order.lock().await;
-            let command = Command::new(self.clock.stamp(), action);
+            let command = Command::new(self.clock.stamp(&action), action);
             self.logged.fetch_add(command.length() as u64, Ordering::Relaxed);
             self.raft.client_write_ff(command, Some(responder)).await
         };

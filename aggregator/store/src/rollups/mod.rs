@@ -108,7 +108,7 @@ impl Rollups {
         let (last, mut contents) = (state.applied(), self.contents.lock());
         contents.next = contents.next.max(last + 1);
         if !contents.stored.entries.contains(last) && contents.live.len() < CELLS_MAX {
-            contents.live.add(state, state.recorded_flows(), last, state.at());
+            contents.live.add(state, state.recorded_flows(), last, state.times().later());
             contents.live.entries.insert(first..last + 1);
         }
         outcome

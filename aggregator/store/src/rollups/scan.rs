@@ -42,6 +42,10 @@ impl Rollups {
         is_wanted: impl Fn(&Row) -> bool,
         mut visit: impl FnMut(&Row),
     ) -> io::Result<Scanned> {
+        // Flows that a wrong clock dated into the future would pass for the latest traffic.
+        let times = state().times();
+        let present = (times.setbacks > 0).then(|| times.later().plus(HOUR));
+        let query = &Query { until: query.until.into_iter().chain(present).min(), ..query.clone() };
         let selection = Selection::of(query, &state);
         self.scan_stored(query, selection.subjects(), &mut |rows| {
             rows.retain(&is_wanted);

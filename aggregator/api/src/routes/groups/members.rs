@@ -32,7 +32,8 @@ pub(in crate::routes) async fn matching(
     query: &str,
 ) -> Result<BTreeMap<DeviceId, Candidate>, Problem> {
     let stored = device_filter::stored(query)?;
-    let mut filter = device_filter::read(&stored.parameters(), api.view(requester).at())?;
+    let mut filter =
+        device_filter::read(&stored.parameters(), api.view(requester).times().earlier())?;
     filter.external = Some(false);
     let names = stored.parameters().names();
     let found = api.search(requester, move |found| {
@@ -63,10 +64,11 @@ pub(super) async fn evaluate(
     if members.is_some() && sites.iter().all(Site::is_empty) {
         return Err(Problem::new(&kinds::UNAVAILABLE, "No device is known at the group's sites."));
     }
-    let (mut evaluated, now) = (Evaluated::default(), api.view(asked).at());
+    let mut evaluated = Evaluated::default();
+    let times = api.view(asked).times();
     if let Some((name, site)) = settings.policy.as_ref().zip(sites.first()) {
         let (policy, approval) = approved(api, asked, name, site).await?;
-        if policy.content.target.is_expired(now) {
+        if policy.content.target.is_expired(times.calendar) {
             return Ok(evaluated);
         }
         // A device keeps its MAC addresses in the feed, whatever happens to its approved IP addresses.
@@ -86,13 +88,14 @@ pub(super) async fn evaluate(
     }
     let mut found = matching(api, asked, &settings.filter).await?;
     found.retain(|id, _| sites.iter().any(|site| site.has(*id)));
-    evaluated.changes = changes(members, &found, now);
+    evaluated.changes = changes(members, &found, times);
     let mut all = members.cloned().unwrap_or_default();
     for (id, member) in &evaluated.changes {
         all.remove(id);
         all.extend(member.map(|member| (*id, member)));
     }
-    for id in all.iter().filter(|(_, member)| member.is_listed(now)).map(|(id, _)| *id) {
+    for id in all.iter().filter(|(_, member)| member.is_listed(times.earlier())).map(|(id, _)| *id)
+    {
         for site in sites.iter().filter(|site| site.has(id)) {
             evaluated.devices.entry(site.whole_of(id)).or_default().extend(site.addresses(id));
         }

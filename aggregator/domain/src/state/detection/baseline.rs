@@ -211,7 +211,7 @@ impl State {
     }
 
     fn familiar(&self, key: &(TenantId, Counterpart)) -> Option<&Familiar> {
-        self.tables.baseline.get(key).filter(|row| row.is_current(self.core.at))
+        self.tables.baseline.get(key).filter(|row| row.is_current(self.times().earlier()))
     }
 
     fn remember_counterpart(
@@ -251,7 +251,7 @@ impl State {
         }
         let mut rows: Vec<_> = self.tables.baseline.in_row_order().collect();
         rows.sort_by_cached_key(|row| {
-            (row.is_current(self.core.at), row.recurs, !row.is_named, row.used_at)
+            (row.is_current(self.times().earlier()), row.recurs, !row.is_named, row.used_at)
         });
         let keys: Vec<_> = rows.into_iter().take(BASELINE_MAX / 16).map(Entity::key).collect();
         self.tables.baseline.remove(keys);
@@ -311,7 +311,7 @@ impl State {
             self.tables.baseline.range((bound(network.network()), bound(network.broadcast())));
         neighbours
             .take(256)
-            .filter(|row| !row.is_named && row.is_current(self.core.at))
+            .filter(|row| !row.is_named && row.is_current(self.times().earlier()))
             .nth(1)
             .is_some()
     }

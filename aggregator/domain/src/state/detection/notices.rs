@@ -87,8 +87,9 @@ impl State {
 /// Notices, each with its key and the time until which it is not repeated.
 pub(in crate::state) const REMIND: Handler<Vec<((String, Timestamp), Notice)>> = Handler {
     apply: |state, call, all| {
-        let (tenant, at) = (call.actor.tenant, call.entry.at);
-        let over = state.tables.reminders.in_row_order().filter(|row| row.until <= at);
+        let tenant = call.actor.tenant;
+        let certain = state.times().earlier();
+        let over = state.tables.reminders.in_row_order().filter(|row| row.until <= certain);
         let over: Vec<_> = over.map(Entity::key).collect();
         state.tables.reminders.remove(over);
         for ((key, until), notice) in all {

@@ -175,7 +175,8 @@ impl State {
             at,
         };
         let is_own = |known: &Suppression| known.tenant == *tenant;
-        let is_over = |known: &Suppression| known.what.until <= at;
+        let certain = self.times().earlier();
+        let is_over = |known: &Suppression| known.what.until <= certain;
         let (places, which) = ((own, SUPPRESSIONS_MAX), (is_own, is_over));
         match self.tables.suppressions.admit_own(suppression, places, which) {
             true => Receipt::Accepted,

@@ -132,9 +132,9 @@ impl State {
         entry: &mut Entry,
         effects: &mut Effects,
     ) {
-        let is_due = |end: &&SiteEnd| {
-            end.retired_at.is_none() && end.ends_at.is_some_and(|at| at <= entry.at)
-        };
+        let now = self.times().earlier();
+        let is_due =
+            |end: &&SiteEnd| end.retired_at.is_none() && end.ends_at.is_some_and(|at| at <= now);
         let due: Vec<_> =
             self.tables.site_ends.in_row_order().filter(is_due).map(Entity::key).collect();
         for (tenant, site) in due {

@@ -99,7 +99,7 @@ pub(in crate::state) struct Binding {
     key: Mark,
     pub(super) ip: IpAddr,
     /// In order of time.
-    pub(super) tenures: Vec<Tenure>,
+    pub(in crate::state) tenures: Vec<Tenure>,
 }
 
 record!(Binding { key, ip, tenures });

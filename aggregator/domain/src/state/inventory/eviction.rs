@@ -72,7 +72,7 @@ impl State {
     }
 
     fn may_forget(&self, device: &Device) -> bool {
-        self.core.at.since(device.last_seen.max(device.known_at)) > REMEMBERED
+        self.times().earlier().since(device.last_seen.max(device.known_at)) > REMEMBERED
             && self.is_expendable(device)
     }
 

@@ -96,6 +96,13 @@ impl Record for Story {
         };
         Some(Self { news: Record::read(from)?, labels: Record::read(from)?, extension, annex })
     }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        self.annex.visit_times(visit);
+        self.extension.visit_times(visit);
+        self.news.visit_times(visit);
+        self.labels.visit_times(visit);
+    }
 }
 
 impl Device {

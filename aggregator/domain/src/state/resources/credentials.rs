@@ -149,7 +149,8 @@ impl State {
             revoked_at: None,
             used_at: None,
         };
-        let has_ended = |known: &Credential| !known.holds(entry.at);
+        let certain = self.times().earlier();
+        let has_ended = |known: &Credential| !known.holds(certain);
         if !self.tables.credentials.admit(credential, CREDENTIALS_MAX, has_ended) {
             let most = format!(
                 "cannot create the API token: the limit of {CREDENTIALS_MAX}, a quarter of it per tenant, is reached"

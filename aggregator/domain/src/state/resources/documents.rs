@@ -247,7 +247,7 @@ impl State {
             return refusal;
         }
         let key_of = |one: &Change| (tenant.clone(), one.kind.clone(), one.key.clone());
-        let expired = self.document_usage.expired(tenant, self.core.at);
+        let expired = self.document_usage.expired(tenant, self.times().earlier());
         let outgoing: BTreeSet<_> =
             expired.iter().cloned().chain(batch.changes.iter().map(key_of)).collect();
         if let Err(refusal) = self.check_room(tenant, &outgoing, batch) {

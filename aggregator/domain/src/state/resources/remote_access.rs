@@ -147,7 +147,8 @@ impl State {
         let is_full = self.vendor_approvals(tenant).count() >= APPROVALS_MAX;
         let oldest =
             self.vendor_approvals(tenant).filter_map(|row| Some((row.until?, row.key()))).min();
-        let expired = oldest.filter(|(until, _)| is_full || now.since(*until) > FORMER_AGE_MAX);
+        let expired = oldest
+            .filter(|(until, _)| is_full || self.times().earlier().since(*until) > FORMER_AGE_MAX);
         if self.tables.vendor_approvals.remove(expired.map(|(_, key)| key)) == 0 && is_full {
             return Receipt::Refused(format!(
                 "cannot add vendor '{}': the limit of {APPROVALS_MAX} is reached",

@@ -5,6 +5,7 @@ use wardmesh_common::time::Timestamp;
 
 use crate::state::State;
 use crate::state::actor::{Call, Handler, Scope, Scoped};
+use crate::state::calendar::Times;
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
@@ -63,6 +64,11 @@ impl Scoped for RiskHistory {
     }
 }
 
+/// Whether a point is of one of the `days` before today.
+pub(super) fn is_kept(at: Timestamp, days: u64, times: Times) -> bool {
+    day(at) < day(times.later()) && day(times.earlier()).saturating_sub(day(at)) <= days
+}
+
 pub(in crate::state) const RECORD: Handler<Measurement> = Handler {
     apply: |state, call, measurement| state.record_risk(call, measurement),
     audit: None,
@@ -71,13 +77,12 @@ pub(in crate::state) const RECORD: Handler<Measurement> = Handler {
 
 impl State {
     fn record_risk(&mut self, call: &Call<'_>, measurement: &Measurement) -> Receipt {
-        let now = self.core.at;
+        let times = self.times();
         for (site, tally) in measurement {
             let key = (call.actor.tenant.clone(), site.clone());
             let known = self.tables.risk_history.get(&key).into_iter().flat_map(|row| &row.days);
-            let kept =
-                known.filter(|(at, _)| (1..DAYS_MAX).contains(&day(now).saturating_sub(day(*at))));
-            let days = kept.cloned().chain([(now, tally.clone())]).collect();
+            let kept = known.filter(|(at, _)| is_kept(*at, DAYS_MAX - 1, times));
+            let days = kept.cloned().chain([(times.later(), tally.clone())]).collect();
             self.tables.risk_history.insert(RiskHistory { tenant: key.0, site: key.1, days });
         }
         Receipt::Accepted

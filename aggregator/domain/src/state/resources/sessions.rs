@@ -125,13 +125,22 @@ impl State {
         self.tables.sessions.keys().filter_map(|id| self.tables.sessions.get(id))
     }
 
+    /// Ends the sessions of all tenants.
+    #[doc(hidden)]
+    pub fn end_sessions(&mut self) {
+        self.tables.sessions.update(&|_| true, &mut |row| row.login.until = Timestamp::EPOCH);
+    }
+
     fn sign_in(&mut self, call: &Call<'_>, login: &Login) -> Receipt {
         let (tenant, name, now) = (call.actor.tenant, call.actor.by, self.core.at);
         if self.tables.sessions.get(&login.id()).is_some() {
             return Receipt::Refused("This session already exists.".to_owned());
         }
-        let is_old = |session: &Session| now.since(session.at) >= KEPT_MIN;
-        let ended = self.sessions().filter(|session| session.login.until <= now && is_old(session));
+        let is_old =
+            |session: &Session| now.since(session.at).max(session.at.since(now)) >= KEPT_MIN;
+        let certain = self.times().earlier();
+        let ended =
+            self.sessions().filter(|session| session.login.until <= certain && is_old(session));
         let ended: Vec<_> = ended.map(Entity::key).collect();
         self.tables.sessions.remove(ended);
 

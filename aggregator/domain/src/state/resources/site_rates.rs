@@ -3,7 +3,7 @@
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
-use super::risk_history::day;
+use super::risk_history::is_kept;
 use crate::state::actor::{Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
@@ -68,13 +68,12 @@ impl Scoped for SiteRates {
 
 pub(in crate::state) const RECORD: Handler<Vec<(SiteId, SiteCounts)>> = Handler {
     apply: |state, call, measurement| {
-        let now = state.core.at;
+        let times = state.times();
         for (site, counts) in measurement {
             let key = (call.actor.tenant.clone(), site.clone());
             let known = state.tables.site_rates.get(&key).into_iter().flat_map(|row| &row.days);
-            let kept =
-                known.filter(|(at, _)| (1..=DAYS_MAX).contains(&day(now).saturating_sub(day(*at))));
-            let days = kept.cloned().chain([(now, counts.clone())]).collect();
+            let kept = known.filter(|(at, _)| is_kept(*at, DAYS_MAX, times));
+            let days = kept.cloned().chain([(times.later(), counts.clone())]).collect();
             state.tables.site_rates.insert(SiteRates { tenant: key.0, site: key.1, days });
         }
         Receipt::Accepted

@@ -21,6 +21,9 @@ pub trait Record: Sized {
 
     /// Reads one value and moves `from` behind it; `None` where the bytes are no such value.
     fn read(from: &mut &[u8]) -> Option<Self>;
+
+    /// Visits every time in the value, except in the keys of maps.
+    fn visit_times(&mut self, _visit: &mut dyn FnMut(&mut Timestamp)) {}
 }
 
 /// The form of a struct: its fields in this order.
@@ -33,6 +36,12 @@ macro_rules! record {
 
             fn read(from: &mut &[u8]) -> Option<Self> {
                 Some(Self { $($field: $crate::state::storage::record::Record::read(from)?),* })
+            }
+
+            // Compiled only for the types that use it.
+            #[inline]
+            fn visit_times(&mut self, visit: &mut dyn FnMut(&mut wardmesh_common::time::Timestamp)) {
+                $($crate::state::storage::record::Record::visit_times(&mut self.$field, visit);)*
             }
         }
     };
@@ -99,6 +108,13 @@ macro_rules! variants {
                     _ => None,
                 }
             }
+
+            #[inline]
+            fn visit_times(&mut self, visit: &mut dyn FnMut(&mut wardmesh_common::time::Timestamp)) {
+                match self {
+                    $(Self::$variant(value) => $crate::state::storage::record::Record::visit_times(value, visit),)*
+                }
+            }
         }
     };
 }
@@ -142,12 +158,25 @@ macro_rules! forms {
 
 forms! {
     bool as u8: |value| u8::from(*value), |byte| (byte < 2).then_some(byte == 1);
-    Timestamp as u64: |at| at.as_nanos(), |nanos| Some(Self::from_nanos(nanos));
     MacAddress as [u8; 6]: |mac| mac.0, |bytes| Some(Self(bytes));
     SensorId as [u8; 16]: |id| id.0, |bytes| Some(Self(bytes));
     ClusterId as [u8; 16]: |id| id.0, |bytes| Some(Self(bytes));
     DeviceId as u128: |id| id.0.0, |id| Some(Self(MintedId(id)));
     FindingId as u128: |id| id.0.0, |id| Some(Self(MintedId(id)));
+}
+
+impl Record for Timestamp {
+    fn write(&self, out: &mut Vec<u8>) {
+        self.as_nanos().write(out);
+    }
+
+    fn read(from: &mut &[u8]) -> Option<Self> {
+        u64::read(from).map(Self::from_nanos)
+    }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        visit(self);
+    }
 }
 
 impl<const N: usize> Record for [u8; N] {
@@ -266,6 +295,10 @@ impl<T: Record> Record for Option<T> {
     fn read(from: &mut &[u8]) -> Option<Self> {
         if bool::read(from)? { T::read(from).map(Some) } else { Some(None) }
     }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        self.iter_mut().for_each(|value| value.visit_times(visit));
+    }
 }
 
 impl<T: Record> Record for Box<T> {
@@ -275,6 +308,10 @@ impl<T: Record> Record for Box<T> {
 
     fn read(from: &mut &[u8]) -> Option<Self> {
         T::read(from).map(Self::new)
+    }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        (**self).visit_times(visit);
     }
 }
 
@@ -286,6 +323,11 @@ impl<A: Record, B: Record> Record for (A, B) {
 
     fn read(from: &mut &[u8]) -> Option<Self> {
         Some((A::read(from)?, B::read(from)?))
+    }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        self.0.visit_times(visit);
+        self.1.visit_times(visit);
     }
 }
 
@@ -302,6 +344,10 @@ impl<T: Record> Record for Vec<T> {
             values.push(T::read(from)?);
         }
         Some(values)
+    }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        self.iter_mut().for_each(|value| value.visit_times(visit));
     }
 }
 
@@ -323,5 +369,9 @@ impl<K: Record + Ord, V: Record> Record for BTreeMap<K, V> {
             map.insert(key, value);
         }
         Some(map)
+    }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        self.values_mut().for_each(|value| value.visit_times(visit));
     }
 }

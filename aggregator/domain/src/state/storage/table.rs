@@ -134,6 +134,21 @@ impl<E: Entity> Table<E> {
         Some(Arc::make_mut(&mut row.entity))
     }
 
+    /// Changes the selected rows. Their keys must stay the same.
+    pub(in crate::state) fn update(
+        &mut self,
+        is_selected: &dyn Fn(&E) -> bool,
+        change: &mut dyn FnMut(&mut E),
+    ) {
+        for slot in (0..self.len()).filter_map(Slot::at) {
+            if self.at(slot).is_some_and(is_selected)
+                && let Some(row) = self.at_mut(slot)
+            {
+                change(row);
+            }
+        }
+    }
+
     /// Adds an entity whose key is not there yet; one that is there is replaced. Returns its slot.
     pub(in crate::state) fn insert(&mut self, entity: E) -> Slot {
         let key = entity.key();

@@ -5,6 +5,7 @@
 mod access;
 mod alerts;
 mod baseline;
+mod calendar;
 mod campaigns;
 mod classes;
 mod clocks;

@@ -141,7 +141,7 @@ impl State {
                     Origin::ALL.iter().filter_map(|origin| self.cve_record(tenant, *origin, id));
                 Some((Timestamp::EPOCH, rows.filter_map(|row| row.exploited_at).max()))
             });
-        !one.holds(self.core.at, since.unwrap_or_default())
+        !one.holds(self.times().earlier(), since.unwrap_or_default())
     }
 
     /// Returns whether that made room. Apply version 1 removes no row.

@@ -71,7 +71,7 @@ impl RollupKeeper {
 
     /// Returns whether there is more to do.
     fn step(&self, replay: &mut Replay) -> io::Result<bool> {
-        let now = self.replica.state().at();
+        let now = self.replica.state().times().earlier();
         let merged = self.rollups.maintain(now, self.retention)?;
         Ok(self.replica.store().rebuild_rollups(
             &self.consensus.log(),

@@ -67,6 +67,11 @@ impl Record for Fact {
         let ((first_seen, last_seen), (sightings, sensor)) = Record::read(from)?;
         Some(Self { text, key_length, tag, first_seen, last_seen, sightings, sensor })
     }
+
+    fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
+        visit(&mut self.first_seen);
+        visit(&mut self.last_seen);
+    }
 }
 
 /// Records a value, and allocates only if it is new. True if the classification may change.

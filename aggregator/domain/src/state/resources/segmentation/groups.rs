@@ -63,7 +63,7 @@ pub struct DeviceGroup {
     pub tenant: TenantId,
     pub settings: GroupSettings,
     /// The hash of the replaced token, and its end.
-    former: Option<([u8; 32], Timestamp)>,
+    pub(in crate::state) former: Option<([u8; 32], Timestamp)>,
     pub members: BTreeMap<DeviceId, Member>,
     pub by: String,
     pub at: Timestamp,
