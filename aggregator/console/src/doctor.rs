@@ -7,6 +7,7 @@ use wardmesh_common::wording;
 mod access;
 mod capacity;
 mod cluster;
+mod faults;
 mod integrations;
 mod node;
 mod sensors;
@@ -37,10 +38,13 @@ pub fn check_cluster(
     }
 }
 
-/// Checks the sensors, networks, capacity, integrations and access settings.
+/// Checks the sensors, clock, machine, networks, capacity, integrations and access settings.
 pub fn check_tenant(read: Read<'_>, say: Say<'_>) {
     if let Some(sensors) = list(read, "sensors", "/api/v1/sensors", say) {
         sensors::judge(&sensors, say);
+    }
+    if let Some(answer) = checked("capture", read("/api/v1/faults", false), say) {
+        faults::judge(&answer, wardmesh_common::clock::now(), say);
     }
     networks(read, say);
     switches(read, say);

@@ -77,7 +77,7 @@ pub(crate) fn frame(page: &Page, heading: &Heading, body: &Markup) -> Markup {
         a.skip href="#content" { "Skip to content" }
         div.app data-idle-timeout=[page.user["idle_timeout"].as_u64()] {
             (rail(page, heading))
-            header.top { (top_bar(page, heading)) (lag(page)) }
+            header.top { (top_bar(page, heading)) (lag(page)) (failed_check(page)) }
             main.stack #content tabindex="-1" {
                 div.heading {
                     div {
@@ -184,9 +184,16 @@ fn freshness(page: &Page) -> Markup {
     let in_view = |id: &Value| page.site().is_empty() || id == page.site();
     let active = |site: &&Value| in_view(&site["id"]) && site["health"] != "retired";
     let total = page.sites.items().iter().filter(active).count() as u64;
-    let partial = meta["partial_sites"].items().iter().filter(|id| in_view(id)).count();
+    let sites = || page.sites.items().iter().filter(active);
+    let is_partial = |site: &&Value| meta["partial_sites"].items().contains(&site["id"]);
+    let is_blind = |site: &&Value| site["health"] == "blind";
+    let partial = sites().filter(|site| is_partial(site) || is_blind(site)).count();
+    let has_stopped = sites().all(|site| is_blind(&site) || site["health"] == "silent");
+    let has_fault = failed_checks(page).any(|fault| fault["check"] == "capture");
     let (tone, text) = match (total, partial) {
         (0, _) => (Tone::Neutral, "No sites are monitored".to_owned()),
+        _ if has_stopped => (Tone::High, "Not capturing".to_owned()),
+        (_, 0) if has_fault => (Tone::High, "Some traffic is not captured".to_owned()),
         (_, 0) => (Tone::Good, format!("{} reporting", ui::plural(total, "site"))),
         _ => {
             (Tone::High, format!("Data is missing from {partial} of {}", ui::plural(total, "site")))
@@ -196,6 +203,28 @@ fn freshness(page: &Page) -> Markup {
         div.freshness {
             a.signal.(tone) href=(page.link("/coverage")) { (text) }
             small { (ui::time(&meta["as_of"])) }
+        }
+    }
+}
+
+fn failed_checks(page: &Page) -> impl Iterator<Item = &Value> {
+    let in_view = |site: &Value| site.is_null() || page.site().is_empty() || site == page.site();
+    let all = page.faults["faults"].items().iter();
+    all.filter(move |fault| fault["failed"].flag() && in_view(&fault["site"]))
+}
+
+/// The first failed check with its remedy.
+fn failed_check(page: &Page) -> Markup {
+    let others = failed_checks(page).skip(1).count() as u64;
+    html! {
+        @if let Some(fault) = failed_checks(page).next() {
+            p.lag.signal.high { span {
+                @if let Some(site) = fault["site"].as_str() { (page.site_title(site)) ": " }
+                (ui::sentence(fault["message"].text())) ". " (ui::advice(&ui::sentence(fault["remedy"].text()))) ". "
+                @if page.may("GET", "/cluster") {
+                    a href="/console/admin/health" { @if others > 0 { (ui::plural(others, "more failed check")) } @else { "All checks" } }
+                }
+            } }
         }
     }
 }

@@ -30,6 +30,8 @@ pub(crate) struct Page {
     pub(crate) user: Value,
     /// The answer of `/sites`.
     pub(crate) sites: Value,
+    /// The answer of `/faults`.
+    pub(crate) faults: Value,
     /// The confirmation of the change that led here.
     pub(crate) notice: Option<String>,
     /// The number of that change, if it can be undone.
@@ -59,6 +61,7 @@ impl<S: Sync> FromRequestParts<S> for Page {
         Ok(Self {
             user,
             sites,
+            faults: visitor.optional(Link::api("/faults")).await?,
             zone: zone(parts).unwrap_or_default().to_owned(),
             notice: notice.map(|(text, _)| text.to_owned()),
             undo: notice.and_then(|(_, number)| number),

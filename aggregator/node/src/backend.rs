@@ -14,9 +14,9 @@ use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_connectors::clickhouse::History;
 use wardmesh_connectors::sinks::Environment;
 use wardmesh_domain::profiling::Library;
-use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::{Feature, State};
 use wardmesh_query::access::oidc::Oidc;
 use wardmesh_query::access::{AdminToken, SignInSettings};
 use wardmesh_query::backend::machine::Machine;
@@ -26,6 +26,7 @@ use wardmesh_query::backend::{
     ProposeError, ReadError, Reading,
 };
 use wardmesh_query::metrics::Metrics;
+use wardmesh_raft::clock::OFF_MAX;
 use wardmesh_raft::consensus::{self, Consensus, Status};
 use wardmesh_raft::proposer::Unavailable;
 use wardmesh_store::rollups::Rollups;
@@ -175,14 +176,16 @@ impl Backend for NodeBackend {
     fn clock_settled(&self) -> BoxFuture<'_, ()> {
         const POLLS: u32 = 100;
         Box::pin(async move {
-            let is_behind = || {
+            let must_step = || {
                 let state = self.replica.state();
+                let wall = wardmesh_common::clock::now();
+                let may_go_back = state.has(Feature::Calendar) && wall >= state.times().floor;
                 state.cluster().is_some()
-                    && wardmesh_common::clock::now().since(state.at())
-                        > wardmesh_raft::clock::OFF_MAX
+                    && (wall.since(state.at()) > OFF_MAX
+                        || may_go_back && state.at().since(wall) > OFF_MAX)
             };
             for _ in 0..POLLS {
-                if self.is_clock_settled.load(Ordering::Relaxed) || !is_behind() {
+                if self.is_clock_settled.load(Ordering::Relaxed) || !must_step() {
                     break;
                 }
                 tokio::time::sleep(std::time::Duration::from_millis(50)).await;
@@ -191,6 +194,13 @@ impl Backend for NodeBackend {
             self.is_clock_settled
                 .fetch_or(self.consensus.status().leader.is_some(), Ordering::Relaxed);
         })
+    }
+
+    fn clock_offset(&self) -> Option<i64> {
+        self.consensus.status().leader?;
+        // Before apply version 5, a restored state can be ahead of the commands' stamps.
+        let applied = wardmesh_common::clock::now().offset_from(self.replica.state().at());
+        Some(self.consensus.clock_offset().min(applied))
     }
 
     fn state(&self) -> Reading<'_> {

@@ -5,10 +5,12 @@ use super::people::entry;
 use crate::access::AccountKey;
 use crate::access::hash;
 use crate::access::principal::Principal;
+use crate::access::second_factor::Spent;
 use crate::access::throttle::Bucket;
 use crate::access::throttle::Throttle;
 use crate::access::{passwords, second_factor};
 use crate::budget::within_wait;
+use crate::faults::clock::Codes;
 use crate::{Error, ErrorKind, QueryApi};
 use parking_lot::Mutex;
 use std::net::IpAddr;
@@ -21,6 +23,7 @@ use wardmesh_domain::documents::Kind;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::documents::PersonalCredential;
 use wardmesh_domain::documents::Secret;
+use wardmesh_domain::documents::UsedCodes;
 use wardmesh_domain::state::documents::Change;
 
 /// Hashes at once: with half of the cores at most, sign-ins leave the rest to ingest.
@@ -31,6 +34,7 @@ const HASHES_MAX: usize = 4;
 pub(crate) struct Guard {
     throttle: Mutex<Throttle>,
     hashes: Arc<Semaphore>,
+    pub(crate) codes: Mutex<Codes>,
 }
 
 impl Default for Guard {
@@ -38,6 +42,7 @@ impl Default for Guard {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
             throttle: Mutex::default(),
+            codes: Mutex::default(),
             hashes: Arc::new(Semaphore::new((cores / 2).clamp(1, HASHES_MAX))),
         }
     }
@@ -149,10 +154,23 @@ impl QueryApi {
         .await?
     }
 
+    /// Keeps an authenticator's code as evidence about the clock.
+    pub(super) fn note_code(&self, spent: Spent) {
+        let stepped = Some(self.backend.state().times().stepped);
+        let mut codes = self.guard.codes.lock();
+        match spent {
+            Spent::Current => codes.accepted = stepped,
+            Spent::Wrong => codes.refused = stepped,
+            Spent::Recovery | Spent::Repeated => {}
+        }
+    }
+
     /// Checks both factors and uses the code up on all nodes. A failure is audited.
     pub async fn authenticate(&self, claimed: Claimed) -> Result<Principal, Error> {
         let (key, buckets, id) = (self.account_key()?.clone(), claimed.buckets(), claimed.id());
         let Claimed { tenant, password, code, from, .. } = claimed;
+        let stepped = self.backend.state().times().stepped;
+        self.guard.throttle.lock().follow_steps(stepped);
         self.guard.throttle.lock().wait(&buckets, self.now()).map(throttled).map_or(Ok(()), Err)?;
         let _place = self.waiting_place(from)?;
         self.catch_up_anonymously().await?;
@@ -190,17 +208,25 @@ impl QueryApi {
                 .hint("A code works once: wait for the next one.")
         };
         let enabled = person.as_ref().filter(|person| is_right && !person.is_disabled);
-        let (enabled, (account, revision)) = enabled.zip(account).ok_or_else(rejected)?;
-        let codes = account.recovery_codes.len();
-        let account = second_factor::spend(&key, &owner(&tenant, &id), account, &code, now)
-            .ok_or_else(rejected)?;
+        let (enabled, (mut account, revision)) = enabled.zip(account).ok_or_else(rejected)?;
+        let used = self.view_of(&system).access_record::<UsedCodes>(&id).map(|one| one.value);
+        let mut used = used.unwrap_or(UsedCodes::through(account.step));
+        let spent =
+            second_factor::spend(&key, &owner(&tenant, &id), &mut account, &mut used, &code, now);
+        self.note_code(spent);
+        if matches!(spent, Spent::Repeated | Spent::Wrong) {
+            return Err(rejected());
+        }
 
         let user = signed_in(tenant.clone(), &id, enabled, &account, from);
         let left = account.recovery_codes.len();
         let entry = entry(&id, format!("used a recovery code, and has {left} left"))
-            .filter(|_| left < codes);
+            .filter(|_| spent == Spent::Recovery);
         let change = Change::put(&id, Vec::new(), &account).expecting(revision);
-        match self.write_access(&user, vec![change], entry).await {
+        match self
+            .write_access(&user, vec![change, Change::put(&id, Vec::new(), &used)], entry)
+            .await
+        {
             // Another request used a code first, perhaps this one.
             Err(problem) if problem.kind == ErrorKind::Stale => Err(rejected()),
             written => {

@@ -47,6 +47,12 @@ pub trait Backend: Send + Sync + 'static {
         Box::pin(std::future::ready(()))
     }
 
+    /// Nanoseconds by which this node's wall clock is ahead of the calendar; `None` without a leader or a running clock.
+    #[doc(hidden)]
+    fn clock_offset(&self) -> Option<i64> {
+        None
+    }
+
     /// The applied state. A lock behind it is held for one page at most.
     fn state(&self) -> Reading<'_>;
 

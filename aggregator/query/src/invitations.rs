@@ -2,6 +2,7 @@
 //!
 //! Opening a link changes nothing, because mail scanners open links too. Each visit gets a new seed, which the form carries encrypted.
 
+use crate::access::second_factor::Spent;
 use data_encoding::BASE32_NOPAD;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -12,6 +13,7 @@ use wardmesh_domain::documents::Holder;
 use wardmesh_domain::documents::Invitation;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::documents::Secret;
+use wardmesh_domain::documents::UsedCodes;
 use wardmesh_domain::documents::{self, Kind};
 use wardmesh_domain::state::credentials::Role;
 use wardmesh_domain::state::documents::ABSENT;
@@ -163,6 +165,9 @@ impl QueryApi {
         let issuer = earlier.unwrap_or_else(|| open.invitation.issuer.clone());
         let mut account = Account::new(key.fingerprint(), password, seed, issuer);
         account.step = step;
+        let mut used = UsedCodes::through(0);
+        used.add(step);
+        self.note_code(Spent::Current);
         account.recovery_codes =
             codes.iter().map(|code| second_factor::recovery_hash(key, code)).collect();
         person.generation += 1;
@@ -170,6 +175,7 @@ impl QueryApi {
         let changes = vec![
             Change::delete::<Invitation>(&open.key).expecting(open.revision),
             Change::put(&id, Vec::new(), &account),
+            Change::put(&id, Vec::new(), &used),
             self.put_person(&open.tenant, &id, &person, revision),
         ];
         let user = signed_in(open.tenant.clone(), &id, &person, &account, form.from);

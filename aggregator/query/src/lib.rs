@@ -44,6 +44,7 @@ pub mod equipment_import;
 mod error;
 pub mod events;
 mod exposures;
+pub mod faults;
 pub mod figures;
 pub mod follow_up;
 pub mod format;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use wardmesh_common::id::SiteId;
+use wardmesh_common::id::{SensorId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::outages::SILENT_AFTER;
 use wardmesh_domain::state::sensors::Sensor;
@@ -51,8 +51,8 @@ pub struct Watch<'a> {
 }
 
 impl<'a> Watch<'a> {
-    /// One look at each sensor.
-    pub fn of(view: &'a View<'_>, now: Now) -> Self {
+    /// One look at each sensor. `idle` is one that is known to capture nothing.
+    pub(crate) fn of(view: &'a View<'_>, now: Now, idle: Option<SensorId>) -> Self {
         let mut sites = BTreeMap::<_, (u32, u32, u32)>::new();
         for sensor in view.sensors().filter(|sensor| sensor.revoked_at.is_none()) {
             let (all, online, seeing) = sites.entry(&sensor.site).or_default();
@@ -60,9 +60,14 @@ impl<'a> Watch<'a> {
             let is_blind = sensor.blind.is_some_and(|outage| outage.lasts);
             *all += 1;
             *online += u32::from(is_online);
-            *seeing += u32::from(is_online && !is_blind);
+            *seeing += u32::from(is_online && !is_blind && Some(sensor.id) != idle);
         }
         Self { now, sites, retired: view.retired_sites().collect() }
+    }
+
+    /// Whether any sensor of a site receives traffic.
+    pub(crate) fn is_capturing(&self, site: &SiteId) -> bool {
+        matches!(self.health(site), "ok" | "degraded")
     }
 
     /// `unknown` (this node knows no time), `ok`, `degraded` (a sensor is not heard, or hears nothing), `silent` (none
@@ -82,7 +87,7 @@ impl<'a> Watch<'a> {
 
 /// The sites of which something is missing.
 pub fn partial_sites(view: &View<'_>, now: Now) -> Vec<String> {
-    let watch = Watch::of(view, now);
+    let watch = Watch::of(view, now, None);
     let missing = view.sites().filter(|site| !matches!(watch.health(&site.id), "ok" | "retired"));
     missing.map(|site| site.id.to_string()).collect()
 }

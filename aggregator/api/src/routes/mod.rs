@@ -34,6 +34,7 @@ mod drills;
 mod events;
 mod exceptions;
 mod exposures;
+mod faults;
 mod feeds;
 mod figures;
 mod findings;
@@ -96,6 +97,7 @@ pub(crate) static RESOURCES: &[Operations] = &[
     groups::OPERATIONS,
     guides::OPERATIONS,
     drills::OPERATIONS,
+    faults::OPERATIONS,
     feeds::OPERATIONS,
     stix::OPERATIONS,
     stream::OPERATIONS,

@@ -4,7 +4,6 @@ use wardmesh_domain::state::command::{Action, DefineSite};
 use wardmesh_domain::state::sites::Site;
 
 use crate::http::page::take;
-use crate::query::site_health::Watch;
 use crate::routes::prelude::*;
 
 mod lifetime;
@@ -85,9 +84,10 @@ impl SiteView {
 async fn list(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| str::from_utf8(key).ok()?.parse::<SiteId>().ok())?;
+    let node = api.clone();
     api.read_pinned(asked, move |state, asked| {
         let rows = state.sites().filter(|site| after.as_ref().is_none_or(|after| site.id > *after));
-        let watch = Watch::of(state, fresh.now(state));
+        let watch = node.watch(state, fresh.now(state));
         let devices = state.devices_by_site();
         let taken = take(
             rows,

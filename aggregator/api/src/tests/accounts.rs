@@ -8,6 +8,7 @@ use axum::http::Request;
 use data_encoding::BASE32_NOPAD;
 use serde_json::{Value, json};
 use url::form_urlencoded::Serializer;
+use wardmesh_domain::state::testkit::step_clock;
 
 use super::credentials::audited;
 use super::fake::{Answer, Client, Fake, TOKEN, fake};
@@ -149,6 +150,51 @@ impl Node {
         self.browser
             .away(answer.json()["token"].as_str().unwrap_or_else(|| panic!("{}", answer.text)))
     }
+}
+
+#[tokio::test]
+async fn after_any_step_the_right_code_works_and_no_used_one_does() {
+    for step in [600, 36_000, 300_000_000, -600, -36_000] {
+        let node = Node::new();
+        let person = node.person(json!({})).await;
+        let step_by = |seconds| step_clock(&mut node.fake.state.lock(), seconds);
+        let works =
+            async |code: &str| node.sign_in([BIOMED, PASSWORD, code], "").await.status == 303;
+        let clock_fails = async || {
+            let faults = node.admin.fetch("/api/v1/faults").await.json()["faults"].take();
+            faults
+                .as_array()
+                .unwrap()
+                .iter()
+                .any(|one| one["check"] == "clock" && one["failed"] == true)
+        };
+        let right = node.next_code(&person);
+        step_by(step);
+        assert!(clock_fails().await, "{step}");
+        let of_the_wrong_time = code_at(&person.seed, node.fake.state.lock().at());
+        assert!(works(&of_the_wrong_time).await, "{step}");
+        step_by(-step);
+        assert!(!clock_fails().await && works(&right).await, "{step}");
+        step_by(step);
+        assert!(!works(&of_the_wrong_time).await, "{step}");
+        step_by(-step);
+        assert!(!works(&right).await, "{step}");
+    }
+}
+
+#[tokio::test]
+async fn a_backward_step_revives_no_idle_session_and_no_link() {
+    let node = Node::new();
+    let person = node.person(json!({})).await;
+    let link = node.invite(&node.admin, json!({"address": "late@example.org"})).await;
+    get(&node.browser, "/console/account", &person.cookies).await;
+    advance(&node.fake, Duration::from_mins(20));
+    step_clock(&mut node.fake.state.lock(), -15 * 60);
+    assert_eq!(get(&node.browser, "/api/v1/whoami", &person.cookies).await.status, 401);
+    assert_eq!(node.browser.fetch(&link).await.status, 200);
+    advance(&node.fake, Duration::from_hours(72));
+    step_clock(&mut node.fake.state.lock(), -24 * 3_600);
+    assert_eq!(node.browser.fetch(&link).await.status, 401);
 }
 
 #[tokio::test]

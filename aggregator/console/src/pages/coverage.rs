@@ -128,7 +128,22 @@ async fn sensors(page: &Page) -> Result<Markup, Failure> {
     let dropping = dropped_share(page, &sensors);
     let none =
         page.sites.items().is_empty().then(|| ("Add a site".to_owned(), Link::console("/admin")));
-    Ok(card("Sensors", "Sensors by status", &parts, none.or(at_site).or(dropping).or(losing)))
+    // The sensor of `serve` knows the cause itself.
+    let is_of_capture =
+        |fault: &&Value| fault["check"] == "capture" && parts::in_view(page, &fault["site"]);
+    let unchosen = page.faults["faults"]
+        .items()
+        .iter()
+        .filter(is_of_capture)
+        .find(|fault| !fault["failed"].flag());
+    let unchosen = unchosen
+        .map(|_| ("Not capturing: choose an interface".to_owned(), Link::console("/setup")));
+    Ok(card(
+        "Sensors",
+        "Sensors by status",
+        &parts,
+        none.or(unchosen).or(at_site).or(dropping).or(losing),
+    ))
 }
 
 /// The step for the site whose sensors have dropped the largest share of their packets.

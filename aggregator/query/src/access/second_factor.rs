@@ -5,6 +5,7 @@ use totp_rs::{Builder, Totp};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Account;
 use wardmesh_domain::documents::Secret;
+use wardmesh_domain::documents::UsedCodes;
 
 use super::AccountKey;
 
@@ -50,23 +51,46 @@ pub(crate) fn recovery_hash(key: &AccountKey, code: &str) -> Secret {
     Secret::new(key.tag("recovery code", &compact(code)))
 }
 
-/// The account after it has used up a code of either kind; `None` if the code is wrong or was used.
+/// The outcome of showing a code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Spent {
+    /// The authenticator's code for this time.
+    Current,
+    Recovery,
+    /// The code for this time, but it or a later one was used before.
+    Repeated,
+    Wrong,
+}
+
+/// Uses up a code of either kind.
 pub(crate) fn spend(
     key: &AccountKey,
     owner: &str,
-    mut account: Account,
+    account: &mut Account,
+    used: &mut UsedCodes,
     code: &str,
     now: Timestamp,
-) -> Option<Account> {
-    let seed = key.open(owner, account.seed.expose())?;
-    if let Some(step) = step_of(&seed, code, now).filter(|step| *step > account.step) {
-        account.step = step;
-        return Some(account);
+) -> Spent {
+    let Some(seed) = key.open(owner, account.seed.expose()) else { return Spent::Wrong };
+    if let Some(step) = step_of(&seed, code, now) {
+        // A node of an earlier release records a code in the account alone.
+        if used.latest(u64::MAX) < account.step {
+            *used = UsedCodes::through(account.step);
+        }
+        // The three steps around now are valid. Later ones were used before the clock was set back.
+        if used.latest(step + 2) >= step {
+            return Spent::Repeated;
+        }
+        used.add(step);
+        account.step = account.step.max(step);
+        return Spent::Current;
     }
     let hash = recovery_hash(key, code);
-    let position = account.recovery_codes.iter().position(|stored| *stored == hash)?;
+    let Some(position) = account.recovery_codes.iter().position(|stored| *stored == hash) else {
+        return Spent::Wrong;
+    };
     account.recovery_codes.remove(position);
-    Some(account)
+    Spent::Recovery
 }
 
 /// Apps and people put spaces and hyphens into codes.

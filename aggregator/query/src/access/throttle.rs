@@ -8,6 +8,7 @@ use std::hash::Hash;
 use std::net::IpAddr;
 use std::time::Duration;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::calendar::NOTABLE_STEP;
 
 /// What failures are counted for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -41,14 +42,25 @@ impl Bucket {
 
 /// The time at which each bucket is full again. Each entry costs its maker a hash, which bounds their number.
 #[derive(Debug, Default)]
-pub(crate) struct Throttle(HashMap<Bucket, Timestamp>);
+pub(crate) struct Throttle {
+    full_at: HashMap<Bucket, Timestamp>,
+    /// The sum of the calendar's steps when these times were taken.
+    stepped: i64,
+}
 
 impl Throttle {
+    /// Starts anew after a step of the clock, which may have caused the failures.
+    pub(crate) fn follow_steps(&mut self, stepped: i64) {
+        if Duration::from_nanos(self.stepped.abs_diff(stepped)) >= NOTABLE_STEP {
+            *self = Self { stepped, ..Self::default() };
+        }
+    }
+
     /// The time until all of these buckets have a token; `None` if they have one now.
     pub(crate) fn wait(&self, buckets: &[Bucket], now: Timestamp) -> Option<Duration> {
         let of_one = |bucket: &Bucket| {
             let (burst, refill) = bucket.allowance();
-            Some(self.0.get(bucket)?.since(now).saturating_sub(refill * (burst - 1)))
+            Some(self.full_at.get(bucket)?.since(now).saturating_sub(refill * (burst - 1)))
         };
         buckets.iter().filter_map(of_one).max().filter(|wait| !wait.is_zero())
     }
@@ -56,9 +68,9 @@ impl Throttle {
     /// Counts an attempt as failed before it is checked, so that concurrent ones cannot exceed the limit.
     pub(crate) fn charge(&mut self, buckets: &[Bucket], now: Timestamp) -> Result<(), Duration> {
         self.wait(buckets, now).map_or(Ok(()), Err)?;
-        self.0.retain(|_, full_at| *full_at > now);
+        self.full_at.retain(|_, full_at| *full_at > now);
         for bucket in buckets {
-            let full_at = self.0.entry(bucket.clone()).or_insert(now);
+            let full_at = self.full_at.entry(bucket.clone()).or_insert(now);
             *full_at = full_at.plus(bucket.allowance().1);
         }
         Ok(())
@@ -67,7 +79,7 @@ impl Throttle {
     /// Returns the tokens of an attempt that succeeded.
     pub(crate) fn refund(&mut self, buckets: &[Bucket]) {
         for bucket in buckets {
-            if let Some(full_at) = self.0.get_mut(bucket) {
+            if let Some(full_at) = self.full_at.get_mut(bucket) {
                 *full_at = full_at.minus(bucket.allowance().1);
             }
         }

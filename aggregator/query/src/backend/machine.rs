@@ -1,19 +1,36 @@
 //! What `serve` lets the console change on its machine.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SensorId;
 
 use crate::ToSchema;
+pub use crate::faults::Fault;
 
-/// The machine of a `serve` process. Both functions may block.
+/// The machine of a `serve` process. Its functions may block.
 pub trait Machine: Send + Sync + std::fmt::Debug {
     /// What it does now.
     fn status(&self) -> MachineStatus;
+
+    /// The result of its latest self-check. It never blocks.
+    fn health(&self) -> MachineHealth {
+        MachineHealth::default()
+    }
 
     /// Checks and applies a change.
     ///
     /// # Errors
     /// The reason, for the person who asked. It never quotes a secret.
     fn change(&self, change: MachineChange) -> Result<(), String>;
+}
+
+/// The faults that `serve` could not mend.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct MachineHealth {
+    /// Each with its remedy.
+    pub faults: Vec<Fault>,
+    /// The built-in sensor, while it captures on no interface.
+    pub idle_sensor: Option<SensorId>,
 }
 
 /// The capture, feed updates and backups of `serve`.

@@ -5,7 +5,6 @@ use wardmesh_domain::state::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::undo::DEVICES_MAX;
 
 use super::SiteView;
-use crate::query::site_health::Watch;
 use crate::routes::prelude::*;
 
 operations! {
@@ -159,10 +158,11 @@ async fn change(
     api.applied_here(index, WAIT_DEFAULT).await?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = id.to_owned();
+    let node = api.clone();
     api.read_pinned(asked, move |state, _| {
         let row =
             state.sites().find(|row| row.id == site).ok_or_else(|| Problem::no_such("site", id))?;
-        let health = Watch::of(state, fresh.now(state)).health(&site);
+        let health = node.watch(state, fresh.now(state)).health(&site);
         let devices = state.devices_by_site().get(&site).copied().unwrap_or_default();
         Ok(fresh.one(index, SiteView::of(state, row, health, devices)))
     })

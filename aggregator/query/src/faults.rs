@@ -1,0 +1,102 @@
+//! The faults that need a person now. `doctor`, the health page and every page's header show the same list.
+
+pub(crate) mod clock;
+
+use serde::Serialize;
+use wardmesh_common::id::SiteId;
+
+use crate::access::principal::Principal;
+use crate::site_health::{Now, Watch};
+use crate::view::View;
+use crate::{QueryApi, ToSchema};
+
+/// A check that does not pass.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[non_exhaustive]
+pub struct Fault {
+    /// The check: `capture`, `clock`, `certificate`, `address` or `backup`.
+    pub check: &'static str,
+    /// Whether the check fails. Otherwise this is a warning.
+    pub failed: bool,
+    /// The affected site; null for the whole server.
+    pub site: Option<String>,
+    /// The cause.
+    pub message: String,
+    /// The remedy.
+    pub remedy: String,
+}
+
+impl Fault {
+    /// A failed check.
+    pub fn failure(
+        check: &'static str,
+        message: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
+        Self { check, failed: true, site: None, message: message.into(), remedy: remedy.into() }
+    }
+
+    /// A warning.
+    pub fn warning(
+        check: &'static str,
+        message: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
+        Self { failed: false, ..Self::failure(check, message, remedy) }
+    }
+
+    /// The same fault at one site.
+    #[must_use]
+    pub fn at(self, site: &str) -> Self {
+        Self { site: Some(site.to_owned()), ..self }
+    }
+}
+
+impl QueryApi {
+    /// The health of the sites. The sensor of `serve` counts as blind as soon as it has no working interface.
+    pub fn watch<'a>(&self, view: &'a View<'_>, now: Now) -> Watch<'a> {
+        Watch::of(
+            view,
+            now,
+            self.backend.machine().and_then(|machine| machine.health().idle_sensor),
+        )
+    }
+
+    /// The faults that a caller may know of, the failures first.
+    pub fn faults(&self, caller: &Principal, now: Now) -> Vec<Fault> {
+        let machine = self.backend.machine().map(|machine| machine.health()).unwrap_or_default();
+        let mut faults = Vec::from_iter(self.clock_fault());
+        let view = self.view_of(caller);
+        let watch = Watch::of(&view, now, machine.idle_sensor);
+        if caller.runs_the_cluster() {
+            // A site that other sensors cover needs no interface on the server.
+            let is_covered = |id: &String| id.parse().is_ok_and(|site| watch.is_capturing(&site));
+            let matters =
+                |fault: &Fault| fault.failed || !fault.site.as_ref().is_some_and(is_covered);
+            faults.extend(machine.faults.into_iter().filter(matters));
+        }
+        let has_delivered = |site: &SiteId| {
+            view.sensors().any(|sensor| {
+                sensor.site == *site
+                    && sensor.revoked_at.is_none()
+                    && sensor.last_received.is_some()
+                    && Some(sensor.id) != machine.idle_sensor
+            })
+        };
+        for site in view.sites() {
+            let cause = match watch.health(&site.id) {
+                "silent" => "none of its sensors reports",
+                "blind" => "none of its sensors receives traffic",
+                _ => continue,
+            };
+            if has_delivered(&site.id) {
+                let remedy =
+                    "check the mirror port, and run 'wardmesh-sensor doctor' on each sensor's host";
+                let fault = Fault::failure("capture", format!("not capturing: {cause}"), remedy);
+                faults.push(fault.at(site.id.as_str()));
+            }
+        }
+        faults.sort_by_key(|fault| !fault.failed);
+        faults
+    }
+}
