@@ -251,7 +251,7 @@ struct WorkSink {
     /// Its type, such as `email`.
     #[serde(rename = "type")]
     kind: &'static str,
-    /// Which of the topics `work` and `views` it has.
+    /// Which of the topics `work`, `views` and `assignments` it has.
     topics: Vec<&'static str>,
 }
 
@@ -266,7 +266,7 @@ async fn sinks(api: Api, request: ListRequest) -> Reply {
             .filter
             .topics
             .iter()
-            .filter(|topic| matches!(topic, Topic::Work | Topic::Views))
+            .filter(|topic| matches!(topic, Topic::Work | Topic::Views | Topic::Assignments))
             .map(|topic| topic.as_str())
             .collect();
         (!topics.is_empty()).then_some((one, topics))

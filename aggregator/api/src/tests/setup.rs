@@ -56,3 +56,19 @@ async fn a_notification_is_changed_or_copied_and_keeps_its_destination() {
         ]
     );
 }
+
+#[tokio::test]
+async fn all_work_warns_only_while_no_sink_announces_work() {
+    for (topics, warns) in [
+        (json!(["findings", "views"]), true),
+        (json!(["findings", "exposures", "assignments"]), false),
+        (json!(["work"]), false),
+    ] {
+        let admin = client();
+        let sink = json!({"name": "mail", "type": "email", "url": "smtp://127.0.0.1:1", "to": ["a@example.org"], "topics": topics});
+        assert_eq!(admin.post("/api/v1/sinks", &sink.to_string()).await.status, 201);
+        let page = admin.fetch("/console/work-items/all").await;
+        assert_eq!(page.status, 200);
+        assert_eq!(page.text.contains("Nobody is told"), warns, "{topics}");
+    }
+}
