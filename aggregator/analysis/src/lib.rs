@@ -48,6 +48,7 @@ pub mod hunts;
 #[allow(missing_docs)]
 pub mod identity;
 pub mod indicators;
+pub mod local_time;
 #[allow(missing_docs)]
 pub mod networks;
 pub mod oui_registry;

@@ -121,8 +121,7 @@ pub struct Calendar {
 impl Calendar {
     /// The days up to and including the hour of `until`.
     pub fn new(until: Timestamp, days: u32, zone: &str) -> Result<Self, String> {
-        let rules = TimeZone::get(zone)
-            .map_err(|_| format!("'{zone:.80}' is no IANA time zone, such as Europe/Berlin"))?;
+        let rules = crate::local_time::zone(zone)?;
         let end = (until.as_millis() / 3_600_000) as u32 + 1;
         let mut calendar = Self {
             hours: end.saturating_sub(days * 24)..end,

@@ -81,8 +81,9 @@ enum VendorVerb {
     /// Approve a vendor's access, replacing its earlier terms
     #[command(after_help = "Example:\n  \
         wardmesh remote-access vendors set acme --source 198.51.100.7 --tool rdp\n\n\
-        A window is 'Tue 02:00-04:00' (UTC), 'Mon-Fri 22:00-06:00 +01:00', or\n\
+        A window is 'Tue 02:00-04:00' (UTC), 'Mon-Fri 22:00-06:00 Europe/Berlin', or\n\
         2026-03-01T08:00:00Z/2026-03-01T12:00:00Z for one visit.\n\
+        An offset such as +01:00 in place of the zone ignores daylight saving time.\n\
         Once a site has a vendor, sessions from its inside hosts need approval too.")]
     Set(Terms),
     /// End a vendor's approval; its past sessions stay approved

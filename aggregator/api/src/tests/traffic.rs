@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_common::event::{Event, Party};
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::testkit::{Fleet, at, says};
 use wardmesh_domain::state::testkit::{flow, host};
 use wardmesh_store::rollups::Rollups;
@@ -30,8 +31,12 @@ struct Ward {
 impl Ward {
     /// The flows are seen at the site `north`. Time 0 is a Monday, 08:00.
     async fn with(flows: &[Event]) -> Self {
+        Self::at(at(40 * DAY), flows).await
+    }
+
+    async fn at(now: Timestamp, flows: &[Event]) -> Self {
         let (mut fleet, rollups) = (Fleet::at(&["north", "south"]), Rollups::default());
-        fleet.now = at(40 * DAY);
+        fleet.now = now;
         let arp = |number| Event {
             device: host(number),
             ..says("00:1b:21:00:00:01", 0, &[&format!("arp.ip=10.0.0.{number}")])
@@ -264,4 +269,29 @@ async fn volume_is_compared_with_the_devices_own_history() {
             Vec::from_iter(expected.map(|text| format!("CT (10.0.0.1) sent {text}")))
         );
     }
+}
+
+#[tokio::test]
+async fn a_vendors_window_follows_daylight_saving_time_in_its_zone() {
+    let time = |text: &str| text.parse::<Timestamp>().unwrap();
+    let visits = ["2027-03-23T02:30:00+01:00", "2027-03-30T02:30:00+02:00"]
+        .map(|text| flow(internet(7), host(1), 3389, time(text).since(at(0)).as_secs(), 500));
+    let ward = Ward::at(time("2027-03-30T12:00:00Z"), &visits).await;
+    let set = async |client, zone| {
+        let terms =
+            json!({"sources": ["198.51.100.7"], "windows": [format!("Tue 02:00-04:00 {zone}")]});
+        send(client, "PUT", "remote-access/vendors/acme", terms).await
+    };
+    for (zone, latest) in [("+01:00", "outside-window"), ("Europe/Berlin", "approved")] {
+        assert_eq!(set(&ward.client, zone).await.status, 200);
+        assert_eq!(rows(&ward.client, "remote-access", "status").await, [latest, "approved"]);
+    }
+    let unknown = set(&ward.client, "Europe/Berln").await;
+    unknown.is_problem(400, "invalid-body");
+    assert!(unknown.text.contains("'Europe/Berln' is no IANA time zone"), "{}", unknown.text);
+
+    let (old, _) = Client::of(Fake { state: Fleet::of_version(4, &[]).state.into(), ..fake() });
+    let early = set(&old, "Europe/Berlin").await;
+    assert!(early.status == 409 && early.text.contains("cluster upgrade"), "{}", early.text);
+    assert_eq!(set(&old, "+01:00").await.status, 200);
 }

@@ -20,13 +20,17 @@ pub enum Feature {
     RecordedIgmp,
     /// The calendar follows the wall clock in both directions, apart from the log's time.
     Calendar,
+    /// A vendor's window may name an IANA time zone. An older build would take it as never open.
+    ZonedWindows,
 }
 
 impl Feature {
     /// The apply version that introduced it.
     const fn since(self) -> u16 {
         match self {
-            Self::RecordedIgmp | Self::Calendar => 5,
+            Self::Calendar => 5,
+            Self::RecordedIgmp => 5,
+            Self::ZonedWindows => 5,
         }
     }
 }
@@ -43,7 +47,17 @@ impl State {
     /// Check this before proposing: a node of an older build stops at an entry that it cannot decode.
     #[doc(hidden)]
     pub fn needs_upgrade(&self, action: &Action) -> Option<Receipt> {
-        let (needed, current) = (action.since(), self.core.version);
+        self.needs_version(action.since())
+    }
+
+    /// The refusal of a request that needs a feature which the cluster's apply version lacks.
+    #[doc(hidden)]
+    pub fn needs_feature(&self, feature: Feature) -> Option<Receipt> {
+        self.needs_version(feature.since())
+    }
+
+    fn needs_version(&self, needed: u16) -> Option<Receipt> {
+        let current = self.core.version;
         (self.core.cluster.is_some() && needed > current).then(|| {
             Receipt::Refused(format!(
                 "this request needs apply version {needed} and the cluster is at version {current}: \

@@ -1,9 +1,9 @@
 //! Decides whether a command stays within the caller's scope.
 
-use wardmesh_domain::state::Scope;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Carried, Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::{Feature, Scope};
 
 use super::View;
 
@@ -34,6 +34,11 @@ impl View<'_> {
     /// The refusal of an intent that the cluster's apply version lacks.
     pub fn needs_upgrade(&self, intent: Intent) -> Option<Receipt> {
         self.state.needs_upgrade(&intent.into_action(self.tenant().clone()))
+    }
+
+    /// The refusal of a feature that the cluster's apply version lacks.
+    pub fn needs_feature(&self, feature: Feature) -> Option<Receipt> {
+        self.state.needs_feature(feature)
     }
 
     fn reaches(&self, decision: &Decision) -> bool {

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use wardmesh_analysis::remote_access::window::Window;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::remote_access::{Vendor, VendorApproval, VendorKey};
 
 use crate::http::choices::{RemoteTools, not_among};
@@ -71,7 +72,7 @@ struct NewRemoteVendor {
     site: Option<String>,
     /// Addresses or prefixes of the remote end; at least one.
     sources: Vec<String>,
-    /// Such as `Tue 02:00-04:00` (UTC), `Mon-Fri 22:00-06:00 +01:00`, or `START/END` in RFC 3339.
+    /// Such as `Tue 02:00-04:00` (UTC), `Tue 02:00-04:00 Europe/Berlin`, `Mon-Fri 22:00-06:00 +01:00`, or `START/END` in RFC 3339.
     #[serde(default)]
     windows: Vec<String>,
     /// Approved tools.
@@ -167,12 +168,18 @@ async fn set(
         .map_err(|cause| Problem::field("/site", cause))?;
     api.backend.ready_to_read(Consistency::Leader).await.map_err(|cause| api.unready(&cause))?;
     let tools = RemoteTools::words();
+    let windows = items("/windows", &new.windows, str::parse::<Window>)?;
+    if windows.iter().any(|window| window.names_zone)
+        && let Some(refusal) = api.view(&asked).needs_feature(Feature::ZonedWindows)
+    {
+        let problem = Problem::from(crate::query::propose::refused(refusal));
+        return Err(problem
+            .hint("Until then, give the window an offset such as +01:00 instead of a time zone."));
+    }
     let vendor = Vendor {
         key: key(&api, &asked, &name, site)?,
         sources: items("/sources", &new.sources, source)?,
-        windows: items("/windows", &new.windows, |text| {
-            text.parse::<Window>().map(|_| text.to_owned())
-        })?,
+        windows: new.windows.iter().map(|text| text.trim().to_owned()).collect(),
         tools: items("/tools", &new.tools, |tool| {
             tools.contains(&tool).then(|| tool.to_owned()).ok_or_else(|| not_among(tool, &tools))
         })?,

@@ -150,7 +150,7 @@ fn terms(page: &Page, vendor: &Value, classes: Vec<(String, String)>) -> Markup 
             (parts::reason().placeholder("Service contract").text())
             (Field::new("sources", "Source addresses or prefixes").value(&lines("sources")).required().textarea(2))
             (Field::new("windows", "Maintenance windows").value(&lines("windows")).placeholder("Any time")
-                .hint("One per line: Tue 02:00-04:00 (UTC), or Mon-Fri 22:00-06:00 +01:00.").textarea(2))
+                .hint("One per line: Tue 02:00-04:00 Europe/Berlin, or Mon-Fri 22:00-06:00 +01:00. The default zone is UTC.").textarea(2))
             (Field::new("manufacturers", "Device manufacturers").value(&lines("manufacturers")).placeholder("Any manufacturer").hint("One per line.").textarea(2))
         }
         fieldset.choices { legend { "Limit to tools " small { "Leave empty for all." } } @for (value, label) in TOOLS { (tick("tools", value, label)) } }
