@@ -89,8 +89,11 @@ struct New {
     /// End at this time; optional with --target, or with --rule and --host
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
+    /// Read times without an offset, such as 2027-01-30T22:00, in this IANA time zone
+    #[arg(long, value_name = "ZONE")]
+    tz: Option<String>,
     /// Authorise the hosts for this job instead, until that is ended
-    #[arg(long, value_parser = ROLES, requires = "host", conflicts_with_all = ["rule", "target", "from", "until", "preview"])]
+    #[arg(long, value_parser = ROLES, requires = "host", conflicts_with_all = ["rule", "target", "from", "until", "tz", "preview"])]
     role: Option<String>,
     /// Record this reason in the audit log
     #[arg(long)]
@@ -105,7 +108,7 @@ fn print(access: &Access, query: Query, out: &mut dyn Write) -> Result<(), Failu
 }
 
 fn add(access: &Access, new: &New, out: &mut dyn Write) -> Result<(), Failure> {
-    let New { rule, site, host, target, from, until, role, reason, preview } = new;
+    let New { rule, site, host, target, from, until, tz, role, reason, preview } = new;
     let client = access.client();
     if role.is_some() {
         for address in host {
@@ -117,7 +120,11 @@ fn add(access: &Access, new: &New, out: &mut dyn Write) -> Result<(), Failure> {
         note("findings that were already raised stay open until you resolve them");
         return print(access, list::query([("site", site)]), out);
     }
-    let body = json!({"rule": rule, "site": site, "hosts": host, "target": target, "from": from, "until": until, "reason": reason});
+    let mut body = json!({"rule": rule, "site": site, "hosts": host, "target": target, "from": from, "until": until, "reason": reason});
+    // An older node refuses a member that it does not know, even a null one.
+    if let Some(tz) = tz {
+        body["tz"] = json!(tz);
+    }
     let answer = client.post(&format!("{PATH}?preview={preview}"), &body)?;
     match preview {
         true => Ok(output::thing(&answer, access.output, out)?),

@@ -87,8 +87,8 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
   task("a site is silenced for tonight's maintenance", async (page) => {
     await page.goto("/console/findings/exceptions?site=harbour");
     await unfold(page, "maintenance window");
-    await page.getByLabel("From (UTC)").fill(`${day(1)}T22:00`);
-    await page.getByLabel("Until (UTC)").fill(`${day(2)}T02:00`);
+    await page.getByLabel(/^From/).fill(`${day(1)}T22:00`);
+    await page.getByLabel(/^Until/).fill(`${day(2)}T02:00`);
     await page.getByLabel("Reason").fill("Switch upgrade");
     await follow(page, "button", "Add exception");
     assert.match(await page.locator("tr", { hasText: "Switch upgrade" }).innerText(), /Harbour.*22:00.*02:00/s);

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use wardmesh_analysis::local_time;
 use wardmesh_domain::state::exception_list::Exception;
 use wardmesh_domain::state::exceptions::suppression_id;
 use wardmesh_domain::state::flows::owned_domain;
@@ -148,6 +149,9 @@ pub(super) struct NewException {
     /// End time (RFC 3339). It may be left out with a target, or with a rule and hosts.
     #[schema(example = "2027-01-31T00:00:00Z")]
     pub(super) until: Option<String>,
+    /// IANA time zone of a `from` or `until` without an offset, such as `2027-01-30T22:00`.
+    #[schema(example = "Europe/Berlin")]
+    pub(super) tz: Option<String>,
     /// Reason for the audit log, at most 1,000 bytes.
     #[schema(example = "Switch maintenance")]
     pub(super) reason: String,
@@ -199,6 +203,35 @@ fn read_scope(rule: Option<String>, site: Option<String>) -> Result<Scope, Probl
     Ok(Scope { rule, site, ..Scope::default() })
 }
 
+/// The start and end of an exception. Local times are resolved here, so that the command carries only instants.
+struct Period {
+    from: Option<Timestamp>,
+    until: Option<Timestamp>,
+}
+
+impl Period {
+    fn read(from: Option<&str>, until: Option<&str>, tz: Option<&str>) -> Result<Self, Problem> {
+        let zone =
+            tz.map(local_time::zone).transpose().map_err(|cause| Problem::field("/tz", cause))?;
+        let start = from.and_then(local_time::parse);
+        let end = until.and_then(local_time::parse);
+        if let (Some(zone), Some(start), Some(end)) = (&zone, start, end)
+            && let Some(period) = local_time::period(zone, start..end)
+        {
+            return Ok(Self { from: Some(period.start), until: Some(period.end) });
+        }
+        let opening = start.and_then(|start| local_time::opening(zone.as_ref()?, start));
+        let closing = end.and_then(|end| local_time::closing(zone.as_ref()?, end));
+        let instant = |member, text: &str, local: Option<Timestamp>| {
+            local.map_or_else(|| text.parse(), Ok).map_err(|cause| Problem::field(member, cause))
+        };
+        Ok(Self {
+            from: from.map(|text| instant("/from", text, opening)).transpose()?,
+            until: until.map(|text| instant("/until", text, closing)).transpose()?,
+        })
+    }
+}
+
 impl NewException {
     pub(super) fn read(self, now: Timestamp) -> Result<(Suppress, Terms), Problem> {
         let scope = Scope {
@@ -220,19 +253,14 @@ impl NewException {
                 )
             })
         };
-        let instant = |member, text: Option<String>| {
-            text.map(|text| {
-                text.parse::<Timestamp>().map_err(|cause| Problem::field(member, cause))
-            })
-            .transpose()
-        };
+        let period = Period::read(self.from.as_deref(), self.until.as_deref(), self.tz.as_deref())?;
         let terms = Terms {
-            from: instant("/from", self.from)?,
+            from: period.from,
             hosts: self.hosts.iter().map(host).collect::<Result<_, _>>()?,
             target: self.target.as_deref().map(read_target).transpose()?,
         };
         let is_narrow = terms.target.is_some() || scope.rule.is_some() && !terms.hosts.is_empty();
-        let until = match instant("/until", self.until)? {
+        let until = match period.until {
             _ if !scope.is_bounded() && terms.hosts.is_empty() && terms.target.is_none() => {
                 return Err(Problem::field(
                     "",

@@ -66,6 +66,7 @@ impl TryFrom<NewSuppression> for NewException {
             target: None,
             from: None,
             until: Some(until),
+            tz: None,
             reason,
         })
     }

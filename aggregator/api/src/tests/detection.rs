@@ -80,3 +80,31 @@ async fn an_end_date_before_the_upgrade_creates_no_site() {
     assert_eq!(send(&client, "POST sites", site).await.status, 409);
     assert_eq!(client.fetch("/api/v1/sites").await.json()["data"], json!([]));
 }
+
+#[tokio::test]
+async fn a_maintenance_window_takes_local_times_in_a_zone() {
+    let admin = client();
+    let add = async |from, until, tz| {
+        let body =
+            json!({"rule": "beacon", "from": from, "until": until, "tz": tz, "reason": "planned"});
+        admin.post("/api/v1/exceptions", &body.to_string()).await
+    };
+    for (from, until, opens, closes) in [
+        ("2027-03-27T22:00", "2027-03-28T06:00", "03-27T21:00", "03-28T04:00"),
+        ("2027-03-28T02:00", "2027-03-28T03:00", "03-28T01:00", "03-28T02:00"),
+        ("2027-10-31T02:15", "2027-10-31 02:45:00", "10-31T00:15", "10-31T01:45"),
+        ("2027-07-01T08:00:00Z", "2027-07-01T12:00", "07-01T08:00", "07-01T10:00"),
+    ] {
+        let made = add(from, until, Some("Europe/Berlin")).await.json();
+        assert_eq!(made["from"], format!("2027-{opens}:00.000Z"), "{made}");
+        assert_eq!(made["until"], format!("2027-{closes}:00.000Z"));
+    }
+    for (until, tz, error) in [
+        ("2027-07-01T12:00", Some("Berlin"), "'Berlin' is no IANA time zone"),
+        ("2027-07-01T07:00", Some("Europe/Berlin"), "after 'from'"),
+        ("2027-07-01T12:00", None, "/from"),
+    ] {
+        let answer = add("2027-07-01T08:00", until, tz).await;
+        assert!(answer.status == 400 && answer.text.contains(error), "{}", answer.text);
+    }
+}

@@ -68,7 +68,7 @@ async fn forms_send_the_requests_that_they_describe() {
         ("findings/a", "revision=2&assignee=&note=called", "PATCH /findings/a", json!({ "note": "called" })),
         ("findings/a", "revision=2&unassign=true", "PATCH /findings/a", json!({ "assignee": null })),
         ("findings/suppressions", "rule=host-scan&subject=&until=2026-04-01", "POST /suppressions?preview=true", json!({ "rule": "host-scan", "until": "2026-04-01T23:59:59Z" })),
-        ("findings/exceptions", "site=north&from=2026-04-01T22:00&until=2026-04-02T02:00&hosts=&rule=&reason=r", "POST /exceptions", json!({ "site": "north", "from": "2026-04-01T22:00:00Z", "until": "2026-04-02T02:00:00Z", "hosts": [], "reason": "r" })),
+        ("findings/exceptions", "site=north&tz=Europe/Berlin&from=2026-04-01T22:00&until=2026-04-02T02:00&hosts=&rule=&reason=r", "POST /exceptions", json!({ "site": "north", "from": "2026-04-01T22:00", "until": "2026-04-02T02:00", "tz": "Europe/Berlin", "hosts": [], "reason": "r" })),
         ("findings/a/authorise", "address=10.0.0.9&role=scanner&site=north&reason=r", "POST /detection/hosts", json!({ "address": "10.0.0.9", "role": "scanner", "site": "north", "reason": "r" })),
         ("vulnerabilities/A/devices", "exposure=e&state=clear&reason=r", "PATCH /exposures/e", json!({ "state": null, "reason": "r" })),
         ("vulnerabilities/A/model", "model=M&site=&state=accepted&reason=r", "POST /dispositions", json!({ "advisory": "A", "model": "M", "state": "accepted", "reason": "r" })),

@@ -54,8 +54,9 @@ fn new(page: &Page) -> Markup {
         (super::suppressions::warning())
         div.fields {
             (parts::any_site(page))
-            (Field::new("from", "From (UTC)").hint("Empty starts now.").input("datetime-local"))
-            (Field::new("until", "Until (UTC)").hint("Optional with a target, or with a rule and hosts.").input("datetime-local"))
+            (Field::new("from", "From").hint("Empty starts now.").input("datetime-local"))
+            (Field::new("until", "Until").hint("Optional with a target, or with a rule and hosts.").input("datetime-local"))
+            (Field::new("tz", "Time zone").value(page.zone()).placeholder("UTC").hint("An IANA name, such as Europe/Berlin.").text())
             (Field::new("hosts", "Hosts").placeholder("Any, or addresses and prefixes").text())
             (Field::new("rule", "Rule").placeholder("Any, or such as host-scan").text())
             (Field::new("target", "Target").placeholder("Any, or a domain or prefix").text())
@@ -66,13 +67,9 @@ fn new(page: &Page) -> Markup {
 }
 
 pub(super) async fn create(page: Page, form: Form) -> Reply {
-    let mut request = parts::filled(&form, &["site", "rule", "target", "reason"]);
+    let mut request = parts::filled(&form, &["site", "rule", "target", "from", "until", "reason"]);
     request["hosts"] = json!(parts::words(form.get("hosts")));
-    for name in ["from", "until"] {
-        if let Some(minute) = form.optional(name) {
-            request[name] = format!("{minute}:00Z").into();
-        }
-    }
+    request["tz"] = json!(form.optional("tz").unwrap_or("UTC"));
     page.send("POST", Link::api("/exceptions"), &request).await?;
     page.done(Link::console(PATH), "Exception added.")
 }
