@@ -14,6 +14,7 @@ use super::message::Message;
 mod assignments;
 mod feed;
 mod formats;
+mod outages;
 mod transport;
 mod worker;
 

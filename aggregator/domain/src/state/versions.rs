@@ -22,6 +22,8 @@ pub enum Feature {
     Calendar,
     /// A vendor's window may name an IANA time zone. An older build would take it as never open.
     ZonedWindows,
+    /// An outage of sensors is one finding, and a repeated one stays open until they are steady.
+    GroupedOutages,
 }
 
 impl Feature {
@@ -31,6 +33,7 @@ impl Feature {
             Self::Calendar => 5,
             Self::RecordedIgmp => 5,
             Self::ZonedWindows => 5,
+            Self::GroupedOutages => 5,
         }
     }
 }

@@ -35,6 +35,7 @@ pub mod learning;
 pub mod notes;
 #[allow(missing_docs)]
 pub mod notices;
+mod outage_findings;
 pub mod outages;
 #[allow(missing_docs)]
 pub mod packet_links;

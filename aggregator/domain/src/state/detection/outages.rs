@@ -12,7 +12,7 @@ use wardmesh_common::tls::authority::LIFE;
 use super::findings::Cause;
 use crate::correlate::{Blindness, Outage, Subject};
 use crate::state::fleet::sensors::Sensor;
-use crate::state::{Entry, State};
+use crate::state::{Entry, Feature, State};
 
 /// A sensor reports at least its health every minute; after five it is silent.
 pub const SILENT_AFTER: Duration = Duration::from_mins(5);
@@ -24,6 +24,9 @@ const BLIND_AFTER: Duration = Duration::from_mins(15);
 /// time from then on to be heard again.
 const AWAY_AFTER: Duration = Duration::from_secs(30);
 
+/// The interval at which findings that wait only for time are raised or resolved.
+const REVIEW_MILLIS: u64 = 10_000;
+
 impl Sensor {
     /// Whether nothing has come from it for too long.
     #[must_use]
@@ -33,7 +36,7 @@ impl Sensor {
 
     /// Whether it is silent, and whether it is heard and has reported no frame for too long, as far as the cluster could
     /// tell since some time. From apply version 2, only a batch or a frame ends an outage.
-    fn outages(&self, now: Timestamp, since: Timestamp, is_v1: bool) -> (bool, bool) {
+    pub(super) fn outages(&self, now: Timestamp, since: Timestamp, is_v1: bool) -> (bool, bool) {
         let lacks = |last: Option<Timestamp>, longest| {
             last.is_some_and(|last| now.since(last.max(since)) > longest)
         };
@@ -49,12 +52,12 @@ impl Sensor {
     }
 
     /// Whether it was ever heard, and is still wanted.
-    fn is_watching(&self) -> bool {
+    pub(super) fn is_watching(&self) -> bool {
         self.revoked_at.is_none() && self.last_received.is_some()
     }
 
     /// Whether an outage lasts.
-    fn is_out(&self) -> bool {
+    pub(super) fn is_out(&self) -> bool {
         [self.silent, self.blind].into_iter().flatten().any(|outage| outage.lasts)
     }
 
@@ -80,6 +83,8 @@ impl State {
         if now.since(self.core.ticked_at) > AWAY_AFTER {
             self.core.watched_since = now;
         }
+        let is_review_due =
+            now.as_millis() / REVIEW_MILLIS != self.core.ticked_at.as_millis() / REVIEW_MILLIS;
         self.core.ticked_at = now;
         let (since, is_v1) = (self.core.watched_since, self.is_v1());
         let sensors = self.tables.sensors.in_row_order();
@@ -97,6 +102,9 @@ impl State {
         sites.sort_unstable();
         sites.dedup();
         sites.into_iter().for_each(|(tenant, site)| self.judge_site(entry, &tenant, &site));
+        if is_review_due && self.has(Feature::GroupedOutages) {
+            self.review_outages(entry, |_| true);
+        }
     }
 
     /// The sites where a sensor hears something.
@@ -143,6 +151,10 @@ impl State {
     ) {
         if !self.is_v1() {
             self.close_revoked(tenant, site);
+        }
+        if self.has(Feature::GroupedOutages) {
+            return self
+                .review_outages(entry, |sensor| sensor.tenant == *tenant && sensor.site == *site);
         }
         // Retirement revokes the sensors one at a time.
         let (sensors, out) = if self.is_site_retired(tenant, site) {

@@ -15,7 +15,7 @@ use crate::state::inventory::devices::Device;
 use crate::state::inventory::identity::{self, Identity};
 use crate::state::receipt::Receipt;
 use crate::state::storage::text::clipped;
-use crate::state::{Entry, State};
+use crate::state::{Entry, Feature, State};
 
 /// Nodes whose clocks, or certificates, were ever wrong: ids are never used again, and a cluster has five.
 const NODES_MAX: usize = 64;
@@ -59,7 +59,13 @@ impl State {
             );
         }
         for sensor in self.tables.sensors.changed() {
-            verdicts.extend(self.judged(&sensor.tenant, &watch(sensor)));
+            let mut watch = watch(sensor);
+            if self.has(Feature::GroupedOutages) {
+                // `review_outages` evaluates these with the site's other sensors.
+                watch.silent = None;
+                watch.blind = None;
+            }
+            verdicts.extend(self.judged(&sensor.tenant, &Subject::Sensor(watch)));
         }
         for (tenant, subject) in self.noticed() {
             verdicts.extend(self.judged(&tenant, &subject));
@@ -181,7 +187,12 @@ fn followed<T: Copy>(
 }
 
 /// What is known of a finding, after its rule has spoken again.
-fn succeeded(known: &Finding, mut next: Finding, status: Status, now: Timestamp) -> Finding {
+pub(super) fn succeeded(
+    known: &Finding,
+    mut next: Finding,
+    status: Status,
+    now: Timestamp,
+) -> Finding {
     let is_pending = known.status.is_pending();
     (next.id, next.raised_at, next.status) = (known.id, known.raised_at, status);
     next.copy_triage(known);
@@ -269,8 +280,8 @@ fn stays(device: &Device) -> Subject<'_> {
     Subject::Device(Stays { device: device.id, name, stays: stays.collect() })
 }
 
-fn watch(sensor: &Sensor) -> Subject<'_> {
-    Subject::Sensor(Watch {
+pub(super) fn watch(sensor: &Sensor) -> Watch<'_> {
+    Watch {
         sensor: sensor.id,
         name: &sensor.name,
         site: &sensor.site,
@@ -281,5 +292,5 @@ fn watch(sensor: &Sensor) -> Subject<'_> {
         blind: sensor.blind,
         overdue: sensor.overdue,
         contested: sensor.contested,
-    })
+    }
 }

@@ -1,4 +1,6 @@
 //! Silence is found, ends by itself, and is never taken for peace.
+//!
+//! These tests check apply version 4. Those of later versions count messages, in `sinks/tests/outages.rs` of the connectors.
 
 use std::time::Duration;
 
@@ -33,7 +35,7 @@ fn told(fleet: &Fleet) -> Vec<String> {
 
 #[test]
 fn a_silent_sensor_and_a_site_without_any_are_told_until_they_are_heard() {
-    let mut fleet = Fleet::at(&["east", "west"]);
+    let mut fleet = Fleet::of_version(4, &["east", "west"]);
     fleet.enrol(3, "east");
     fleet.open(3, 3, &[]);
     let mut feeds = [fleet.feed(1), fleet.feed(3)];
@@ -57,7 +59,7 @@ fn a_silent_sensor_and_a_site_without_any_are_told_until_they_are_heard() {
 
 #[test]
 fn a_sensor_without_frames_is_blind() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = Fleet::of_version(4, &["east"]);
     let mut feed = fleet.feed(1);
     fleet.hear(&mut feed, &[health(1, 5)]);
     for minute in 0..16 {
@@ -73,7 +75,7 @@ fn a_sensor_without_frames_is_blind() {
 
 #[test]
 fn a_sensor_that_is_replaced_leaves_no_outage_behind() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = Fleet::of_version(4, &["east"]);
     let mut feed = fleet.feed(1);
     fleet.hear(&mut feed, &[health(1, 5)]);
     pass(&mut fleet, 6);
@@ -95,7 +97,7 @@ fn a_sensor_that_is_replaced_leaves_no_outage_behind() {
 
 #[test]
 fn a_cluster_that_was_away_blames_no_sensor() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = Fleet::of_version(4, &["east"]);
     let mut feed = fleet.feed(1);
     fleet.hear(&mut feed, &[health(1, 5)]);
     pass(&mut fleet, 1);
@@ -108,7 +110,7 @@ fn a_cluster_that_was_away_blames_no_sensor() {
 
 #[test]
 fn an_outage_of_the_cluster_resolves_nothing() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = Fleet::of_version(4, &["east"]);
     let mut feed = fleet.feed(1);
     for minute in 0..17 {
         fleet.hear(&mut feed, &[health(0, minute)]);
@@ -127,7 +129,7 @@ fn an_outage_of_the_cluster_resolves_nothing() {
 
 #[test]
 fn a_site_past_its_end_date_is_retired_and_never_blind() {
-    let mut fleet = Fleet::at(&["fair", "main"]);
+    let mut fleet = Fleet::of_version(4, &["fair", "main"]);
     for number in [1, 2] {
         fleet.hear(&mut fleet.feed(number), &[sighting(&format!("00:03:b1:00:00:0{number}"), 5)]);
     }
