@@ -309,6 +309,21 @@ leg_firewall() {
     programs && within 900 unshare --net --pid --kill-child --mount-proc python3 tests/system/firewall.py
 }
 
+# The Debian packages under systemd in containers: the manual's backup and restore steps, and seeded accidents.
+# APPLIANCE_OPTIONS holds further options of tests/system/appliance/run.
+leg_appliance() {
+    local root=$PWD/target/appliance-root options tool
+    read -ra options <<<"${APPLIANCE_OPTIONS:-}"
+    unshare --net --pid --cgroup --fork true || { left_out 'namespaces need root'; return; }
+    need mmdebstrap systemd-container iproute2 e2fsprogs binutils libfaketime age curl
+    for tool in systemd-nspawn ip mkfs.ext4 strip dpkg-deb age-keygen curl; do
+        command -v $tool >/dev/null || { left_out "$tool is not installed"; return; }
+    done
+    compgen -G '/usr/lib/*/faketime' >/dev/null || { left_out 'libfaketime is not installed'; return; }
+    within 900 tests/system/appliance/install "$root" || { left_out "the containers' Debian cannot be installed"; return; }
+    programs && within 3600 tests/system/appliance/run --root "$root" "${options[@]}"
+}
+
 leg_docs() {
     RUSTDOCFLAGS="-D warnings" within 1800 cargo doc --locked --workspace --no-deps --document-private-items
 }

@@ -1,0 +1,1 @@
+"""A single server from the Debian package, under systemd, through backups, restores and accidents."""
