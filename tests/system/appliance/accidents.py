@@ -20,8 +20,8 @@ NO_SPACE = "disk|space"
 QUICK_STARTS = 7
 # A sensor's certificate lasts 30 days, and can be renewed for 90 more (docs/administer/certificates.md).
 RENEWABLE = 120 * DAY
-# A wrong clock lasts for at least one scheduled backup.
-WRONG_CLOCK_SECONDS = 12
+# A wrong clock or a full disk lasts for at least one scheduled backup.
+HOLD_SECONDS = 12
 
 
 @dataclass(frozen=True)
@@ -86,7 +86,7 @@ def stop(clinic: Clinic, _: Variant) -> Causes:
 def step_clock(clinic: Clinic, variant: Variant) -> Causes:
     with striking(clinic, variant):
         clinic.server_clock.step(variant.seconds)
-    ends = time.monotonic() + WRONG_CLOCK_SECONDS
+    ends = time.monotonic() + HOLD_SECONDS
     # A start with the clock ahead looks like an outage until another clock disagrees.
     needs_witness = variant.restart and variant.seconds > 0
     if needs_witness:
@@ -161,6 +161,7 @@ def fill_disk(clinic: Clinic, variant: Variant) -> Causes:
     with striking(clinic, variant):
         clinic.server.attempt("fallocate --length $(df -B1 --output=avail / | tail -1) large || :; cat /dev/zero >rest")
     yield f"{NO_SPACE}|{NO_CONNECTION}" if variant.restart else NO_SPACE
+    time.sleep(HOLD_SECONDS)
     clinic.server.shell("rm -f large rest")
 
 

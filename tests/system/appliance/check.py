@@ -96,7 +96,7 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="tests/system/appliance/run",
         description=f"{__doc__} The default is --manual --seed {DEFAULT_SEED}.",
-        epilog=f"A STEP is KIND[:SPAN][:restart], such as clock:-10h:restart or outage:426d. Kinds: {', '.join(plan.KINDS)}",
+        epilog=f"A STEP is KIND[:SPAN][:restart], such as clock:-10h:restart. Kinds: {', '.join(plan.KINDS)}",
     )
     parser.add_argument("--root", type=Path, default=REPOSITORY / "target/appliance-root", help="boot this Debian")
     parser.add_argument("--manual", action="store_true", help="follow the manual's backup and restore steps")

@@ -106,7 +106,8 @@ class Clinic:
     def evidence(self) -> str:
         try:
             return (
-                f"--- doctor\n{self.server.doctor()}\n--- journal of the server\n{self.server.journal('wardmesh', 30)}\n"
+                f"--- doctor\n{self.server.doctor()}\n"
+                f"--- journal of the server\n{self.server.journal('wardmesh', 30)}\n"
                 f"--- journal of the remote sensor\n{self.remote.journal('wardmesh-sensor', 8)}"
             )
         except CommandError as error:

@@ -92,8 +92,8 @@ def lose_recovery_file(clinic: Clinic, _: Variant) -> Causes:
     """A backup alone gives a server with its data and the default settings."""
     backup = clinic.server.current_backup()
     clinic.replace_server(lost_file=RECOVERY_FILE)
-    printed = clinic.restore(backup)
     clinic.server.endpoint = ""
+    printed = clinic.restore(backup)
     health.eventually("the acknowledged data", lambda: health.check_ledger(clinic))
     for topic in ("people|person", "sensor", "secret"):
         assert re.search(topic, printed, re.IGNORECASE), f"the restore says nothing of '{topic}': {printed}"
