@@ -151,7 +151,7 @@ const STATE: &[&[&str]] = &[
 ];
 
 /// Modules at the root of `state/` that every folder but `storage` may name.
-const STATE_SHARED: &[&str] = &["actor", "effects", "receipt"];
+const STATE_SHARED: &[&str] = &["actor", "effects", "receipt", "times"];
 
 /// The facade has no modules of its own.
 const CRATES: &[(&str, Layers)] = &[

@@ -114,7 +114,7 @@ impl Series {
     fn count(&self, key: [u8; 32], rhythm: Rhythm, now: Timestamp) -> Option<u64> {
         let mut all = self.0.lock();
         if let Some(known) = all.get_mut(&key)
-            && now.since(known.latest) < rhythm.pause
+            && now.since(known.latest).max(known.latest.since(now)) < rhythm.pause
             && now.since(known.audited) < rhythm.period
         {
             (known.latest, known.count) = (now, known.count + 1);

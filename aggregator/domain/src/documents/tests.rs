@@ -223,6 +223,8 @@ fn kinds_keep_their_encoding() {
         is_encrypted: true,
         error: Some(text("a")),
     };
+    let mut codes = UsedCodes::through(1);
+    codes.add(2);
     let samples = [
         Change::put("sample", Vec::new(), &backup),
         Change::put("sample", Vec::new(), &answers),
@@ -244,6 +246,7 @@ fn kinds_keep_their_encoding() {
             &FigureDays { days: [(1, (true, [(text("a"), 2)].into()))].into() },
         ),
         Change::put("sample", Vec::new(), &SkippedSteps { steps: vec![text("a")] }),
+        Change::put("sample", Vec::new(), &codes),
     ]
     .map(|change| {
         let content = change.content.unwrap();

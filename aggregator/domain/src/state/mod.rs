@@ -41,6 +41,7 @@ mod tables;
 pub mod testkit;
 #[cfg(test)]
 mod tests;
+mod times;
 mod versions;
 mod vulnerabilities;
 

@@ -112,6 +112,9 @@ impl State {
                 pass.visit(Credential, name, until);
             }
         });
+        tables.reminders.update(&|_| true, &mut |row| {
+            pass.visit(Credential, format!("reminder {} {}", row.tenant, row.key), &mut row.until);
+        });
         tables.suppressions.update(&|_| true, &mut |row| {
             pass.visit(Date, format!("suppression {}", row.number), &mut row.what.until);
         });

@@ -60,8 +60,13 @@ impl State {
         undone.redate_all(&mut tables.sinks);
     }
 
-    /// Redates observations and findings.
     pub(super) fn redate_history(&mut self, effects: &mut Effects) {
+        self.redate_observations(effects);
+        self.redate_imports();
+        self.redate_decisions();
+    }
+
+    fn redate_observations(&mut self, effects: &mut Effects) {
         let undone = self.undone();
         let tables = &mut self.tables;
         undone.redate_all(&mut tables.devices);
@@ -75,8 +80,6 @@ impl State {
         undone.redate_all(&mut tables.findings);
         undone.redate_all(&mut tables.finding_contexts);
         undone.redate_all(&mut tables.finding_members);
-        undone.redate_all(&mut tables.handlings);
-        undone.redate_all(&mut tables.feeds);
         undone.redate_all(&mut tables.risk_history);
         undone.redate_all(&mut tables.site_rates);
         tables
@@ -84,6 +87,43 @@ impl State {
             .update(&|row| row.tenures.iter().any(|tenure| undone.has(tenure.from)), &mut |row| {
                 row.tenures.iter_mut().for_each(|tenure| undone.redate(&mut tenure.from))
             });
+    }
+
+    /// A decision lapses with any import that is dated after it.
+    fn redate_imports(&mut self) {
+        let undone = self.undone();
+        let tables = &mut self.tables;
+        undone.redate_all(&mut tables.feeds);
+        undone.redate_all(&mut tables.advisories);
+        undone.redate_all(&mut tables.exploited);
+        tables.records.update(
+            &|row| row.exploited_at.into_iter().chain([row.created_at]).any(|at| undone.has(at)),
+            &mut |row| {
+                row.exploited_at
+                    .iter_mut()
+                    .chain([&mut row.created_at])
+                    .for_each(|at| undone.redate(at))
+            },
+        );
+        tables
+            .sboms
+            .update(&|row| undone.has(row.created_at), &mut |row| row.created_at = undone.now);
+    }
+
+    fn redate_decisions(&mut self) {
+        let undone = self.undone();
+        let tables = &mut self.tables;
+        undone.redate_all(&mut tables.handlings);
+        tables.treatments.update(&|row| undone.has(row.at), &mut |row| row.at = undone.now);
+        tables
+            .dispositions
+            .update(&|row| undone.has(row.treatment.at), &mut |row| row.treatment.at = undone.now);
+        tables.work_items.update(&|_| true, &mut |row| {
+            row.units.iter_mut().for_each(|unit| undone.redate(&mut unit.at));
+        });
+        tables.credentials.update(&|_| true, &mut |row| {
+            row.used_at.iter_mut().for_each(|at| undone.redate(at));
+        });
         tables.vendor_approvals.update(&|_| true, &mut |row| {
             row.until.iter_mut().chain([&mut row.since]).for_each(|at| undone.redate(at));
         });

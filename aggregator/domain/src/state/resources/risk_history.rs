@@ -5,10 +5,10 @@ use wardmesh_common::time::Timestamp;
 
 use crate::state::State;
 use crate::state::actor::{Call, Handler, Scope, Scoped};
-use crate::state::calendar::Times;
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
+use crate::state::times::Times;
 
 /// Days that are kept: enough to compare a month with that of the year before.
 pub const DAYS_MAX: u64 = 400;

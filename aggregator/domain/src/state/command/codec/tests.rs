@@ -499,9 +499,10 @@ fn version_4() -> Vec<Action> {
 }
 
 /// The commands of each apply version after the first.
-fn later_versions() -> [(u16, Vec<Action>); 3] {
+fn later_versions() -> [(u16, Vec<Action>); 4] {
     let version_3 = version_3::intents().into_iter().map(decide).collect();
-    [(2, version_2()), (3, version_3), (4, version_4())]
+    let version_5 = vec![decide(Intent::SetCalendar(Timestamp::from_nanos(9)))];
+    [(2, version_2()), (3, version_3), (4, version_4()), (5, version_5)]
 }
 
 fn of_every_version() -> impl Iterator<Item = Action> {
