@@ -189,11 +189,12 @@ fn freshness(page: &Page) -> Markup {
     let is_blind = |site: &&Value| site["health"] == "blind";
     let partial = sites().filter(|site| is_partial(site) || is_blind(site)).count();
     let has_stopped = sites().all(|site| is_blind(&site) || site["health"] == "silent");
-    let has_fault = failed_checks(page).any(|fault| fault["check"] == "capture");
+    let has_fault = failed_checks(page)
+        .any(|fault| matches!(fault["check"].text(), "capture" | "disk" | "address"));
     let (tone, text) = match (total, partial) {
         (0, _) => (Tone::Neutral, "No sites are monitored".to_owned()),
         _ if has_stopped => (Tone::High, "Not capturing".to_owned()),
-        (_, 0) if has_fault => (Tone::High, "Some traffic is not captured".to_owned()),
+        (_, 0) if has_fault => (Tone::High, "Data may be missing".to_owned()),
         (_, 0) => (Tone::Good, format!("{} reporting", ui::plural(total, "site"))),
         _ => {
             (Tone::High, format!("Data is missing from {partial} of {}", ui::plural(total, "site")))

@@ -203,6 +203,10 @@ impl Backend for NodeBackend {
         Some(self.consensus.clock_offset().min(applied))
     }
 
+    fn is_disk_full(&self) -> bool {
+        self.space.level() < wardmesh_common::space::Level::Ample
+    }
+
     fn state(&self) -> Reading<'_> {
         Box::new(self.replica.state())
     }

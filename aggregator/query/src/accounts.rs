@@ -156,11 +156,14 @@ impl QueryApi {
 
     /// Keeps an authenticator's code as evidence about the clock.
     pub(super) fn note_code(&self, spent: Spent) {
-        let stepped = Some(self.backend.state().times().stepped);
+        let times = self.backend.state().times();
         let mut codes = self.guard.codes.lock();
         match spent {
-            Spent::Current => codes.accepted = stepped,
-            Spent::Wrong => codes.refused = stepped,
+            Spent::Current => {
+                codes.accepted = Some(times.stepped);
+                codes.accepted_at = Some((times.calendar, std::time::Instant::now()));
+            }
+            Spent::Wrong => codes.refused = Some(times.stepped),
             Spent::Recovery | Spent::Repeated => {}
         }
     }

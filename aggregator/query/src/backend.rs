@@ -53,6 +53,12 @@ pub trait Backend: Send + Sync + 'static {
         None
     }
 
+    /// Whether this node refuses events and changes for lack of disk space.
+    #[doc(hidden)]
+    fn is_disk_full(&self) -> bool {
+        false
+    }
+
     /// The applied state. A lock behind it is held for one page at most.
     fn state(&self) -> Reading<'_>;
 

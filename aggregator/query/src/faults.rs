@@ -14,7 +14,7 @@ use crate::{QueryApi, ToSchema};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct Fault {
-    /// The check: `capture`, `clock`, `certificate`, `address` or `backup`.
+    /// The check: `capture`, `clock`, `disk`, `certificate`, `address` or `backup`.
     pub check: &'static str,
     /// Whether the check fails. Otherwise this is a warning.
     pub failed: bool,
@@ -66,6 +66,14 @@ impl QueryApi {
     pub fn faults(&self, caller: &Principal, now: Now) -> Vec<Fault> {
         let machine = self.backend.machine().map(|machine| machine.health()).unwrap_or_default();
         let mut faults = Vec::from_iter(self.clock_fault());
+        if self.backend.is_disk_full() {
+            let message = "this node's disk is full, so it stores no events or changes";
+            faults.push(Fault::failure(
+                "disk",
+                message,
+                "free some space, but delete nothing in the data folder",
+            ));
+        }
         let view = self.view_of(caller);
         let watch = Watch::of(&view, now, machine.idle_sensor);
         if caller.runs_the_cluster() {

@@ -1,8 +1,9 @@
 //! Judges the clock after a step. A node cannot tell a fault from its correction, so it asks other clocks:
 //! people's authenticators and the sensors.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::calendar::{NOTABLE_STEP, Times};
 use wardmesh_domain::state::sensors::Sensor;
 use wardmesh_domain::state::{Feature, Stored};
@@ -19,6 +20,8 @@ const SET_CLOCK: &str = "set the clock right, and let the machine follow a time 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Codes {
     pub(crate) accepted: Option<i64>,
+    /// The calendar and this node's running time at the accepted code.
+    pub(crate) accepted_at: Option<(Timestamp, Instant)>,
     pub(crate) refused: Option<i64>,
 }
 
@@ -99,7 +102,8 @@ impl QueryApi {
     pub(super) fn clock_fault(&self) -> Option<Fault> {
         let offset = self.backend.clock_offset().unwrap_or_default();
         let has_accounts = !self.tenants_with_accounts().is_empty();
-        let codes = *self.guard.codes.lock();
+        let is_alone = self.backend.status().members.len() < 2;
+        let mut codes = *self.guard.codes.lock();
         let state = self.backend.state();
         if size(offset) > OFFSET_MAX {
             let message = format!("this node's clock is {} the cluster's time", relation(offset));
@@ -109,10 +113,19 @@ impl QueryApi {
             };
             return Some(Fault::failure("clock", message, remedy));
         }
+        // A step that only made up for a time without a quorum is none for a node that kept running.
+        let has_kept_pace = |(at, since): (Timestamp, Instant)| {
+            size(state.at().offset_from(at.plus(since.elapsed()))) < NOTABLE_STEP
+        };
+        if codes.accepted_at.is_some_and(has_kept_pace) {
+            codes.accepted = Some(state.times().stepped);
+        }
         let heard = Sensor::all(&state)
             .filter(|one| one.revoked_at.is_none() && !one.is_silent(state.at()));
         let sensor_offsets = heard.map(|sensor| sensor.clock_offset).collect();
-        Evidence { times: state.times(), codes, has_accounts, sensor_offsets }.fault()
+        let evidence = Evidence { times: state.times(), codes, has_accounts, sensor_offsets };
+        // Several nodes have confirmed each other.
+        evidence.fault().filter(|fault| fault.failed || is_alone)
     }
 }
 

@@ -36,6 +36,7 @@ fn every_check_that_cannot_run_is_named() {
         let lines = report(move |_| (status, json!({"title": "Refused"}).to_string()));
         let checks = [
             "sensors",
+            "capture",
             "networks",
             "switches",
             "capacity",
