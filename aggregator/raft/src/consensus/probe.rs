@@ -32,6 +32,17 @@ impl Node {
     /// Who answers at `address`, as it wants to be reached: where it advertises another address, that
     /// one leads to it too.
     pub(super) async fn probe_member(&self, address: &str) -> Result<Probed, Silent> {
+        // The only member can take a new name that does not resolve here yet.
+        let is_alone = self.membership().nodes().map(|(id, _)| *id).eq([self.id]);
+        if is_alone && address == self.settings.member.raft_address {
+            let member = self.settings.member.clone();
+            return Ok(Probed {
+                node_id: self.id,
+                member,
+                empty: false,
+                cluster: self.standing.cluster(),
+            });
+        }
         let mut probed = self.probe_at(None, address).await?;
         let advertised = &mut probed.member.raft_address;
         if advertised.is_empty() {
