@@ -104,7 +104,7 @@ pub mod state {
         sites, snapshot, source, suppressions, verdicts,
     };
     #[doc(hidden)]
-    pub use wardmesh_domain::state::{documents, notices};
+    pub use wardmesh_domain::state::{calendar, documents, notices};
 
     /// The CMMS inventory.
     pub mod assets {

@@ -43,6 +43,7 @@ const GOODBYE_PATIENCE: Duration = Duration::from_millis(500);
 /// A running node.
 pub struct Aggregator {
     consensus: Arc<Consensus>,
+    replica: Arc<Replica>,
     api: NodeApi,
     ingest: Endpoint,
     tasks: Vec<JoinHandle<()>>,
@@ -90,12 +91,16 @@ impl Aggregator {
         let (api, probes) = startup::for_room(&space, (api, tls.clone()), probes).await?;
         let member = member(&config, &api)?;
         let environment = environment(&config, extras.delivery, &extras.sign_in, &member);
+        let take_up =
+            if extras.machine.is_some() { backup::take_up_machine } else { backup::take_up };
         let store =
-            open_store(&config, extras.rollups, (identities.node, member.clone()), &space).await?;
+            open_store(&config, extras.rollups, take_up, (identities.node, member.clone()), &space)
+                .await?;
         let metrics = Arc::new(Metrics::new());
         let replica = Arc::new(Replica::new(Arc::clone(&store)).measured(Arc::clone(&metrics)));
         let settings =
             settings(&config, &identities, member, (Arc::clone(&store), Arc::clone(&space)));
+        let own_replica = Arc::clone(&replica);
         let machine = Arc::clone(&replica);
         let consensus = Consensus::start(settings, machine).await.context("consensus")?;
         consensus.serve_history(Arc::clone(&replica) as _);
@@ -195,6 +200,7 @@ impl Aggregator {
         let keeper = Some(keeper);
         Ok(Self {
             consensus,
+            replica: own_replica,
             api: shared,
             ingest: ingest_endpoint,
             tasks,
@@ -211,6 +217,12 @@ impl Aggregator {
     #[must_use]
     pub fn api(&self) -> http::LocalApi {
         self.api.local()
+    }
+
+    /// The node's state, for `serve`.
+    #[doc(hidden)]
+    pub fn replica(&self) -> Arc<Replica> {
+        Arc::clone(&self.replica)
     }
 
     /// Whether the node's data directory has been admitted to a cluster.
@@ -284,12 +296,13 @@ async fn bind(address: std::net::SocketAddr, key: &str) -> anyhow::Result<TcpLis
 async fn open_store(
     config: &Config,
     rollups: RollupsConfig,
+    take_up: fn(&std::path::Path, (NodeId, Member)) -> std::io::Result<()>,
     node: (NodeId, Member),
     space: &Arc<Space>,
 ) -> anyhow::Result<Arc<Store>> {
     let (data, space) = (config.node.data.clone(), Arc::clone(space));
     let open = move || {
-        backup::take_up(&data, node).context("a restored backup")?;
+        take_up(&data, node).context("a restored backup")?;
         let snapshots = Snapshots::open(&data.join("raft/snapshots"))?;
         let applied = snapshots.current().and_then(|snapshot| snapshot.meta.last_log_id);
         let next = applied.map_or(0, |last| last.index + 1);

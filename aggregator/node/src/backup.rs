@@ -31,6 +31,10 @@ const RESTORED: &str = "restored-";
 /// What it ends with.
 const ENDING: &str = ".snapshot";
 
+/// The file in a data directory from which a restore under `serve` takes the sensors' newer keys.
+#[doc(hidden)]
+pub const SENSOR_KEYS: &str = "restored.sensor-keys";
+
 /// Log indexes that are left out after a backup. The old cluster gave those that followed to events that are
 /// lost now: whoever reads on from one of them must not wait until its number comes again. At a thousand
 /// entries a second it takes eleven days to give so many.
@@ -326,9 +330,38 @@ pub fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
 ///
 /// # Errors
 /// The disk's, and whatever is wrong with the backup or in its way; the next start tries again.
-pub fn take_up(data: &Path, (node, member): (NodeId, Member)) -> io::Result<()> {
+pub fn take_up(data: &Path, node: (NodeId, Member)) -> io::Result<()> {
+    take_up_changed(data, node, &|_| {})
+}
+
+/// Like [`take_up`], for `serve`: it also ends all sessions, and takes the keys in [`SENSOR_KEYS`].
+pub(crate) fn take_up_machine(data: &Path, node: (NodeId, Member)) -> io::Result<()> {
+    let file = data.join(SENSOR_KEYS);
+    let keys = file.exists().then(|| fs::read(&file)).transpose()?;
+    take_up_changed(data, node, &|state| {
+        state.end_sessions();
+        state.adopt_sensor_keys(keys.as_deref().unwrap_or_default());
+    })?;
+    keys.map_or(Ok(()), |_| fs::remove_file(file))
+}
+
+/// Whether the sensors' keys in a recovery file are of the same cluster as a backup. Blocking.
+///
+/// # Errors
+/// Those of [`examine`].
+#[doc(hidden)]
+pub fn takes_sensor_keys(file: &Path, keys: &[u8]) -> io::Result<bool> {
+    read(file).map(|(_, mut state)| state.adopt_sensor_keys(keys))
+}
+
+fn take_up_changed(
+    data: &Path,
+    (node, member): (NodeId, Member),
+    change: &dyn Fn(&mut State),
+) -> io::Result<()> {
     let Some((path, cluster)) = restored(data)? else { return Ok(()) };
-    let (meta, state) = read(&path)?;
+    let (meta, mut state) = read(&path)?;
+    change(&mut state);
     if state.retired(node).is_some() {
         let what = format!(
             "node {node} was removed from the cluster that {} is of: give this node another id",

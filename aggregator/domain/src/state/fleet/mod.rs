@@ -9,5 +9,6 @@ pub mod enrolment;
 pub(super) mod registry;
 #[allow(missing_docs)]
 pub mod retirement;
+mod sensor_keys;
 pub mod sensors;
 pub mod sites;
