@@ -77,6 +77,15 @@ pub fn prose<'a>(text: &str, site_name: impl Fn(&str) -> Option<&'a str>) -> Str
     words.collect::<Vec<_>>().join(" ")
 }
 
+/// Whether a text holds a private key of age or in PEM, and so must not be quoted.
+#[doc(hidden)]
+pub fn has_private_key(text: &str) -> bool {
+    let text = text.to_ascii_uppercase();
+    ["AGE-SECRET-KEY-1", "AGE-SECRET-KEY-PQ-1", "PRIVATE KEY-----"]
+        .iter()
+        .any(|mark| text.contains(mark))
+}
+
 /// A number with a noun whose plural adds an `s`: `1 host`, `3 hosts`.
 #[doc(hidden)]
 pub fn counted(count: u64, noun: &str) -> String {

@@ -107,6 +107,7 @@ guides! {
     "policy-violated",
     "port-scan",
     "pump-server-changed",
+    "recovery-file-access",
     "remote-administration",
     "remote-control-tool",
     "retired-device",

@@ -55,6 +55,7 @@ mod inventory;
 pub mod invitations;
 pub mod known;
 #[warn(missing_docs)]
+mod machine_settings;
 pub mod metrics;
 pub mod models;
 pub mod networks;
@@ -68,6 +69,7 @@ pub mod saved_views;
 pub mod scan_import;
 pub mod scans;
 pub mod search;
+pub mod secret_review;
 pub mod segmentation;
 pub mod site_health;
 pub mod summary;

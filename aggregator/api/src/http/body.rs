@@ -26,9 +26,14 @@ impl<T: DeserializeOwned> FromRequest<Api> for Body<T> {
 
     async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
         let bytes = read(request, BODY_LENGTH_MAX, &[JSON]).await?;
-        serde_json::from_slice(&bytes)
-            .map(Self)
-            .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
+        serde_json::from_slice(&bytes).map(Self).map_err(|cause| {
+            let detail = Some(format!("{cause}."))
+                .filter(|text| !wardmesh_common::wording::has_private_key(text));
+            Problem::new(
+                &kinds::INVALID_BODY,
+                detail.as_deref().unwrap_or("A private key stands in the wrong member."),
+            )
+        })
     }
 }
 

@@ -2,11 +2,10 @@
 
 use super::prelude::*;
 use crate::access::AccountKey;
+use crate::query::secret_review::review_secrets;
 use wardmesh_domain::documents::Account;
 use wardmesh_domain::documents::BackupSchedule;
 use wardmesh_domain::documents::LatestBackup;
-use wardmesh_domain::state::connectors::Connector;
-use wardmesh_domain::state::sinks::Sink;
 
 operations! {
     GET "/api/v1/access" => show: OVERSEE, Tenant, Page, Seconds, Never, Bearer;
@@ -24,6 +23,16 @@ struct AccessView {
     unreadable_accounts: usize,
     /// The stricter settings that are off.
     recommendations: Vec<Recommendation>,
+    /// `http.require_mfa`.
+    require_mfa: bool,
+    /// `http.idle_timeout`.
+    idle_timeout_seconds: Option<u64>,
+    /// `delivery.allowed_networks`.
+    allowed_networks: Vec<String>,
+    /// `delivery.secret_hosts`; empty unless the caller manages the cluster.
+    secret_hosts: Vec<String>,
+    /// The `NAME=HOST` pairs that the sinks and connectors use.
+    secret_hosts_in_use: Vec<String>,
 }
 
 /// A stricter setting that is off.
@@ -32,7 +41,7 @@ struct Recommendation {
     /// The configuration key or flag.
     setting: &'static str,
     /// What is possible without it.
-    risk: &'static str,
+    risk: String,
 }
 
 /// Get the node's access settings and recommendations
@@ -40,11 +49,12 @@ struct Recommendation {
     params(ReadParameters), responses((status = 200, body = AccessView)))]
 async fn show(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
-    let (settings, delivery, view) = (&api.sign_in, api.backend.delivery(), api.view(&asked));
-    let sinks = view.rows::<Sink>().map(|sink| sink.settings.secret_file.is_some());
-    let secrets: Vec<_> = sinks
-        .chain(view.rows::<Connector>().map(|one| one.settings.secret_file.is_some()))
-        .collect();
+    let node = api.clone();
+    let caller = asked.principal.clone();
+    let secrets = aside(move || review_secrets(&node, &caller)).await?;
+    let settings = &api.sign_in;
+    let delivery = api.backend.delivery();
+    let view = api.view(&asked);
     let backups = view.access_record::<BackupSchedule>(LatestBackup::KEY);
     let has_other_sessions = !settings.require_mfa || settings.oidc.client.is_some();
     let all = [
@@ -59,15 +69,11 @@ async fn show(api: Api, asked: Asked) -> Reply {
             "only sessions of local accounts end when they are idle",
         ),
         (
-            delivery.networks.is_empty() && !secrets.is_empty(),
+            delivery.networks.is_empty() && secrets.has_outlets,
             "delivery.allowed_networks",
             "sinks and connectors can reach any address",
         ),
-        (
-            delivery.secret_hosts.is_empty() && secrets.contains(&true),
-            "delivery.secret_hosts",
-            "a secret can be sent to any host",
-        ),
+        (!secrets.risks.is_empty(), "delivery.secret_hosts", &secrets.risks.join(", and ")),
         (
             backups.is_some_and(|one| !one.value.is_encrypted),
             "a recipient for backups",
@@ -77,6 +83,7 @@ async fn show(api: Api, asked: Asked) -> Reply {
     let own_key = settings.account_key.as_ref().map(AccountKey::fingerprint);
     let is_enabled = |id: &str| view.person(id).is_some_and(|person| !person.is_disabled);
     let accounts = view.access_records::<Account>().filter(|one| is_enabled(&one.row.key));
+    let bindings = delivery.secret_hosts.iter().filter(|_| asked.principal.runs_the_cluster());
     let body = AccessView {
         local_accounts: own_key.is_some(),
         people: view.colleagues().count(),
@@ -86,8 +93,13 @@ async fn show(api: Api, asked: Asked) -> Reply {
         recommendations: all
             .into_iter()
             .filter(|(is_off, ..)| *is_off)
-            .map(|(_, setting, risk)| Recommendation { setting, risk })
+            .map(|(_, setting, risk)| Recommendation { setting, risk: risk.to_owned() })
             .collect(),
+        require_mfa: settings.require_mfa,
+        idle_timeout_seconds: settings.idle_timeout.map(|span| span.as_secs()),
+        allowed_networks: delivery.networks.iter().map(ToString::to_string).collect(),
+        secret_hosts: bindings.map(|(name, host)| format!("{name}={host}")).collect(),
+        secret_hosts_in_use: secrets.in_use,
     };
     Ok(fresh.one(view.applied(), body))
 }

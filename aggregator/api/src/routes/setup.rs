@@ -6,15 +6,19 @@ use wardmesh_domain::state::documents::Change;
 use super::prelude::*;
 use crate::backend::machine::{MachineChange, MachineStatus};
 
-const STEPS: [&str; 9] = [
+const STEPS: [&str; 13] = [
+    "site",
     "traffic",
     "networks",
     "feeds",
     "equipment",
     "scanners",
     "mail",
+    "network",
+    "certificate",
     "people",
     "backups",
+    "recovery",
     "access",
 ];
 
@@ -22,6 +26,7 @@ operations! {
     GET "/api/v1/setup" => show: RULE, Tenant, Page, Seconds, Never, Bearer;
     PUT "/api/v1/setup" => skip: RULE, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/setup/machine" => change_machine: RULE, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/setup/recovery-file" => recovery_file: RULE, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// What the set-up checklist cannot read elsewhere.
@@ -50,7 +55,8 @@ async fn show(api: Api, asked: Asked) -> Reply {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SetupSkips {
-    /// Any of `traffic`, `networks`, `feeds`, `equipment`, `scanners`, `mail`, `people`, `backups` and `access`.
+    /// Any of `site`, `traffic`, `networks`, `feeds`, `equipment`, `scanners`, `mail`, `network`, `certificate`, `people`,
+    /// `backups`, `recovery` and `access`.
     skipped: Vec<String>,
 }
 
@@ -72,26 +78,25 @@ async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSk
     commit(&api, &asked, "", intent, ("set-up", String::new())).await
 }
 
-/// Change the capture, feed updates, backups or a secret of serve
+/// Change a setting or a secret of serve
 ///
 /// Applies to the node that serves the request. A secret is written to a file there, and to no log.
+/// A change is tested before it is stored, and its outcome is audited.
 #[describe(tag = "cluster", operation_id = "change_machine",
     request_body = MachineChange, responses((status = 200, body = MachineStatus)))]
 async fn change_machine(
     api: Api,
     asked: Asked,
-    Body(mut change): Body<MachineChange>,
+    Body(change): Body<MachineChange>,
 ) -> Result<Json<MachineStatus>, Problem> {
-    let machine = api.backend.machine();
-    let machine = machine.ok_or_else(|| {
-        Problem::new(&kinds::REFUSED, "Only 'wardmesh serve' can be set up this way.")
-    })?;
-    if let MachineChange::Secret { name, .. } = &mut change {
-        let checked = api.backend.delivery().secret_name(&asked.principal.tenant, name);
-        *name = checked.map_err(|cause| Problem::field("/name", cause))?;
-    }
-    let about = change.about();
-    api.note(&asked, "setup", about).await?;
-    let changed = aside(move || machine.change(change).map(|()| machine.status())).await?;
-    changed.map(Json).map_err(|cause| Problem::new(&kinds::INVALID_BODY, cause))
+    Ok(Json(api.change_machine(&asked, change).await?))
+}
+
+/// Download the encrypted recovery file of serve
+///
+/// Needs a console session with a second factor, and raises the finding `recovery-file-access`.
+#[describe(tag = "cluster", operation_id = "download_recovery_file",
+    responses((status = 200, content((Vec<u8> = "application/octet-stream")))))]
+async fn recovery_file(api: Api, asked: Asked) -> Reply {
+    Ok(api.download_recovery_file(&asked).await?.into_response())
 }

@@ -5,21 +5,23 @@ use wardmesh_connectors::sinks::message::Message;
 use wardmesh_connectors::sinks::settings;
 use wardmesh_connectors::sinks::transport::Sender;
 use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::sinks::{AddSink, Filter, Format, Settings, Sink, SinkType, Topic};
 
+use crate::backend::machine::MachineChange;
 use crate::http::choices::{Severities, SinkFormats, SinkTypes, Topics, not_among};
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/sinks" => list: OVERSEE, Tenant, Page, Seconds, List, Bearer;
-    POST "/api/v1/sinks" => add: RULE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sinks" => add: RULE, Tenant, Page, Minutes, Never, Bearer;
     PATCH "/api/v1/sinks/{name}" => change: RULE, Tenant, Page, Seconds, Never, Bearer;
     DELETE "/api/v1/sinks/{name}" => remove: RULE, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/sinks/{name}/test" => send_test: RULE, Tenant, Page, Minutes, Never, Bearer;
 }
 
 /// A destination for notifications.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewSink {
     /// Unique name.
@@ -63,6 +65,11 @@ struct NewSink {
     /// Replace a sink of the same name and keep its backlog.
     #[serde(default)]
     replace: bool,
+    /// Send a test message first, and store nothing if that fails.
+    #[serde(default)]
+    test: bool,
+    /// Under `serve`, the new content of `secret_file`. It implies `test`, and goes into no log.
+    secret: Option<String>,
 }
 
 /// A destination and the state of its delivery.
@@ -234,15 +241,65 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 
 /// Add a sink
 ///
-/// Checks the settings and this node's secret files, without contacting the destination.
+/// Checks the settings and this node's secret files. It contacts the destination only with `test`.
 #[describe(tag = "notifications", operation_id = "add_sink",
     request_body = NewSink,
     responses((status = 201, body = SinkView)))]
-async fn add(api: Api, asked: Asked, Body(new): Body<NewSink>) -> Reply {
+async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
+    let secret = new.secret.take();
+    let is_tested = new.test || secret.is_some();
     let add = read(&api, &asked, new).map_err(invalid)?;
-    store(&api, &asked, add).await
+    let change =
+        secret.clone().map(|value| secret_change(&api, &asked, &add, value)).transpose()?;
+    let trial = secret.map(|text| text.trim().to_owned());
+    if is_tested {
+        deliver_test(&api, &asked, add.settings.clone(), trial.clone()).await?;
+    }
+    let undo = match find(&api.view(&asked), &add.settings.name) {
+        Ok(former) => Intent::AddSink(Box::new(replacement(former.settings.clone()))),
+        Err(_) => Intent::RemoveSink(add.settings.name.clone()),
+    };
+    let stored = store(&api, &asked, add, trial).await?;
+    if let Some(change) = change
+        && let Err(refusal) = api.change_machine(&asked, change).await
+    {
+        api.decide(&asked, "its secret was not stored".to_owned(), undo).await?;
+        return Err(refusal.into());
+    }
+    Ok(stored)
+}
+
+/// The change that stores a new sink's secret.
+fn secret_change(
+    api: &Api,
+    asked: &Asked,
+    add: &AddSink,
+    value: String,
+) -> Result<MachineChange, Problem> {
+    api.machine()?;
+    if !asked.principal.runs_the_cluster() {
+        return Err(Problem::field("/secret", "only the server's own tenant can store a secret"));
+    }
+    if value.contains(char::is_control) {
+        return Err(Problem::field("/secret", "expected one line"));
+    }
+    let name = add
+        .settings
+        .secret_file
+        .clone()
+        .ok_or_else(|| Problem::field("/secret", "needs secret_file"))?;
+    Ok(MachineChange::Secret { name, value })
+}
+
+fn replacement(settings: Settings) -> AddSink {
+    AddSink {
+        destination: settings::destination(&settings),
+        settings,
+        backfill: false,
+        replace: true,
+    }
 }
 
 /// Changes to what a sink sends, and to whom. An omitted member keeps its value.
@@ -293,11 +350,10 @@ async fn change(
         }
     };
     settings::check(&settings).map_err(invalid)?;
-    let destination = settings::destination(&settings);
-    store(&api, &asked, AddSink { destination, settings, backfill: false, replace: true }).await
+    store(&api, &asked, replacement(settings), None).await
 }
 
-async fn store(api: &Api, asked: &Asked, add: AddSink) -> Reply {
+async fn store(api: &Api, asked: &Asked, add: AddSink, trial_secret: Option<String>) -> Reply {
     let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
     if add
         .settings
@@ -314,7 +370,8 @@ async fn store(api: &Api, asked: &Asked, add: AddSink) -> Reply {
     }
     let name = add.settings.name.clone();
     let mut sender =
-        Sender::new(api.backend.delivery(), asked.principal.tenant.clone(), add.settings.clone());
+        Sender::new(api.backend.delivery(), asked.principal.tenant.clone(), add.settings.clone())
+            .trying(trial_secret);
     aside(move || sender.check()).await?.map_err(invalid)?;
     let (receipt, index) = api.decide(asked, String::new(), Intent::AddSink(Box::new(add))).await?;
     decided(receipt, "sink", &name)?;
@@ -347,13 +404,35 @@ async fn send_test(
     asked: Asked,
 ) -> Result<Json<SinkTest>, Problem> {
     api.freshen(&asked, Consistency::Leader).await?;
-    let Sink { tenant, settings, .. } = find(&api.view(&asked), &name)?.clone();
-    api.note(&asked, "sink-test", name.clone()).await?;
+    let settings = find(&api.view(&asked), &name)?.settings.clone();
+    deliver_test(&api, &asked, settings, None).await.map(Json)
+}
+
+async fn deliver_test(
+    api: &Api,
+    asked: &Asked,
+    settings: Settings,
+    trial_secret: Option<String>,
+) -> Result<SinkTest, Problem> {
+    let tenant = asked.principal.tenant.clone();
+    let name = settings.name.clone();
+    // A secret may leave for a destination that is never stored, so the entry names it.
+    let note = Note {
+        what: "sink-test".to_owned(),
+        about: name.clone(),
+        detail: settings::destination(&settings),
+    };
+    api.decide(asked, String::new(), Intent::Note(note)).await?;
     let environment = api.backend.delivery();
     let message = Message::test(&tenant, &name, &environment.link_url, clock::now());
-    let (key, node) = (message.key.clone(), environment.node.clone());
-    match aside(move || Sender::new(environment, tenant, settings).send(&[message])).await? {
-        Ok(()) => Ok(Json(SinkTest { name, key, node })),
+    let key = message.key.clone();
+    let node = environment.node.clone();
+    match aside(move || {
+        Sender::new(environment, tenant, settings).trying(trial_secret).send(&[message])
+    })
+    .await?
+    {
+        Ok(()) => Ok(SinkTest { name, key, node }),
         Err(failure) => Err(Problem::new(
             &kinds::DELIVERY_FAILED,
             format!("Node {node} cannot deliver to sink '{name}': {}.", failure.cause),

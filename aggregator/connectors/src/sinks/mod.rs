@@ -14,6 +14,8 @@ pub mod formats;
 pub mod health;
 #[allow(missing_docs)]
 pub mod message;
+#[doc(hidden)]
+pub mod outlets;
 mod queue;
 mod secrets;
 pub mod settings;

@@ -251,6 +251,7 @@ pub(super) const CATALOGUE: &[Definition] = &[
     task("policy-drift", 2),
     task("policy-interruption", 2),
     task("policy-retirement", 2),
+    task("recovery-file-access", 4),
     task("risky-habits", 4),
     task("sink-failing", 2),
     task("unapproved-remote-access", 2)

@@ -43,7 +43,7 @@ fn secret_hosts<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<(String, Strin
             host.parse::<IpAddr>().is_ok() || url::Host::parse(host).is_ok() && !host.contains('*');
         if name.is_empty() || name.contains('/') || !is_host {
             return Err(D::Error::custom(format!(
-                "'{text}' is not NAME=HOST, such as mail=smtp.example.org"
+                "'{text}' is not NAME=HOST, such as mail-password=smtp.example.org"
             )));
         }
         Ok((name.to_owned(), host.to_owned()))

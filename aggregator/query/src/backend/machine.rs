@@ -16,11 +16,22 @@ pub trait Machine: Send + Sync + std::fmt::Debug {
         MachineHealth::default()
     }
 
-    /// Checks and applies a change.
+    /// Validates, tests and stores a change.
     ///
     /// # Errors
     /// The reason, for the person who asked. It never quotes a secret.
     fn change(&self, change: MachineChange) -> Result<(), String>;
+
+    /// Restarts the process shortly, if a change needs that.
+    fn restart_if_needed(&self) {}
+
+    /// The encrypted recovery file.
+    ///
+    /// # Errors
+    /// The reason, for the person who asked.
+    fn recovery_file(&self) -> Result<Vec<u8>, String> {
+        Err("This machine keeps no recovery file.".to_owned())
+    }
 }
 
 /// The faults that `serve` could not mend.
@@ -33,7 +44,7 @@ pub struct MachineHealth {
     pub idle_sensor: Option<SensorId>,
 }
 
-/// The capture, feed updates and backups of `serve`.
+/// The settings and jobs of `serve`.
 #[derive(Debug, Default, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct MachineStatus {
@@ -57,7 +68,23 @@ pub struct MachineStatus {
     pub backup_running: bool,
     /// Why the latest backup failed.
     pub backup_error: Option<String>,
-    /// The flags of `serve` that settle a choice, so that it cannot be changed here.
+    /// The age public keys to which the recovery file is encrypted. Without one, none is kept.
+    pub recovery_recipients: Vec<String>,
+    /// Why the recovery file is not current.
+    pub recovery_error: Option<String>,
+    /// The site of the built-in sensor.
+    pub site: String,
+    /// The machine's host name.
+    pub host_name: String,
+    /// Whether other machines can reach the console and enrol sensors.
+    pub open_to_network: bool,
+    /// Whether HTTPS uses the hospital's certificate.
+    pub own_certificate: bool,
+    /// The address of the console with these settings.
+    pub url: String,
+    /// Whether the server is about to restart for a change.
+    pub restarting: bool,
+    /// The flags and variables of `serve` that settle a choice, so that it cannot be changed here.
     pub flags: Vec<&'static str>,
 }
 
@@ -92,10 +119,50 @@ pub enum MachineChange {
         /// Its content.
         value: String,
     },
+    /// Encrypt the recovery file to a key. Needs a second factor, and raises a finding.
+    Recovery {
+        /// An age public key.
+        recipient: String,
+    },
+    /// Listen on all interfaces with HTTPS, or only on loopback. Restarts the server.
+    Network {
+        /// The DNS name or IP address by which others reach it; null for loopback.
+        host: Option<String>,
+    },
+    /// Use the hospital's HTTPS certificate. The first one restarts the server.
+    Certificate {
+        /// The certificate chain and its private key; empty for the certificate that `serve` issues.
+        pem: String,
+    },
+    /// Change the access settings. An omitted member keeps its value. Needs a second factor, and restarts the server.
+    Access {
+        /// `http.require_mfa`.
+        require_mfa: Option<bool>,
+        /// `http.idle_timeout`; empty for the default.
+        idle_timeout: Option<String>,
+        /// `delivery.allowed_networks`.
+        allowed_networks: Option<Vec<String>>,
+        /// `delivery.secret_hosts`.
+        secret_hosts: Option<Vec<String>>,
+    },
 }
 
 impl MachineChange {
-    /// The change as the audit log names it.
+    /// The setting, without any of the caller's text.
+    pub(crate) const fn setting(&self) -> &'static str {
+        match self {
+            Self::Capture { .. } => "the capture",
+            Self::UpdateFeeds | Self::DailyFeeds { .. } => "the feeds",
+            Self::Backups { .. } => "the backups",
+            Self::Secret { .. } => "a secret",
+            Self::Recovery { .. } => "the recovery file's recipient",
+            Self::Network { .. } => "the server's address",
+            Self::Certificate { .. } => "the HTTPS certificate",
+            Self::Access { .. } => "the access settings",
+        }
+    }
+
+    /// The change as the audit log names it once it is accepted.
     pub fn about(&self) -> String {
         match self {
             Self::Capture { interfaces } => format!("capture on {:.200}", interfaces.join(", ")),
@@ -108,6 +175,26 @@ impl MachineChange {
                 )
             }
             Self::Secret { name, .. } => format!("write the secret {name}"),
+            Self::Recovery { recipient } => {
+                format!("encrypt the recovery file for {recipient:.100}")
+            }
+            Self::Network { host: Some(host) } => format!("listen on all interfaces as {host}"),
+            Self::Network { host: None } => "listen on loopback".to_owned(),
+            Self::Certificate { pem } if pem.trim().is_empty() => {
+                "remove the HTTPS certificate".to_owned()
+            }
+            Self::Certificate { .. } => "set the HTTPS certificate".to_owned(),
+            Self::Access { require_mfa, idle_timeout, allowed_networks, secret_hosts } => {
+                let parts = [
+                    require_mfa.map(|value| format!("require_mfa={value}")),
+                    idle_timeout.as_ref().map(|value| format!("idle_timeout={value}")),
+                    allowed_networks
+                        .as_ref()
+                        .map(|all| format!("allowed_networks={}", all.join(","))),
+                    secret_hosts.as_ref().map(|all| format!("secret_hosts={}", all.join(","))),
+                ];
+                format!("access: {}", Vec::from_iter(parts.into_iter().flatten()).join(" "))
+            }
         }
     }
 }

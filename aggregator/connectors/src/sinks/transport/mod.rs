@@ -18,7 +18,7 @@ use crate::outbound::{host_of, with_advice};
 
 mod email;
 mod http;
-mod oauth;
+pub(super) mod oauth;
 mod syslog;
 
 #[doc(hidden)]
@@ -104,11 +104,18 @@ pub struct Sender {
     settings: Settings,
     current: Option<(Target, Box<dyn Transport>)>,
     held: Option<(Instant, Failure)>,
+    trial_secret: Option<String>,
 }
 
 impl Sender {
     pub const fn new(environment: Environment, tenant: TenantId, settings: Settings) -> Self {
-        Self { environment, tenant, settings, current: None, held: None }
+        Self { environment, tenant, settings, current: None, held: None, trial_secret: None }
+    }
+
+    /// Uses a secret that is not stored yet in place of the file's.
+    #[must_use]
+    pub fn trying(self, trial_secret: Option<String>) -> Self {
+        Self { trial_secret, ..self }
     }
 
     /// Checks the files and options without connecting.
@@ -130,12 +137,13 @@ impl Sender {
     }
 
     fn transport(&mut self) -> Result<&dyn Transport, String> {
-        let Self { environment, tenant, settings, current, held } = self;
+        let Self { environment, tenant, settings, current, held, trial_secret } = self;
         let read = |name: &Option<String>| {
             name.as_ref().map(|name| environment.secret(tenant, name)).transpose()
         };
         let url = read(&settings.url_file)?.or_else(|| settings.url.clone()).unwrap_or_default();
         let secret = match (&settings.secret_file, settings.kind) {
+            _ if trial_secret.is_some() => trial_secret.clone(),
             (Some(name), SinkType::Webhook) => Some(environment.secret_lines(tenant, name)?),
             (name, _) => read(name)?,
         };

@@ -22,7 +22,7 @@ pub(super) struct OAuth {
 }
 
 /// The server that gets the client secret of a mail server's URL.
-pub(super) fn token_url(url: &Url) -> Option<Url> {
+pub(in crate::sinks) fn token_url(url: &Url) -> Option<Url> {
     let (_, text) = url.query_pairs().filter(|(name, _)| name == "oauth_token_url").last()?;
     Url::parse(&text).ok()
 }
