@@ -282,6 +282,13 @@ pub fn run() -> ExitCode {
         Some("wardmesh-sensor") => return wardmesh_sensor::cli::start(),
         _ => {}
     }
+    // Any later error might quote it.
+    if std::env::args_os()
+        .any(|argument| wardmesh_common::wording::has_private_key(&argument.to_string_lossy()))
+    {
+        let message = "an argument holds a private key: give a recipient as its public key (age1…), and --identity as a file";
+        return exit(Err(Failure::Usage(message.to_owned()))).into();
+    }
     let matches = match crate::access::stored::parse(program) {
         Ok(matches) => matches,
         Err(cause) => return exit(Err(cause.into())).into(),

@@ -157,12 +157,16 @@ pub(crate) fn renew(folder: &Path, names: &[String], out: &mut dyn Write) -> any
         AuthorityFiles { certificate: file("api-ca.pem"), key: file("api-ca.key"), trusted: None };
     let (certificate, key) = api(&Authority::load(&files)?, names)?;
     // A node that looks in between keeps what it has until both fit.
-    for (name, text) in [("api.key", key), ("api.pem", certificate)] {
-        let path = file(name);
-        if path.exists() {
-            std::fs::remove_file(&path).with_context(|| path.display().to_string())?;
-        }
-        write_private(&path, &text)?;
+    // Both are written before either is replaced, so a full disk leaves the working pair.
+    let draft = |text: String| {
+        let mut draft = tempfile::NamedTempFile::new_in(folder)?;
+        draft.as_file_mut().write_all(text.as_bytes())?;
+        draft.as_file().sync_all().map(|()| draft)
+    };
+    let drafts =
+        draft(key).and_then(|key| Ok([("api.key", key), ("api.pem", draft(certificate)?)]));
+    for (name, draft) in drafts.with_context(|| format!("cannot write to {}", folder.display()))? {
+        draft.persist(file(name)).with_context(|| file(name).display().to_string())?;
     }
     writeln!(out, "api.pem and api.key in {} are new", folder.display())?;
     Ok(())

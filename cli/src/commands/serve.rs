@@ -1,17 +1,21 @@
 //! `wardmesh serve`: one persistent node in this process, and one sensor as its child.
 //!
 //! Every step of the first start is atomic or repeatable, so a start resumes wherever the last one died.
+//! New addresses and settings of the node take effect by a restart, in which the process replaces itself.
 
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
+use std::ops::Deref;
+use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
-use self::controls::Controls;
-use tokio::task::spawn_blocking;
+use wardmesh_aggregator::access::tls::TlsFiles;
 use wardmesh_aggregator::aggregator::Aggregator;
 use wardmesh_aggregator::config::{Config, Extras};
-use wardmesh_common::id::SiteId;
+use wardmesh_aggregator::replica::Replica;
+use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::{shutdown, supervisor, telemetry};
 
 use crate::commands::advisories::Update;
@@ -21,24 +25,38 @@ mod addresses;
 mod backups;
 mod banner;
 mod bootstrap;
+mod capture;
+mod certificate;
+mod changes;
+mod choices;
 mod configs;
 mod controls;
 mod directory;
+mod identity;
 mod job;
+mod recovery;
+mod repair;
+mod restore;
 mod sensor;
 mod settings;
 mod updates;
 mod uploads;
 
 use addresses::Addresses;
+use capture::Capture;
+use choices::Choices;
+use controls::Controls;
 use directory::Directory;
-use sensor::Sensor;
 use settings::Settings;
+
+/// The time in which a browser loads the page that announces a restart.
+const RESTART_NOTICE: Duration = Duration::from_secs(1);
 
 pub(crate) const EXAMPLES: &str = "Examples:\n  \
     wardmesh serve --data /var/lib/wardmesh --interface eth1\n  \
     wardmesh serve --data data --replay ward.pcap\n  \
-    wardmesh serve --data data --listen 0.0.0.0 --advertise box-1.example.org\n\n\
+    wardmesh serve --data data --listen 0.0.0.0 --advertise box-1.example.org\n  \
+    wardmesh serve --data data --restore backup.snapshot.age --identity key.txt\n\n\
     API requests need the token in DIR/admin-token. WARDMESH__SECTION__KEY variables\n\
     override the generated node and sensor configurations.";
 
@@ -55,11 +73,11 @@ pub(crate) struct Args {
     /// Ingest this capture file exactly once, even across restarts (repeatable)
     #[arg(long, value_name = "FILE", num_args = 1..)]
     replay: Vec<PathBuf>,
-    /// Serve the API on IP[:PORT]: HTTP on loopback, HTTPS elsewhere
+    /// Serve the API on IP[:PORT] [default: 127.0.0.1:8443]
     ///
-    /// The ingest and Raft ports bind the same IP address.
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8443", value_parser = addresses::parse_listen)]
-    listen: SocketAddr,
+    /// It uses HTTP on loopback, and HTTPS elsewhere. The ingest and Raft ports bind the same IP address.
+    #[arg(long, value_name = "ADDRESS", value_parser = addresses::parse_listen)]
+    listen: Option<SocketAddr>,
     /// Enrol the built-in sensor at this site on first start [default: local]
     #[arg(long, value_name = "NAME")]
     site: Option<SiteId>,
@@ -90,136 +108,197 @@ pub(crate) struct Args {
     update_advisories: Option<String>,
     #[command(flatten)]
     backups: backups::Schedule,
+    #[command(flatten)]
+    restore: restore::Flags,
 }
 
 /// The resolved inputs of one start.
-struct Instance {
-    args: Arc<Args>,
-    directory: Arc<Directory>,
+struct Start {
     controls: Arc<Controls>,
-    settings: Settings,
-    addresses: Addresses,
     config: Config,
     extras: Extras,
+    wanted_tls: Option<TlsFiles>,
+    token: String,
+    update: Update,
 }
 
-impl Instance {
+/// The machine with its started node.
+struct Running {
+    controls: Arc<Controls>,
+    config: Config,
+    /// The configured certificate. If it could not be read, `config` has the one that `serve` issued.
+    wanted_tls: Option<TlsFiles>,
+    /// The folder of uploaded captures.
+    uploads: Option<PathBuf>,
+    replica: Arc<Replica>,
+    client: Client,
+}
+
+impl Deref for Running {
+    type Target = Controls;
+
+    fn deref(&self) -> &Controls {
+        &self.controls
+    }
+}
+
+impl Running {
     fn has_source(&self) -> bool {
-        !(self.controls.interfaces().is_empty() && self.args.replay.is_empty())
+        !(self.choices().interfaces.is_empty() && self.args.replay.is_empty())
     }
 
-    /// A joined node gets a sensor only once it is given a source.
+    /// A joined node gets a sensor only once it is given a source, and a retired site has none.
     fn has_sensor(&self) -> bool {
-        !self.settings.join || self.has_source() || self.directory.is_enrolled()
+        let Settings { join, site, .. } = self.settings();
+        let is_retired =
+            |site| self.replica.state().is_site_retired(&TenantId::default_tenant(), &site);
+        (!join || self.has_source() || self.directory.is_enrolled())
+            && !site.parse().is_ok_and(is_retired)
+    }
+
+    /// Runs a step that blocks.
+    async fn aside<T: Send + 'static>(self: &Arc<Self>, step: fn(&Self) -> T) -> anyhow::Result<T> {
+        let running = Arc::clone(self);
+        Ok(tokio::task::spawn_blocking(move || step(&running)).await?)
     }
 }
 
-/// Runs until a stop signal arrives or the node or the sensor fails.
+enum End {
+    Stop,
+    Restart,
+}
+
+/// Runs until a stop signal arrives or the node fails.
 pub(crate) fn run(args: Args) -> Result<(), Failure> {
     sensor::check_sources(&args)?;
-    let update = Update::parse(args.update_advisories.as_deref().unwrap_or_default())?;
+    Update::parse(args.update_advisories.as_deref().unwrap_or_default())?;
     let directory = Directory::open(&args.data)?;
-    let listen = addresses::check(&args)?;
-    let settings = Settings::resolve(&args, &directory)?;
-    let addresses = Addresses::new(listen, args.advertise.clone(), &settings);
-    let token = directory.prepare_credentials(&addresses.certificate_names())?;
+    args.restore.run(&directory)?;
+    if directory.awaits_restore() {
+        restore::explain(&directory);
+    }
+    if args.restore.no_start {
+        return Ok(());
+    }
+    let start = prepare(args, directory)?;
+    let program = start.controls.program.clone();
+    let port = start.controls.addresses.api.port();
+    telemetry::init(&start.config.log).context("cannot set up logging")?;
+    let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
+    let end = runtime.block_on(supervise(start));
+    runtime.shutdown_background();
+    if matches!(end?, End::Stop) {
+        return Ok(());
+    }
+    note("restarting with new addresses or settings");
+    let mut again = std::process::Command::new(program);
+    again.args(std::env::args_os().skip(1)).env(addresses::DRAWN_PORT, port.to_string());
+    Err(anyhow::Error::new(again.exec()).context("cannot restart").into())
+}
+
+/// Resolves the settings, and creates or mends the files. A first start refuses what a later one works around.
+fn prepare(args: Args, directory: Directory) -> Result<Start, Failure> {
+    let is_established = directory.has_data();
+    let mut choices = Choices::load(&directory)?.in_effect(&args, &directory);
+    let update = Update::parse(choices.feed_options.as_deref().unwrap_or_default())?;
+    if args.advertise.is_some() && choices.api_address().ip().is_loopback() {
+        let message = "--advertise needs a --listen address other than loopback, such as 0.0.0.0";
+        return Err(Failure::Usage(message.to_owned()));
+    }
+    if !is_established {
+        addresses::try_listen(choices.api_address())?;
+    }
+    let settings = Settings::resolve(&args, &choices, &directory)?;
+    let addresses = Addresses::claim(&choices, &settings)?;
+    let token = directory.prepare_credentials()?;
     if !settings.join {
         directory.prepare_account_key()?;
     }
-    let (config, mut extras) = configs::node(&directory, &addresses)?;
+    let own_tls = certificate::own_files(&directory);
+    // On a full disk the former certificate serves, and the checks report it.
+    certificate::mend(&directory, &addresses.certificate_names())
+        .or_else(|cause| own_tls.load().map(drop).map_err(|_| cause))?;
+    let unreadable = choices.tls().filter(|files| is_established && files.load().is_err());
+    if unreadable.is_some() {
+        choices.set_tls(&own_tls);
+    }
+    let (config, mut extras) = configs::node(&directory, &addresses, &choices)?;
+    let wanted_tls = unreadable.or_else(|| config.http.tls.clone());
     // Reading an upload would interrupt a live capture.
     if args.interface.is_empty() && !settings.join {
         extras.captures = Some(uploads::prepare(&directory)?);
     }
-    telemetry::init(&config.log).context("cannot set up logging")?;
-    let (args, directory) = (Arc::new(args), Arc::new(directory));
-    let controls = Arc::new(Controls::open(
-        Arc::clone(&args),
-        Arc::clone(&directory),
-        extras.delivery.secrets.clone(),
-    )?);
+    let secrets = std::path::absolute(extras.delivery.secrets.clone().unwrap_or_default())?;
+    let controls = Arc::new(Controls::open(args, directory, settings, addresses, secrets)?);
     extras.machine = Some(Arc::clone(&controls) as _);
-    let instance =
-        Arc::new(Instance { args, directory, controls, settings, addresses, config, extras });
-
-    let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
-    let result = runtime.block_on(supervise(&instance, token, update));
-    runtime.shutdown_background();
-    Ok(result?)
+    Ok(Start { controls, config, extras, wanted_tls, token, update })
 }
 
-async fn supervise(instance: &Arc<Instance>, token: String, update: Update) -> anyhow::Result<()> {
+async fn supervise(start: Start) -> anyhow::Result<End> {
+    let Start { controls, config, extras, wanted_tls, token, update } = start;
+    let uploads = extras.captures.clone();
     let mut signal = std::pin::pin!(shutdown::signal());
     let node = tokio::select! {
-        node = Aggregator::start_with(instance.config.clone(), instance.extras.clone()) => node?,
-        () = &mut signal => return Ok(()),
+        node = Aggregator::start_with(config.clone(), extras) => node?,
+        () = &mut signal => return Ok(End::Stop),
     };
-    let client = Arc::new(Client::in_process(node.api(), Some(token)));
-    let step = |step: fn(&Instance, &Client) -> anyhow::Result<()>| {
-        let (instance, client) = (Arc::clone(instance), Arc::clone(&client));
-        spawn_blocking(move || step(&instance, &client))
-    };
-    let mut sensor = None;
-    let work = async {
-        let announce = |is_member, invitation: Option<String>| {
-            banner::print(instance, is_member, invitation.as_deref());
-            tokio::spawn(supervisor::reassure());
-        };
-        // Joining waits for an operator, longer than a service manager waits for readiness.
-        let must_join = instance.settings.join && !node.is_admitted();
-        if must_join {
-            announce(false, None);
-        }
-        let is_new = !instance.settings.join && !instance.directory.is_enrolled();
-        step(bootstrap::cluster).await??;
-        if instance.has_sensor() {
-            step(bootstrap::enrol).await??;
-            sensor = Some(Sensor::start(instance, None).await?);
-        }
-        if !must_join {
-            let inviter = Arc::clone(&client);
-            announce(
-                true,
-                spawn_blocking(move || is_new.then(|| bootstrap::first_administrator(&inviter))?)
-                    .await?,
-            );
-        }
-        updates::start(update, &instance.controls, Arc::clone(&client))
-            .context("cannot start the daily update")?;
-        backups::start(&instance.controls, Arc::clone(&client))
-            .context("cannot start the backups")?;
-        loop {
-            let exited = async {
-                match &mut sensor {
-                    Some(running) => running.exited().await,
-                    None => std::future::pending().await,
-                }
-            };
-            let upload = tokio::select! {
-                status = exited => anyhow::bail!("the sensor stopped unexpectedly ({})", status?),
-                upload = uploads::next(instance) => Some(upload),
-                () = instance.controls.capture_changed.notified() => None,
-            };
-            if let Some(upload) = upload {
-                uploads::read(instance, &upload, &mut sensor).await?;
-                continue;
-            }
-            if let Some(running) = sensor.take() {
-                running.stop().await;
-            }
-            step(bootstrap::enrol).await??;
-            sensor = Some(Sensor::start(instance, None).await?);
-        }
-    };
-    let result = tokio::select! {
+    let replica = Arc::clone(controls.node.get_or_init(|| node.replica()));
+    let client = Client::in_process(node.api(), Some(token));
+    let running = Arc::new(Running { controls, config, wanted_tls, uploads, replica, client });
+    let mut capture = Capture::new(&running);
+    let must_join = running.settings().join && !node.is_admitted();
+    let end = tokio::select! {
         biased;
-        () = signal => Ok(()),
+        () = &mut signal => Ok(End::Stop),
         cause = node.failed() => anyhow::bail!("the node failed: {cause}"),
-        result = work => result,
+        result = work(&running, &mut capture, update, must_join) => result.map(|()| End::Restart),
     };
-    if let Some(sensor) = sensor {
-        sensor.stop().await;
-    }
+    capture.stop().await;
     node.shutdown().await;
-    result
+    // A signal during the shutdown cancels a restart.
+    if matches!(end, Ok(End::Restart)) && tokio::time::timeout(Duration::ZERO, signal).await.is_ok()
+    {
+        return Ok(End::Stop);
+    }
+    end
+}
+
+/// Starts the cluster, the sensor and the jobs. Returns when a restart is needed.
+async fn work(
+    running: &Arc<Running>,
+    capture: &mut Capture,
+    update: Update,
+    must_join: bool,
+) -> anyhow::Result<()> {
+    let announce = |is_member, invitation: Option<String>| {
+        banner::print(running, is_member, invitation.as_deref());
+        tokio::spawn(supervisor::reassure());
+    };
+    // Joining waits for an operator, longer than a service manager waits for readiness.
+    if must_join {
+        announce(false, None);
+    }
+    let is_new = !running.settings().join && !running.directory.is_enrolled();
+    running.aside(bootstrap::cluster).await??;
+    capture.mend().await;
+    running.aside(repair::check).await?;
+    if !must_join {
+        announce(
+            true,
+            if is_new { running.aside(bootstrap::first_administrator).await? } else { None },
+        );
+    }
+    updates::start(update, running).context("cannot start the daily update")?;
+    backups::start(running)
+        .and_then(|()| recovery::start(running))
+        .context("cannot start the backups")?;
+    let changed = async {
+        running.restart_wanted.notified().await;
+        tokio::time::sleep(RESTART_NOTICE).await;
+    };
+    tokio::select! {
+        result = capture.run() => result,
+        result = repair::until_restart(running) => result,
+        () = changed => Ok(()),
+    }
 }

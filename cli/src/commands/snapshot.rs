@@ -59,7 +59,7 @@ enum Verb {
         #[command(flatten)]
         events: archive::Target,
         /// Encrypt the files to this age public key (repeatable); not with --archive
-        #[arg(long, value_name = "KEY", conflicts_with = "archive")]
+        #[arg(long, value_name = "KEY", value_parser = encryption::RecipientParser, conflicts_with = "archive")]
         recipient: Vec<Recipient>,
         /// Raise a finding if this backup fails, or none follows within this duration
         #[arg(long, value_name = "SPAN", value_parser = save::parse_span, env = "WARDMESH_BACKUP_MAX_AGE")]
@@ -114,7 +114,12 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             let destination = Destination { file, recipients: recipient };
             let saved = save(access, &destination, *newest, *rollups, events);
             if let Some(max_age) = max_age {
-                destination.report(&access.client(), max_age, saved.as_ref().err());
+                save::report(
+                    &access.client(),
+                    !recipient.is_empty(),
+                    max_age,
+                    saved.as_ref().err(),
+                );
             }
             saved?
         }

@@ -91,11 +91,11 @@ class Machine:
     def install(self, packages: Path, name: str) -> None:
         """Install a package. The only change to its unit is the machine's clock."""
         (package,) = packages.glob(f"{name}_*.deb")
-        self.path("/root/package.deb").write_bytes(package.read_bytes())
+        self.path("/opt/package.deb").write_bytes(package.read_bytes())
         drop_ins = self.path(f"/etc/systemd/system/{name}.service.d")
         drop_ins.mkdir(exist_ok=True)
         (drop_ins / "clock.conf").write_text(f"[Service]\nEnvironment={' '.join(variables(CLOCK))}\n")
-        self.shell("dpkg --install package.deb")
+        self.shell("dpkg --install /opt/package.deb")
 
     def journal(self, unit: str, lines: int = 1000) -> str:
         return self.shell(f"journalctl --unit {unit} --lines {lines} --output cat --all")

@@ -2,22 +2,27 @@
 
 use std::io::{self, Write};
 
-use super::Instance;
+use wardmesh_aggregator::machine::Machine;
+
+use super::Running;
+use super::controls::Controls;
 use super::directory::{AUTHORITY, TOKEN};
 use crate::access::quoted;
 
-pub(super) fn print(instance: &Instance, is_member: bool, invitation: Option<&str>) {
+pub(super) fn print(running: &Running, is_member: bool, invitation: Option<&str>) {
     // A closed standard output must not stop the server.
-    let _ = write(instance, is_member, invitation, &mut io::stdout().lock());
+    let _ = write(running, is_member, invitation, &mut io::stdout().lock());
 }
 
 fn write(
-    instance: &Instance,
+    running: &Running,
     is_member: bool,
     invitation: Option<&str>,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let Instance { args, directory, settings, config, .. } = instance;
+    let Controls { args, directory, .. } = &*running.controls;
+    let config = &running.config;
+    let settings = running.settings();
     let scheme = if config.http.tls.is_some() { "https" } else { "http" };
     let url = format!("{scheme}://{}", config.http.advertise);
     let path = |name: &str| quoted(&directory.path(name).to_string_lossy());
@@ -25,9 +30,14 @@ fn write(
     writeln!(out, "  Token:  sign in with the contents of {}", path(TOKEN))?;
     writeln!(out, "  Ingest: {} (UDP and TCP)", config.ingest.advertise)?;
     writeln!(out, "  Raft:   {} (UDP)", config.raft.advertise)?;
-    if instance.has_source() {
+    let faults = running.health().faults;
+    if let Some(fault) = faults.iter().find(|fault| fault.failed && fault.check == "capture") {
+        writeln!(out, "  Sensor: site {}, {}", settings.site, fault.message)?;
+    } else if running.has_source() && !running.has_sensor() {
+        writeln!(out, "  Sensor: not capturing, because the site {} is retired", settings.site)?;
+    } else if running.has_source() {
         let files = args.replay.iter().map(|path| path.display().to_string());
-        let sources: Vec<_> = instance.controls.interfaces().into_iter().chain(files).collect();
+        let sources: Vec<_> = running.choices().interfaces.into_iter().chain(files).collect();
         writeln!(out, "  Sensor: site {}, reading {}", settings.site, sources.join(", "))?;
     } else {
         writeln!(

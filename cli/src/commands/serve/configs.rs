@@ -1,7 +1,6 @@
 //! Generates the node's and the sensor's configuration.
 
 use anyhow::Context;
-use wardmesh_aggregator::access::tls::TlsFiles;
 use wardmesh_aggregator::config as node;
 use wardmesh_common::config::Layers;
 use wardmesh_common::telemetry::LogConfig;
@@ -10,8 +9,10 @@ use wardmesh_common::tls::authority::AuthorityFiles;
 use wardmesh_sensor::config as sensor;
 use wardmesh_sensor::uplink::UplinkConfig;
 
-use super::Instance;
-use super::addresses::{API_PORT, Addresses, host_name, local};
+use super::addresses::{API_PORT, Addresses, local};
+use super::certificate;
+use super::choices::Choices;
+use super::controls::Controls;
 use super::directory::ACCOUNT_KEY;
 use super::directory::{
     AUTHORITY, Directory, NODE_CONFIG, NODE_DATA, SENSOR, SENSOR_CA, SENSOR_CONFIG,
@@ -48,6 +49,7 @@ fn log() -> LogConfig {
 pub(super) fn node(
     directory: &Directory,
     addresses: &Addresses,
+    choices: &Choices,
 ) -> anyhow::Result<(node::Config, node::Extras)> {
     let file = |name: &str| directory.path(AUTHORITY).join(name);
     let endpoint = |listen, purpose| node::EndpointConfig {
@@ -64,11 +66,10 @@ pub(super) fn node(
     if addresses.api.port() != API_PORT {
         metrics.listen.set_port(0);
     }
-    let tls = TlsFiles { certificate: file("api.pem"), key: file("api.key") };
     let config = node::Config {
         node: node::NodeConfig {
             id: None,
-            name: host_name(),
+            name: addresses.host_name.clone(),
             data: directory.path(NODE_DATA),
             cluster: Some(CLUSTER.to_owned()),
         },
@@ -77,7 +78,8 @@ pub(super) fn node(
         http: node::HttpConfig {
             listen: addresses.api,
             advertise: addresses.advertised(addresses.api),
-            tls: (!addresses.api.ip().is_loopback()).then_some(tls),
+            tls: (!choices.api_address().ip().is_loopback())
+                .then(|| certificate::own_files(directory)),
             admin_token: Some(directory.path(TOKEN)),
             oidc: None,
         },
@@ -94,8 +96,7 @@ pub(super) fn node(
         http.insert("account_key".to_owned(), key.to_string_lossy().as_ref().into());
     }
     directory.write_toml(NODE_CONFIG, COMMENT, &written)?;
-    let mut layers = Layers::of_process(Some(&directory.path(NODE_CONFIG)), Vec::new());
-    layers.environment.retain(|variable, _| !is_sensor_override(variable));
+    let layers = layers(directory, choices);
     let loaded = node::Config::load(&layers)?;
     let fixed = [
         ("node.data", "--data", loaded.node.data == config.node.data),
@@ -114,6 +115,21 @@ pub(super) fn node(
         }
         None => Ok((loaded, extras(directory, &layers)?)),
     }
+}
+
+fn layers(directory: &Directory, choices: &Choices) -> Layers {
+    let mut layers = Layers::of_process(Some(&directory.path(NODE_CONFIG)), Vec::new());
+    layers.environment.extend(choices.variables.clone());
+    layers.environment.retain(|variable, _| !is_sensor_override(variable));
+    layers
+}
+
+/// Fails if a node would refuse the variables of these choices.
+pub(super) fn try_node(directory: &Directory, choices: &Choices) -> anyhow::Result<()> {
+    let layers = layers(directory, choices);
+    node::Config::load(&layers)?;
+    node::Extras::load(&layers)?;
+    Ok(())
 }
 
 fn extras(directory: &Directory, layers: &Layers) -> anyhow::Result<node::Extras> {
@@ -135,10 +151,10 @@ pub(super) fn sensor_identity(directory: &Directory) -> IdentityFiles {
 }
 
 /// Writes the sensor's configuration.
-pub(super) fn sensor(
-    Instance { controls, directory, addresses, .. }: &Instance,
-) -> anyhow::Result<()> {
-    let (folder, interfaces) = (directory.path(SENSOR).join(SENSOR_SPOOL), controls.interfaces());
+pub(super) fn sensor(controls: &Controls) -> anyhow::Result<()> {
+    let Controls { directory, addresses, .. } = controls;
+    let folder = directory.path(SENSOR).join(SENSOR_SPOOL);
+    let interfaces = controls.choices().interfaces;
     let addresses = vec![local(addresses.ingest).to_string()];
     let config = sensor::Config {
         identity: sensor_identity(directory),

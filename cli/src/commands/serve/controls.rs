@@ -1,168 +1,208 @@
-//! The choices that the console makes for `serve`: interfaces, feed updates, backups and secrets. A flag wins over a choice.
+//! The state of the machine that the API, the jobs and the checks of `serve` share.
 
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
-use wardmesh_aggregator::machine::{Machine, MachineChange, MachineStatus};
+use wardmesh_aggregator::machine::{Machine, MachineChange, MachineHealth, MachineStatus};
+use wardmesh_aggregator::replica::Replica;
+use wardmesh_common::wording::sentence;
 
-use super::backups::Schedule;
+use super::addresses::Addresses;
+use super::choices::Choices;
 use super::directory::Directory;
 use super::job::Job;
-use super::{Args, sensor};
+use super::settings::Settings;
+use super::{Args, changes, recovery, sensor};
 use crate::commands::prelude::*;
 
-const FILE: &str = "console.toml";
-/// As much as a node reads of a secret.
-const SECRET_BYTES_MAX: usize = 8_192;
-
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(default)]
-struct Choices {
-    interfaces: Vec<String>,
-    daily_feeds: bool,
-    backup_dir: Option<PathBuf>,
-    backup_recipient: Option<String>,
-}
-
-#[derive(Debug)]
 pub(super) struct Controls {
-    args: Arc<Args>,
-    directory: Arc<Directory>,
-    secrets: Option<PathBuf>,
-    choices: Mutex<Choices>,
+    /// The path at the start, which stays valid when a package replaces the file.
+    pub(super) program: PathBuf,
+    pub(super) args: Args,
+    pub(super) directory: Directory,
+    pub(super) addresses: Addresses,
+    /// The folder of the sinks' secrets.
+    pub(super) secrets: PathBuf,
+    pub(super) started_with: Choices,
+    /// Set once the node has started.
+    pub(super) node: OnceLock<Arc<Replica>>,
     pub(super) feeds: Arc<Job>,
     pub(super) backups: Arc<Job>,
+    pub(super) recovery: Arc<Job>,
     /// Told when the sensor must start again with other interfaces.
     pub(super) capture_changed: Notify,
+    pub(super) check_wanted: Notify,
+    pub(super) restart_wanted: Notify,
+    /// Held for the whole of a change.
+    changing: Mutex<()>,
+    stored: Mutex<Choices>,
+    settings: Mutex<Settings>,
+    health: Mutex<MachineHealth>,
+    sensor_error: Mutex<Option<String>>,
+}
+
+/// Omits the variables, which may hold secrets.
+impl std::fmt::Debug for Controls {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.directory.fmt(formatter)
+    }
+}
+
+fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+    value.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn worded(cause: &anyhow::Error) -> String {
+    sentence(&format!("{cause:#}."))
 }
 
 impl Controls {
     pub(super) fn open(
-        args: Arc<Args>,
-        directory: Arc<Directory>,
-        secrets: Option<PathBuf>,
+        args: Args,
+        directory: Directory,
+        settings: Settings,
+        addresses: Addresses,
+        secrets: PathBuf,
     ) -> anyhow::Result<Self> {
-        let choices = toml::from_str(&directory.read(FILE)?.unwrap_or_default());
-        let choices =
-            Mutex::new(choices.with_context(|| directory.path(FILE).display().to_string())?);
-        let (feeds, backups, capture_changed) = Default::default();
-        let controls = Self { args, directory, secrets, choices, feeds, backups, capture_changed };
-        controls
-            .schedule()
-            .map_err(anyhow::Error::msg)
-            .with_context(|| controls.directory.path(FILE).display().to_string())?;
-        Ok(controls)
+        let stored = Choices::load(&directory)?;
+        Ok(Self {
+            started_with: stored.clone().in_effect(&args, &directory),
+            program: std::env::current_exe()?,
+            args,
+            directory,
+            addresses,
+            secrets,
+            node: OnceLock::new(),
+            feeds: Arc::default(),
+            backups: Arc::default(),
+            recovery: Arc::default(),
+            capture_changed: Notify::new(),
+            check_wanted: Notify::new(),
+            restart_wanted: Notify::new(),
+            changing: Mutex::default(),
+            stored: Mutex::new(stored),
+            settings: Mutex::new(settings),
+            health: Mutex::default(),
+            sensor_error: Mutex::default(),
+        })
     }
 
-    fn choices(&self) -> MutexGuard<'_, Choices> {
-        self.choices.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The choices without the flags and variables of this process.
+    pub(super) fn stored(&self) -> Choices {
+        locked(&self.stored).clone()
     }
 
-    pub(super) fn interfaces(&self) -> Vec<String> {
-        if self.args.interface.is_empty() {
-            self.choices().interfaces.clone()
-        } else {
-            self.args.interface.clone()
-        }
+    pub(super) fn store(&self, choices: Choices) -> anyhow::Result<()> {
+        choices.store(&self.directory)?;
+        *locked(&self.stored) = choices;
+        Ok(())
     }
 
-    pub(super) fn has_daily_feeds(&self) -> bool {
-        self.args.update_advisories.is_some() || self.choices().daily_feeds
+    /// The choices with the flags and variables of this process.
+    pub(super) fn choices(&self) -> Choices {
+        self.stored().in_effect(&self.args, &self.directory)
     }
 
-    pub(super) fn schedule(&self) -> Result<Schedule, String> {
-        let choices = self.choices();
-        self.args.backups.or_to(choices.backup_dir.as_deref(), choices.backup_recipient.as_deref())
+    pub(super) fn settings(&self) -> Settings {
+        locked(&self.settings).clone()
     }
 
-    fn flags(&self) -> Vec<&'static str> {
+    pub(super) fn update_settings(&self, change: impl FnOnce(&mut Settings)) -> anyhow::Result<()> {
+        let mut settings = locked(&self.settings);
+        change(&mut settings);
+        settings.store(&self.directory)
+    }
+
+    pub(super) fn sensor_error(&self) -> Option<String> {
+        locked(&self.sensor_error).clone()
+    }
+
+    pub(super) fn set_sensor_error(&self, error: Option<String>) {
+        *locked(&self.sensor_error) = error;
+    }
+
+    /// Returns the result before.
+    pub(super) fn set_health(&self, health: MachineHealth) -> MachineHealth {
+        std::mem::replace(&mut locked(&self.health), health)
+    }
+
+    /// The flags and variables that settle a choice of the console.
+    pub(super) fn flags(&self) -> Vec<&'static str> {
         let given = [
             ("--interface", !self.args.interface.is_empty()),
             ("--update-advisories", self.args.update_advisories.is_some()),
-            ("--backup-dir", self.args.backups.folder().is_some()),
+            ("--backup-dir", self.args.backups.backup_dir.is_some()),
+            ("--backup-recipient", !self.args.backups.backup_recipient.is_empty()),
+            ("--listen", self.args.listen.is_some() || self.args.advertise.is_some()),
         ];
-        given.into_iter().filter_map(|(flag, is_given)| is_given.then_some(flag)).collect()
-    }
-
-    fn choose(&self, flag: &str, change: impl FnOnce(&mut Choices)) -> anyhow::Result<()> {
-        anyhow::ensure!(
-            !self.flags().contains(&flag),
-            "'wardmesh serve' was started with {flag}, which settles this"
-        );
-        let mut choices = self.choices();
-        let mut changed = choices.clone();
-        change(&mut changed);
-        self.directory.write_toml(
-            FILE,
-            "Chosen in the console. The flags of 'wardmesh serve' win.",
-            &changed,
-        )?;
-        *choices = changed;
-        Ok(())
-    }
-
-    fn apply(&self, change: MachineChange) -> anyhow::Result<()> {
-        match change {
-            MachineChange::Capture { interfaces } => {
-                interfaces.iter().try_for_each(|name| sensor::check_interface(name))?;
-                self.choose("--interface", |choices| choices.interfaces = interfaces)?;
-                self.capture_changed.notify_one();
-            }
-            MachineChange::UpdateFeeds => self.feeds.request(),
-            MachineChange::DailyFeeds { enabled } => {
-                self.choose("--update-advisories", |choices| choices.daily_feeds = enabled)?;
-                if enabled {
-                    self.feeds.request();
-                }
-            }
-            MachineChange::Backups { dir, recipient } => {
-                let folder = Path::new(&dir);
-                anyhow::ensure!(folder.is_absolute(), "the folder must be an absolute path");
-                Schedule::parse_recipient(recipient.as_deref()).map_err(anyhow::Error::msg)?;
-                let probe =
-                    std::fs::create_dir_all(folder).and_then(|()| tempfile::tempfile_in(folder));
-                probe.with_context(|| format!("nothing can be written to {dir}"))?;
-                self.choose("--backup-dir", |choices| {
-                    (choices.backup_dir, choices.backup_recipient) =
-                        (Some(folder.into()), recipient)
-                })?;
-                self.backups.request();
-            }
-            MachineChange::Secret { name, value } => {
-                let is_line = (1..=SECRET_BYTES_MAX).contains(&value.trim().len())
-                    && !value.contains(char::is_control);
-                anyhow::ensure!(is_line, "a secret is one line of 1 to {SECRET_BYTES_MAX} bytes");
-                let folder = self.secrets.as_ref().context("this node has no secrets directory")?;
-                self.directory
-                    .write(&std::path::absolute(folder.join(name))?.to_string_lossy(), &value)?;
-            }
-            _ => anyhow::bail!("this change is not supported"),
-        }
-        Ok(())
+        let flags = given.into_iter().filter_map(|(flag, is_given)| is_given.then_some(flag));
+        let variables =
+            changes::VARIABLES.into_iter().filter(|name| std::env::var_os(name).is_some());
+        flags.chain(variables).collect()
     }
 }
 
 impl Machine for Controls {
     fn status(&self) -> MachineStatus {
-        let (mut status, feeds, backups) =
-            (MachineStatus::default(), self.feeds.progress(), self.backups.progress());
-        (status.interfaces, status.capturing) = (sensor::interfaces(), self.interfaces());
+        let choices = self.choices();
+        let feeds = self.feeds.progress();
+        let backups = self.backups.progress();
+        let words = |text: &Option<String>| {
+            text.iter().flat_map(|text| text.split_whitespace()).map(str::to_owned).collect()
+        };
+        let mut status = MachineStatus::default();
+        status.interfaces = sensor::interfaces();
         status.capture_error = sensor::check_privilege().err().map(|cause| format!("{cause:#}"));
-        (status.daily_feeds, status.feeds_running, status.feeds_error) =
-            (self.has_daily_feeds(), feeds.is_busy(), feeds.error);
-        (status.backup_running, status.backup_error) = (backups.is_busy(), backups.error);
-        if let Ok(schedule) = self.schedule() {
-            status.backup_dir = schedule.folder().map(|folder| folder.display().to_string());
-            status.backup_recipients = schedule.recipients();
-        }
+        status.daily_feeds = choices.daily_feeds;
+        status.feeds_running = feeds.is_busy();
+        status.feeds_error = feeds.error();
+        status.backup_running = backups.is_busy();
+        status.backup_error = backups.error();
+        status.backup_dir = choices.backup_dir.as_ref().map(|folder| folder.display().to_string());
+        status.backup_recipients = words(&choices.backup_recipient);
+        status.recovery_recipients = words(&choices.recovery_recipient);
+        status.recovery_error = self.recovery.progress().error();
         status.flags = self.flags();
+        status.site = self.settings().site;
+        status.host_name.clone_from(&self.addresses.host_name);
+        status.open_to_network = !choices.api_address().ip().is_loopback();
+        status.own_certificate = choices.tls().is_some();
+        let next = Addresses::resolve(&choices, &self.settings(), self.addresses.api.port());
+        let scheme =
+            if status.open_to_network || status.own_certificate { "https" } else { "http" };
+        status.url = format!("{scheme}://{}", next.advertised(next.api));
+        status.restarting = self.started_with.needs_restart_for(&choices);
+        status.capturing = choices.interfaces;
         status
     }
 
+    fn health(&self) -> MachineHealth {
+        let mut health = locked(&self.health).clone();
+        let of_jobs = [&self.backups, &self.recovery].map(|job| job.progress().fault);
+        health.faults.extend(of_jobs.into_iter().flatten());
+        health
+    }
+
     fn change(&self, change: MachineChange) -> Result<(), String> {
-        self.apply(change)
-            .map_err(|cause| wardmesh_common::wording::sentence(&format!("{cause:#}.")))
+        let _turn = locked(&self.changing);
+        changes::apply(self, change).map_err(|cause| worded(&cause))
+    }
+
+    fn restart_if_needed(&self) {
+        if self.started_with.needs_restart_for(&self.choices()) {
+            self.restart_wanted.notify_one();
+        }
+    }
+
+    fn recovery_file(&self) -> Result<Vec<u8>, String> {
+        let packed = self
+            .node
+            .get()
+            .context("the node is still starting")
+            .and_then(|node| recovery::Contents::of(self, node));
+        packed
+            .and_then(|contents| contents.encrypt(&self.choices()))
+            .map_err(|cause| worded(&cause))
     }
 }

@@ -13,6 +13,13 @@ use crate::commands::certs;
 use crate::commands::prelude::*;
 
 pub(super) const SETTINGS: &str = "serve.toml";
+pub(super) const CHOICES: &str = "console.toml";
+/// The hospital's certificate chain and its key, in one file so that they change together.
+pub(super) const HTTPS: &str = "https.pem";
+/// Recognises the recovery files that this directory wrote or came from, the latest first.
+pub(super) const RECOVERY_MARK: &str = "recovery.mark";
+/// The path of the restored backup.
+pub(super) const RESTORED_FROM: &str = "restored-from";
 pub(super) const TOKEN: &str = "admin-token";
 pub(super) const AUTHORITY: &str = "authority";
 /// Beside the CAs, so that a node that joins gets it with them.
@@ -21,6 +28,17 @@ pub(super) const NODE_CONFIG: &str = "node/aggregator.toml";
 pub(super) const NODE_DATA: &str = "node/data";
 pub(super) const SENSOR: &str = "sensor";
 pub(super) const ENROLMENT_TOKEN: &str = "sensor/enrolment-token";
+
+/// The files that cannot be made again without enrolling sensors or people again.
+pub(super) const KEYS: [&str; 7] = [
+    "authority/ingest-ca.pem",
+    "authority/ingest-ca.key",
+    "authority/raft-ca.pem",
+    "authority/raft-ca.key",
+    "authority/api-ca.pem",
+    "authority/api-ca.key",
+    ACCOUNT_KEY,
+];
 
 /// Paths inside [`SENSOR`].
 pub(super) const SENSOR_CONFIG: &str = "sensor.toml";
@@ -60,8 +78,12 @@ impl Directory {
             }
         }
         let is_occupied = ["node", SENSOR, "raft"].iter().any(|name| root.join(name).exists());
+        let is_generated = |text: String| text.contains("'wardmesh serve'");
         anyhow::ensure!(
-            !is_occupied || root.join(SETTINGS).exists(),
+            !is_occupied
+                || fs::read_to_string(root.join(NODE_CONFIG)).is_ok_and(is_generated)
+                || [SETTINGS, RESTORED_FROM].iter().any(|name| root.join(name).exists())
+                || backup::restored(&root.join(NODE_DATA))?.is_some(),
             "{} has data but no {SETTINGS}; give 'wardmesh serve' a directory of its own",
             root.display()
         );
@@ -70,6 +92,22 @@ impl Directory {
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.root.join(name)
+    }
+
+    /// Whether a restored backup waits for the node's start.
+    pub(super) fn awaits_restore(&self) -> bool {
+        backup::restored(&self.path(NODE_DATA)).is_ok_and(|file| file.is_some())
+    }
+
+    /// Whether a node has run here, or a backup was restored.
+    pub(super) fn has_data(&self) -> bool {
+        self.path(NODE_DATA).join("raft").exists() || self.awaits_restore()
+    }
+
+    /// The missing files of the CAs. A node that joined may have no account key.
+    pub(super) fn missing_keys(&self) -> impl Iterator<Item = PathBuf> {
+        let needed = KEYS.into_iter().filter(|name| *name != ACCOUNT_KEY);
+        needed.map(|name| self.path(name)).filter(|path| !path.exists())
     }
 
     pub(super) fn is_enrolled(&self) -> bool {
@@ -86,16 +124,21 @@ impl Directory {
     }
 
     /// Replaces a file atomically and durably, unless it already has this content.
-    pub(super) fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
-        if self.read(name)?.as_deref() == Some(text) {
+    pub(super) fn write(
+        &self,
+        name: &str,
+        content: &(impl AsRef<[u8]> + ?Sized),
+    ) -> anyhow::Result<()> {
+        let path = self.path(name);
+        if fs::read(&path).is_ok_and(|present| present == content.as_ref()) {
             return Ok(());
         }
-        let path = self.path(name);
-        let (staged, folder) = (path.with_extension("new"), path.parent().unwrap_or(&self.root));
+        let staged = path.with_extension("new");
+        let folder = path.parent().unwrap_or(&self.root);
         let write = || {
             fs::create_dir_all(folder)?;
             let mut file = File::create(&staged)?;
-            file.write_all(text.as_bytes())?;
+            file.write_all(content.as_ref())?;
             file.sync_all()?;
             fs::rename(&staged, &path)?;
             sync(folder)
@@ -112,21 +155,19 @@ impl Directory {
         self.write(name, &format!("# {comment}\n{}", toml::to_string(value)?))
     }
 
-    /// Creates the CAs and the admin token if they are missing, and issues the API's certificate for
-    /// `names`. Returns the token.
-    pub(super) fn prepare_credentials(&self, names: &[String]) -> anyhow::Result<String> {
+    /// Creates the CAs and the admin token if they are missing. Returns the token.
+    pub(super) fn prepare_credentials(&self) -> anyhow::Result<String> {
         let authority = self.path(AUTHORITY);
         if !authority.exists() {
             anyhow::ensure!(
-                !self.path(NODE_DATA).exists(),
-                "{} is missing; restore it from a backup, because enrolled sensors trust only its CA",
+                !self.path(NODE_DATA).exists() || self.awaits_restore(),
+                "{} is missing; copy it back from the recovery file, because enrolled sensors trust only its CA",
                 authority.display()
             );
             let created = self.create_authorities(&authority);
             created.with_context(|| format!("cannot create {}", authority.display()))?;
         }
-        certs::renew(&authority, names, &mut io::sink())?;
-        if let Some(token) = self.read(TOKEN)? {
+        if let Some(token) = self.read(TOKEN)?.filter(|text| !text.trim().is_empty()) {
             return Ok(token.trim().to_owned());
         }
         let token = certs::admin_token()?;

@@ -3,15 +3,29 @@
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use wardmesh_aggregator::machine::Fault;
+
+/// The result of one run.
+pub(super) struct Outcome {
+    pub(super) fault: Option<Fault>,
+    /// The time until the next run.
+    pub(super) pause: Duration,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Progress {
     is_requested: bool,
     is_running: bool,
-    /// Why the latest run failed.
-    pub(super) error: Option<String>,
+    /// The failure or warning of the latest run.
+    pub(super) fault: Option<Fault>,
 }
 
 impl Progress {
+    /// Why the latest run failed.
+    pub(super) fn error(&self) -> Option<String> {
+        self.fault.as_ref().filter(|fault| fault.failed).map(|fault| fault.message.clone())
+    }
+
     pub(super) const fn is_busy(&self) -> bool {
         self.is_requested || self.is_running
     }
@@ -37,16 +51,16 @@ impl Job {
         self.requested.notify_one();
     }
 
-    /// Runs `work` after `pause` or on request, until the process ends.
+    /// Runs `work` now, after each pause and on request, until the process ends.
     ///
-    /// `work` is told whether it was requested, and returns its error and the next pause.
+    /// `work` is told whether it was requested.
     pub(super) fn repeat(
         self: &Arc<Self>,
         name: &str,
-        mut pause: Duration,
-        work: impl Fn(bool) -> (Option<String>, Duration) + Send + 'static,
+        mut work: impl FnMut(bool) -> Outcome + Send + 'static,
     ) -> std::io::Result<()> {
         let job = Arc::clone(self);
+        let mut pause = Duration::ZERO;
         let run = move || loop {
             let waited =
                 job.requested.wait_timeout_while(job.lock(), pause, |now| !now.is_requested);
@@ -54,9 +68,11 @@ impl Job {
             let is_requested = std::mem::take(&mut progress.is_requested);
             progress.is_running = true;
             drop(progress);
-            let (error, next) = work(is_requested);
+            let outcome = work(is_requested);
             let mut progress = job.lock();
-            (progress.is_running, progress.error, pause) = (false, error, next);
+            progress.is_running = false;
+            progress.fault = outcome.fault;
+            pause = outcome.pause;
         };
         std::thread::Builder::new().name(name.to_owned()).spawn(run).map(drop)
     }

@@ -9,14 +9,16 @@ use wardmesh_common::shutdown::UNTIL_STDIN_CLOSES;
 use wardmesh_sensor::capture::CaptureFile;
 use wardmesh_sensor::capture::live::{self, link::Link};
 
-use super::directory::{self, SENSOR, SENSOR_CA, SENSOR_CONFIG, SENSOR_IDENTITY, SENSOR_SPOOL};
-use super::{Args, Instance, configs};
+use super::directory::{
+    self, NODE_DATA, SENSOR, SENSOR_CA, SENSOR_CONFIG, SENSOR_IDENTITY, SENSOR_SPOOL,
+};
+use super::{Args, Running, configs};
 use crate::commands::prelude::*;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 const POLL: Duration = Duration::from_millis(100);
 
-/// Rejects unusable sources before anything is written. A running sensor would only log them.
+/// Rejects unusable sources before anything is written. An established server waits for its interfaces.
 pub(super) fn check_sources(args: &Args) -> Result<(), Failure> {
     for path in &args.replay {
         if path.exists() && !path.is_file() {
@@ -27,7 +29,8 @@ pub(super) fn check_sources(args: &Args) -> Result<(), Failure> {
         }
         CaptureFile::open(path).map_err(|cause| Failure::Usage(cause.to_string()))?;
     }
-    args.interface.iter().try_for_each(|name| check_interface(name))
+    let is_new = !args.data.join(NODE_DATA).exists() && args.restore.restore.is_none();
+    args.interface.iter().filter(|_| is_new).try_for_each(|name| check_interface(name))
 }
 
 pub(super) fn check_interface(name: &str) -> Result<(), Failure> {
@@ -57,26 +60,33 @@ pub(super) struct Sensor(Child);
 impl Sensor {
     /// Starts the sensor, once the sensor of a killed `serve` has released the spool. With a capture, it exits once that is delivered.
     pub(super) async fn start(
-        instance: &Instance,
+        running: &Running,
         capture: Option<&std::path::Path>,
     ) -> anyhow::Result<Self> {
-        configs::sensor(instance)?;
-        let folder = instance.directory.path(SENSOR);
-        let mut command = Command::new(std::env::current_exe()?);
+        configs::sensor(running)?;
+        let folder = running.directory.path(SENSOR);
+        let mut command = Command::new(&running.program);
         command
             .current_dir(&folder)
             .args(["sensor", if capture.is_some() { "replay" } else { "run" }, "--config"])
             .arg(folder.join(SENSOR_CONFIG));
         command.args(capture);
-        for path in instance.args.replay.iter().filter(|_| capture.is_none()) {
+        for path in running.args.replay.iter().filter(|_| capture.is_none()) {
             command.arg("--import").arg(std::path::absolute(path)?);
         }
         set_environment(&mut command);
+        let variables = running.started_with.variables.iter();
+        command.envs(variables.filter(|(name, _)| !configs::is_node_override(name)));
         let lock = tokio::task::spawn_blocking(move || directory::lock(&folder, STOP_TIMEOUT));
         let lock = lock.await??.context("the sensor of an earlier start is still running")?;
         // The sensor prints nothing. Its standard output holds the lock for as long as it lives.
         command.stdin(Stdio::piped()).stdout(lock).process_group(0);
         command.spawn().map(Self).context("cannot start the sensor")
+    }
+
+    /// `None` while it runs.
+    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+        self.0.try_wait().ok().flatten()
     }
 
     pub(super) async fn exited(&mut self) -> io::Result<ExitStatus> {
@@ -94,6 +104,7 @@ impl Sensor {
         if tokio::time::timeout(STOP_TIMEOUT, self.exited()).await.is_err() {
             // This fails only if the sensor has just exited.
             let _ = self.0.kill();
+            let _ = self.exited().await;
         }
     }
 }

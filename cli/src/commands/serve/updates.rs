@@ -3,7 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::controls::Controls;
+use wardmesh_aggregator::machine::Fault;
+
+use super::Running;
+use super::job::Outcome;
 use crate::commands::advisories::Update;
 use crate::commands::prelude::*;
 
@@ -16,26 +19,22 @@ const RETRY: Duration = Duration::from_hours(1);
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Updates on request, and daily while that is chosen.
-pub(super) fn start(
-    update: Update,
-    controls: &Arc<Controls>,
-    client: Arc<Client>,
-) -> std::io::Result<()> {
-    let (job, controls) = (&controls.feeds, Arc::clone(controls));
-    job.repeat("advisories-update", Duration::ZERO, move |is_requested| {
-        if !is_requested && !controls.has_daily_feeds() {
-            return (None, INTERVAL);
+pub(super) fn start(update: Update, running: &Arc<Running>) -> std::io::Result<()> {
+    let own = Arc::clone(running);
+    running.feeds.repeat("advisories-update", move |is_requested| {
+        if !is_requested && !own.choices().daily_feeds {
+            return Outcome { fault: None, pause: INTERVAL };
         }
-        let Err(failure) = update.run_with(&client, TIMEOUT, |_| Ok(())) else {
+        let Err(failure) = update.run_with(&own.client, TIMEOUT, |_| Ok(())) else {
             note("the vulnerability feeds are updated");
-            return (None, INTERVAL);
+            return Outcome { fault: None, pause: INTERVAL };
         };
-        let (next, pause) = if controls.has_daily_feeds() {
+        let (next, pause) = if own.choices().daily_feeds {
             ("will be retried in an hour", RETRY)
         } else {
             ("failed", INTERVAL)
         };
         note(&format!("the update of the vulnerability feeds {next}: {failure}"));
-        (Some(failure.to_string()), pause)
+        Outcome { fault: Some(Fault::failure("feeds", failure.to_string(), "")), pause }
     })
 }

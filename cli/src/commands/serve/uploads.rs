@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context;
 use wardmesh_sensor::capture::CaptureFile;
 
-use super::Instance;
+use super::Running;
 use super::directory::Directory;
 use super::sensor::Sensor;
 
@@ -32,8 +32,8 @@ fn files(folder: &Path, extension: &'static str) -> impl Iterator<Item = PathBuf
 }
 
 /// Waits for an upload.
-pub(super) async fn next(instance: &Instance) -> PathBuf {
-    let Some(folder) = &instance.extras.captures else { return std::future::pending().await };
+pub(super) async fn next(running: &Running) -> PathBuf {
+    let Some(folder) = &running.uploads else { return std::future::pending().await };
     loop {
         if let Some(path) = files(folder, "pcap").next() {
             return path;
@@ -42,9 +42,9 @@ pub(super) async fn next(instance: &Instance) -> PathBuf {
     }
 }
 
-/// Replaces the running sensor until the capture is delivered, and then the capture by its result.
+/// Stops the running sensor, has another deliver the capture, and replaces the capture by its result.
 pub(super) async fn read(
-    instance: &Instance,
+    running: &Running,
     path: &Path,
     sensor: &mut Option<Sensor>,
 ) -> anyhow::Result<()> {
@@ -52,13 +52,13 @@ pub(super) async fn read(
         .err()
         .map(|cause| cause.to_string().replace(&format!("{}: ", path.display()), ""));
     if fault.is_none() {
-        if let Some(running) = sensor.take() {
-            running.stop().await;
+        if let Some(live) = sensor.take() {
+            live.stop().await;
         }
-        let status = sensor.insert(Sensor::start(instance, Some(path)).await?).exited().await?;
+        let status = sensor.insert(Sensor::start(running, Some(path)).await?).exited().await?;
         fault = (!status.success())
             .then(|| format!("the sensor ended with {status}; see the log of wardmesh serve"));
-        *sensor = Some(Sensor::start(instance, None).await?);
+        *sensor = None;
     }
     // The API must not see an empty result before the cause is written.
     let partial = path.with_extension("partial");

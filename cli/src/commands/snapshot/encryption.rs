@@ -49,14 +49,37 @@ impl FromStr for Recipient {
     }
 }
 
+/// Parses a flag's [`Recipient`]. Unlike clap's own errors, its error does not quote the value, which may be a secret.
+#[derive(Clone)]
+pub(crate) struct RecipientParser;
+
+impl clap::builder::TypedValueParser for RecipientParser {
+    type Value = Recipient;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        flag: Option<&clap::Arg>,
+        value: &std::ffi::OsStr,
+    ) -> Result<Recipient, clap::Error> {
+        value.to_string_lossy().parse().map_err(|cause| {
+            let flag = flag.map(ToString::to_string).unwrap_or_default();
+            command.clone().error(
+                clap::error::ErrorKind::ValueValidation,
+                format!("invalid value for '{flag}': {cause}"),
+            )
+        })
+    }
+}
+
 /// Lets `fill` write a file, through encryption if there are recipients.
-pub(super) fn write(
-    mut file: &File,
+pub(crate) fn write(
+    file: &mut dyn Write,
     recipients: &[Recipient],
     fill: impl FnOnce(&mut dyn Write) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     if recipients.is_empty() {
-        return fill(&mut file);
+        return fill(file);
     }
     let keys: Vec<_> = recipients.iter().filter_map(Recipient::key).collect();
     let encryptor = Encryptor::with_recipients(keys.iter().map(AsRef::as_ref))
@@ -67,14 +90,14 @@ pub(super) fn write(
 }
 
 /// A backup that can be read. A decrypted copy is removed when this is dropped.
-pub(super) struct Opened {
-    pub(super) path: PathBuf,
+pub(crate) struct Opened {
+    pub(crate) path: PathBuf,
     _copy: Option<TempDir>,
 }
 
 impl Opened {
     /// Decrypts an encrypted backup and its rollups into a private folder in `scratch`.
-    pub(super) fn new(
+    pub(crate) fn new(
         file: &Path,
         identity: Option<&Path>,
         scratch: &Path,
@@ -100,7 +123,7 @@ impl Opened {
         let rollups = Some((backup::rollups_path(file), backup::rollups_path(&path)))
             .filter(|(own, _)| own.exists());
         for (from, to) in [(file.to_owned(), path.clone())].into_iter().chain(rollups) {
-            decrypt(&from, identity, &to).with_context(|| {
+            decrypt(&from, identity, &mut File::create(to)?).with_context(|| {
                 format!("cannot decrypt {} with {}", from.display(), identity.display())
             })?;
         }
@@ -114,11 +137,11 @@ fn is_encrypted(file: &Path) -> bool {
     File::open(file).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == MAGIC
 }
 
-fn decrypt(from: &Path, identity: &Path, to: &Path) -> anyhow::Result<()> {
+pub(crate) fn decrypt(from: &Path, identity: &Path, to: &mut dyn Write) -> anyhow::Result<()> {
     let keys =
         IdentityFile::from_buffer(BufReader::new(File::open(identity)?))?.into_identities()?;
     let decryptor = Decryptor::new_buffered(BufReader::new(File::open(from)?))?;
     let mut plain = decryptor.decrypt(keys.iter().map(|key| &**key as &dyn age::Identity))?;
-    io::copy(&mut plain, &mut File::create(to)?)?;
+    io::copy(&mut plain, to)?;
     Ok(())
 }

@@ -65,7 +65,7 @@ impl Destination<'_> {
                 // A closed pipe would hide the damage behind an error of the download.
                 io::copy(&mut &arriving, &mut io::sink()).and(checked)
             });
-            let written = encryption::write(draft.as_file(), self.recipients, |to| {
+            let written = encryption::write(&mut draft.as_file(), self.recipients, |to| {
                 download(&mut Tee(to, to_checker))
             });
             written.map(|()| {
@@ -80,15 +80,19 @@ impl Destination<'_> {
         };
         Ok((checked, keep().with_context(|| file.display().to_string())?))
     }
+}
 
-    /// Tells the cluster how a scheduled backup went, and when the next is overdue.
-    pub(crate) fn report(&self, client: &Client, max_age: &str, failure: Option<&Failure>) {
-        let error = failure.map(|failure| format!("{:.240}", failure.to_string()));
-        let body =
-            json!({"max_age": max_age, "encrypted": !self.recipients.is_empty(), "error": error});
-        if let Err(cause) = client.post("/api/v1/cluster/backups", &body) {
-            note(&format!("warning: the cluster does not watch the backups' schedule: {cause}"));
-        }
+/// Tells the cluster how a scheduled backup went, and when the next is overdue.
+pub(crate) fn report(
+    client: &Client,
+    is_encrypted: bool,
+    max_age: &str,
+    failure: Option<&Failure>,
+) {
+    let error = failure.map(|failure| format!("{:.240}", failure.to_string()));
+    let body = json!({"max_age": max_age, "encrypted": is_encrypted, "error": error});
+    if let Err(cause) = client.post("/api/v1/cluster/backups", &body) {
+        note(&format!("warning: the cluster does not watch the backups' schedule: {cause}"));
     }
 }
 

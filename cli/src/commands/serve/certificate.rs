@@ -1,0 +1,105 @@
+//! The HTTPS certificate. `serve` renews the one that it issued, and only checks the hospital's.
+
+use std::path::Path;
+
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::ParsedCertificate;
+use wardmesh_aggregator::access::tls::TlsFiles;
+use wardmesh_common::clock;
+use wardmesh_common::tls::Validity;
+use wardmesh_common::tls::key::fingerprints;
+use wardmesh_sensor::enrolment::is_due;
+
+use super::directory::{AUTHORITY, Directory};
+use crate::commands::certs;
+use crate::commands::prelude::*;
+
+/// The name of every CA that `serve` has created for its API.
+const ISSUER: &[u8] = b"wardmesh api";
+
+pub(super) fn own_files(directory: &Directory) -> TlsFiles {
+    let file = |name| directory.path(AUTHORITY).join(name);
+    TlsFiles { certificate: file("api.pem"), key: file("api.key") }
+}
+
+/// Whether the first certificate of a file is valid for a DNS name or an IP address.
+pub(super) fn covers(file: &Path, name: &str) -> bool {
+    let verify = || {
+        let leaf = CertificateDer::from_pem_file(file).ok()?;
+        let parsed = ParsedCertificate::try_from(&leaf).ok()?;
+        rustls::client::verify_server_name(&parsed, &ServerName::try_from(name).ok()?).ok()
+    };
+    verify().is_some()
+}
+
+/// Whether a file of certificates has the CA of another file in its chain.
+pub(super) fn has_issuer(chain: &Path, ca: &Path) -> bool {
+    let keys = |file| fingerprints(&std::fs::read_to_string(file).unwrap_or_default());
+    keys(ca).first().is_some_and(|key| keys(chain).contains(key))
+}
+
+/// Fails unless the certificate fits its key and is valid now.
+pub(super) fn check(files: &TlsFiles) -> anyhow::Result<Validity> {
+    files.load().map_err(anyhow::Error::msg)?;
+    let validity =
+        Validity::in_file(&files.certificate).context("the certificate cannot be read")?;
+    let [from, until] = [validity.from, validity.until].map(|at| at.to_rfc3339_millis());
+    anyhow::ensure!(
+        (validity.from..validity.until).contains(&clock::now()),
+        "by this machine's clock the certificate is not valid: it lasts from {from:.10} to {until:.10}"
+    );
+    Ok(validity)
+}
+
+/// Issues the API's certificate if it is missing, damaged, due or lacks a name. One from another CA stays.
+pub(super) fn mend(directory: &Directory, names: &[String]) -> anyhow::Result<()> {
+    let files = own_files(directory);
+    let authority = directory.path(AUTHORITY);
+    let is_from_the_ca = has_issuer(&files.certificate, &authority.join("api-ca.pem"));
+    let is_foreign =
+        |leaf: CertificateDer<'_>| !leaf.windows(ISSUER.len()).any(|part| part == ISSUER);
+    if !is_from_the_ca && CertificateDer::from_pem_file(&files.certificate).is_ok_and(is_foreign) {
+        return Ok(());
+    }
+    // No certificate covers a host name that is not a DNS name.
+    let names: Vec<_> =
+        names.iter().filter(|name| certs::parse_host(name).is_ok()).cloned().collect();
+    let is_fit = is_from_the_ca
+        && check(&files).is_ok_and(|validity| !is_due(validity, clock::now()))
+        && names.iter().all(|name| covers(&files.certificate, name));
+    if is_fit { Ok(()) } else { certs::renew(&authority, &names, &mut std::io::sink()) }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[test]
+    fn only_its_own_certificate_is_renewed_and_only_when_needed() {
+        let folder = tempfile::tempdir().unwrap();
+        let directory = Directory::open(folder.path()).unwrap();
+        directory.prepare_credentials().unwrap();
+        let files = own_files(&directory);
+        let is_renewed_for = |name: &str| {
+            let before = std::fs::read(&files.certificate).ok();
+            mend(&directory, &[name.to_owned()]).unwrap();
+            std::fs::read(&files.certificate).ok() != before
+        };
+        assert!(is_renewed_for("a.example.org") && !is_renewed_for("a.example.org"));
+        assert!(is_renewed_for("192.0.2.1") && covers(&files.certificate, "192.0.2.1"));
+        std::fs::write(&files.key, "damaged").unwrap();
+        assert!(is_renewed_for("192.0.2.1"));
+        let ahead = clock::now().plus(std::time::Duration::from_hours(24 * 3_650));
+        clock::substitute(Some(std::rc::Rc::new(move || ahead)));
+        assert!(is_renewed_for("192.0.2.1"));
+        clock::substitute(None);
+        assert!(is_renewed_for("192.0.2.1") && check(&files).is_ok());
+
+        let hospital = rcgen::generate_simple_self_signed(["b.example.org".to_owned()]).unwrap();
+        std::fs::write(&files.certificate, hospital.cert.pem()).unwrap();
+        assert!(!is_renewed_for("192.0.2.1"));
+    }
+}
