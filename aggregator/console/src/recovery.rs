@@ -9,6 +9,7 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
 use tower::ServiceExt;
+use wardmesh_common::wording::has_private_key;
 
 use crate::api::Visitor;
 use crate::layout;
@@ -56,9 +57,11 @@ async fn origin_view(
     form: &Form,
     failure: &Failure,
 ) -> Option<Response> {
-    let is_secret =
-        |name: &str| ["secret", "password", "token"].iter().any(|word| name.contains(word));
-    let fields: Vec<_> = form.pairs().filter(|(name, _)| !is_secret(name)).collect();
+    let is_secret = |name: &str| {
+        ["secret", "password", "token", "recipient"].iter().any(|word| name.contains(word))
+    };
+    let fields: Vec<_> =
+        form.pairs().filter(|(name, value)| !is_secret(name) && !has_private_key(value)).collect();
     let input = json!({ "action": parts.uri.path(), "fields": fields });
     let request = Request::get(form.origin().to_string())
         .extension(parts.extensions.get::<Visitor>()?.clone())

@@ -265,6 +265,8 @@ scenario("a clinic is set up in the browser", async () => {
   };
   const done = (id) => eventually(async () => assert.match(await (await page.request.get("/console/setup")).text(), new RegExp(`class="good" id="${id}"`)));
 
+  await step("site", { "Site name": "Harbour Clinic" }, "Save name");
+  await shows(page, "Harbour Clinic", "Not capturing");
   await page.locator("[type=file]").setInputFiles(`${directory}/ward.pcap`);
   await follow(page, "button", "Upload capture");
   await page.goto("/console/setup");
@@ -283,12 +285,12 @@ scenario("a clinic is set up in the browser", async () => {
   await eventually(() => assert.equal(downloads, 2));
   await step("scanners", { "Scanner's address": "10.20.0.252" }, "Add scanner");
   const mail = { "Mail server": mailpit.url, "Send findings to": "clinic@example.org" };
-  // This server has no TLS, so a password is stored but never sent to it.
+  // This server has no TLS, so the password is not sent to it, and the failed test stores none.
   await step("mail", { ...mail, "SMTP user": "clinic", "SMTP password": PASSWORD }, "Save and send a test", 502);
-  assert.equal(readFileSync(`${directory}/clinic/sink-secrets/mail-password`, "utf8"), PASSWORD);
+  assert.deepEqual(readdirSync(`${directory}/clinic/sink-secrets`), []);
   await step("mail", mail, "Save and send a test");
   await step("backups", { Folder: `${directory}/clinic-backups` }, "Back up now and daily");
-  for (const id of ["networks", "scanners", "mail", "backups"]) await done(id);
+  for (const id of ["site", "networks", "scanners", "mail", "backups"]) await done(id);
   const stored = readdirSync(`${directory}/clinic/node`, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
   assert.deepEqual(stored.filter((one) => readFileSync(`${one.parentPath ?? one.path}/${one.name}`).includes(PASSWORD)), []);
   await page.goto("/console/setup");

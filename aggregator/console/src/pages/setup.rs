@@ -1,6 +1,7 @@
 //! The set-up checklist. Each step is done when its result shows in the API, not when its form was sent.
 
 mod forms;
+mod server;
 
 use std::time::Duration;
 
@@ -8,15 +9,19 @@ use crate::prelude::*;
 
 /// Each step's key in the API, its title and its purpose.
 #[rustfmt::skip]
-const STEPS: [(&str, &str, &str); 9] = [
+const STEPS: [(&str, &str, &str); 13] = [
+    ("site", "Name your site", "Findings, mail and reports use this name."),
     ("traffic", "Receive traffic", "Wardmesh finds devices in mirrored traffic. It never scans them."),
     ("networks", "List your networks", "With the subnets listed, one that no sensor sees shows as a blind spot."),
     ("equipment", "Import the equipment list", "Your CMMS export adds models, versions, owners and units that are offline."),
     ("feeds", "Load the vulnerability feeds", "Advisories, CVE records and known exploits, now and daily."),
     ("scanners", "Name your own scanners", "Their scans then raise no alarm."),
     ("mail", "Connect mail", "For findings, assigned work and the scheduled report."),
+    ("network", "Open the console to colleagues", "Other computers and remote sensors then reach this server, over HTTPS."),
+    ("certificate", "Add your HTTPS certificate", "With a certificate from your own CA, browsers show no warning."),
     ("people", "Invite your colleagues", "Each signs in with two factors, and is told of their work."),
     ("backups", "Back up daily", "A backup holds the inventory, findings, decisions and policies."),
+    ("recovery", "Keep a recovery file", "No backup holds the keys, stored passwords or settings of this machine. This encrypted file does."),
     ("access", "Tighten access", "Settings that a security review asks for."),
 ];
 
@@ -42,6 +47,8 @@ impl Check {
 pub(super) struct Checklist {
     /// The answer of `/setup`.
     state: Value,
+    /// The answer of `/access`.
+    access: Value,
     /// In the order of [`STEPS`]; `None` if the visitor may not know.
     checks: Vec<Option<Check>>,
     may_change: bool,
@@ -55,7 +62,10 @@ pub(super) fn routes() -> Router {
 
 async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>, Failure> {
     let route = match step {
-        "traffic" => "/sensors",
+        "site" | "network" | "certificate" | "recovery" => {
+            return Ok(server::check(page, step, machine));
+        }
+        "traffic" => return Ok(Some(traffic(page))),
         "networks" => "/networks",
         "feeds" => "/feeds",
         "equipment" => "/devices/lists",
@@ -77,7 +87,6 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
         answer["data"].as_array().into_iter().flatten().filter(|one| is_counted(one)).count()
     };
     Ok(Some(match step {
-        "traffic" => traffic(page, &answer, machine),
         "networks" => Check::of_count(
             count(|one| one["source"] == "configured"),
             "network",
@@ -110,23 +119,20 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
     }))
 }
 
-fn traffic(page: &Page, sensors: &Value, machine: &Value) -> Check {
+fn traffic(page: &Page) -> Check {
     let has_devices = |site: &Value| site["devices"].number() > 0;
     let is_live =
         |site: &&Value| has_devices(site) && matches!(site["health"].text(), "ok" | "degraded");
-    // The sensor of `serve` also reports while it only reads files.
-    let only_reads_files =
-        machine.is_object() && machine["capturing"].items().is_empty() && sensors.items().len() < 2;
     let live = page.sites.items().iter().filter(is_live).count() as u64;
+    let is_failed = |fault: &&Value| fault["check"] == "capture" && fault["failed"].flag();
+    if let Some(fault) = page.faults["faults"].items().iter().find(is_failed) {
+        return Check { is_done: false, says: ui::sentence(fault["message"].text()) };
+    }
     let otherwise = match page.sites.items().iter().any(has_devices) {
         true => "Devices were found, but no live traffic arrives",
         false => "No traffic has arrived",
     };
-    Check::new(
-        live > 0 && !only_reads_files,
-        format!("Traffic arrives from {}", ui::plural(live, "site")),
-        otherwise,
-    )
+    Check::new(live > 0, format!("Traffic arrives from {}", ui::plural(live, "site")), otherwise)
 }
 
 fn feeds(feeds: &Value, machine: &Value) -> Check {
@@ -166,7 +172,12 @@ impl Checklist {
         for (step, ..) in STEPS {
             checks.push(check(page, step, &state["machine"]).await?);
         }
-        Ok(Self { state, checks, may_change: page.may("PUT", "/setup") })
+        let access = if state["machine"].is_object() {
+            page.optional(Link::api("/access")).await?
+        } else {
+            Value::Null
+        };
+        Ok(Self { state, access, checks, may_change: page.may("PUT", "/setup") })
     }
 
     fn is_skipped(&self, step: &str) -> bool {
@@ -205,7 +216,7 @@ pub(super) async fn render(page: &Page, title: &str, checklist: &Checklist) -> R
                         }
                         div.stack {
                             p { (purpose) }
-                            (forms::of(page, step, machine))
+                            (server::form(page, step, machine, &checklist.access).unwrap_or_else(|| forms::of(page, step, machine)))
                             @if checklist.may_change && !check.is_done { (forms::skip(page, step, checklist.is_skipped(step))) }
                         }
                     }

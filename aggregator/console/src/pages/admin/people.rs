@@ -63,7 +63,7 @@ pub(super) async fn list(page: Page) -> Reply {
             }
             @if !access["recommendations"].items().is_empty() {
                 (ui::card("Recommended settings", html! {
-                    p.muted { "Set these in each node's configuration. Without them:" }
+                    p.muted { "Set these in each node's configuration, or on a single server in the set-up checklist. Without them:" }
                     dl.facts { @for one in access["recommendations"].items() { (ui::fact(one["setting"].text(), ui::sentence(one["risk"].text()))) } }
                 }))
             }

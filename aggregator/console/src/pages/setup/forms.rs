@@ -7,15 +7,15 @@ use crate::prelude::*;
 const MAIL: &str = "mail";
 const MAIL_PASSWORD: &str = "mail-password";
 
-fn form(page: &Page, step: &str, body: Markup) -> Markup {
+pub(super) fn form(page: &Page, step: &str, body: Markup) -> Markup {
     page.form(Link::console("/setup").join(step), body)
 }
 
 /// A form about the machine, unless a flag of `serve` has settled its choice.
-fn unless_flag(machine: &Value, flag: &str, form: Markup) -> Markup {
+pub(super) fn unless_flag(machine: &Value, flag: &str, form: Markup) -> Markup {
     match machine["flags"].items().iter().any(|one| one == flag) {
         true => {
-            html! { p.muted { "The flag " code { (flag) } " of the running program sets this." } }
+            html! { p.muted { "The server was started with " code { (flag) } ", which sets this." } }
         }
         false => form,
     }
@@ -51,7 +51,7 @@ pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Markup {
             },
             "mail" => @if page.may("POST", "/sinks") { (mail(page, is_serve)) },
             "people" => (link("/admin/people", "Invite people")),
-            "backups" => @if is_serve { (unless_flag(machine, "--backup-dir", backups(page, machine))) }
+            "backups" => @if is_serve { (backup_faults(page)) (unless_flag(machine, "--backup-dir", backups(page, machine))) }
                 @else { p { "Turn on the chart's backup job, or run " code { "wardmesh snapshot save FILE" } " daily." } },
             _ => (link("/admin/people", "See the recommended settings")),
         }
@@ -105,45 +105,46 @@ fn mail(page: &Page, is_serve: bool) -> Markup {
     )
 }
 
+fn backup_faults(page: &Page) -> Markup {
+    html! {
+        @for fault in page.faults["faults"].items().iter().filter(|one| one["check"] == "backup") {
+            p { strong { (ui::sentence(fault["message"].text())) ". " } (ui::advice(&ui::sentence(fault["remedy"].text()))) "." }
+        }
+    }
+}
+
 fn backups(page: &Page, machine: &Value) -> Markup {
     form(
         page,
         "backups",
         html! {
-            (Field::new("dir", "Folder").value(machine["backup_dir"].text()).hint("An absolute path, best on another disk or a share.").required().text())
+            (Field::new("dir", "Folder").value(machine["backup_dir"].text()).hint("An absolute path on another disk or a share. The packaged service can write to /var/backups/wardmesh.").required().text())
             (Field::new("recipient", "Encrypt to this age public key (optional)").value(machine["backup_recipients"][0].text()).placeholder("age1…").text())
             button.primary { "Back up now and daily" }
         },
     )
 }
 
-async fn change_machine(page: &Page, change: Value) -> Result<Value, Failure> {
+pub(super) async fn change_machine(page: &Page, change: Value) -> Result<Value, Failure> {
     page.send("POST", Link::api("/setup/machine"), &change).await
 }
 
-/// Saves the notification and tests it. A new one that fails its test is removed again.
+/// Tests the notification, and only then saves it with its password.
 async fn connect_mail(page: &Page, form: &Form) -> Result<(), Failure> {
     let mut sink = parts::filled(form, &["url", "from", "username", "secret_file"]);
     if let Some((_, password)) =
         form.pairs().find(|(name, value)| *name == "password" && !value.is_empty())
     {
-        change_machine(
-            page,
-            json!({ "change": "secret", "name": MAIL_PASSWORD, "value": password }),
-        )
-        .await?;
+        sink["secret"] = password.into();
         sink["secret_file"] = MAIL_PASSWORD.into();
     }
-    (sink["name"], sink["type"], sink["replace"]) = (MAIL.into(), "email".into(), true.into());
-    (sink["to"], sink["topics"]) =
-        (json!(parts::words(form.get("to"))), json!(["findings", "exposures", "assignments"]));
-    let is_new = page.all(Link::api("/sinks")).await?.items().iter().all(|one| one["name"] != MAIL);
-    page.send("POST", Link::api("/sinks"), &sink).await?;
-    let test = page.send("POST", Link::api("/sinks").join(MAIL).join("test"), &Value::Null).await;
-    if test.is_err() && is_new {
-        page.send("DELETE", Link::api("/sinks").join(MAIL), &Value::Null).await?;
-    }
-    test.map(drop)
+    sink["name"] = MAIL.into();
+    sink["type"] = "email".into();
+    sink["to"] = json!(parts::words(form.get("to")));
+    sink["topics"] = json!(["findings", "exposures", "assignments"]);
+    sink["replace"] = true.into();
+    sink["test"] = true.into();
+    page.send("POST", Link::api("/sinks"), &sink).await.map(drop)
 }
 
 pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> Reply {
@@ -194,7 +195,7 @@ pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> 
             page.send("PUT", Link::api("/setup"), &json!({ "skipped": skipped })).await?;
             "Checklist saved."
         }
-        _ => return Err(Failure::not_found("There is no such step.")),
+        _ => return super::server::submit(&page, &step, &form).await,
     };
     page.done(Link::console("/setup"), message)
 }

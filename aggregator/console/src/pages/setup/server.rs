@@ -1,0 +1,205 @@
+//! The set-up steps of a single server: its site's name, address, certificate, recovery file and access settings.
+
+use std::collections::BTreeSet;
+
+use axum::body::Bytes;
+
+use super::Check;
+use super::forms::{self, change_machine, unless_flag};
+use crate::export::attachment;
+use crate::pages::parts;
+use crate::prelude::*;
+
+const REQUIRE_MFA: &str = "WARDMESH__HTTP__REQUIRE_MFA";
+
+/// The site's name, unless it is still the ID.
+fn site_name<'a>(page: &'a Page, machine: &'a Value) -> &'a str {
+    let id = machine["site"].text();
+    Some(page.site_title(id)).filter(|title| *title != id).unwrap_or_default()
+}
+
+/// `None` unless `serve` runs the node.
+pub(super) fn check(page: &Page, step: &str, machine: &Value) -> Option<Check> {
+    machine.as_object()?;
+    let failure = |check: &str| {
+        let mut all = page.faults["faults"].items().iter();
+        let fault = all.find(|one| one["check"] == check && one["failed"].flag())?;
+        Some(Check { is_done: false, says: ui::sentence(fault["message"].text()) })
+    };
+    Some(match step {
+        "site" => {
+            let name = site_name(page, machine);
+            Check::new(!name.is_empty(), name, format!("It is called “{}”", machine["site"].text()))
+        }
+        "network" => failure("address").unwrap_or_else(|| {
+            Check::new(
+                machine["open_to_network"].flag(),
+                machine["url"].text(),
+                "Only this machine can reach it",
+            )
+        }),
+        "certificate" => failure("certificate").unwrap_or_else(|| {
+            Check::new(
+                machine["own_certificate"].flag(),
+                "Your certificate is in use",
+                "Wardmesh issues its own",
+            )
+        }),
+        _ => {
+            let fault = match machine["recovery_error"].as_str() {
+                Some(error) => error,
+                None if machine["recovery_recipients"].items().is_empty() => {
+                    "no recovery file is kept"
+                }
+                None if machine["backup_dir"].is_null() => {
+                    "it is kept beside the backups, which have no folder yet"
+                }
+                None => "",
+            };
+            Check::new(
+                fault.is_empty(),
+                "It is kept current beside the backups",
+                ui::sentence(fault),
+            )
+        }
+    })
+}
+
+/// `None` for another step, and unless `serve` runs the node.
+pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> Option<Markup> {
+    machine.as_object()?;
+    let form = |body| forms::form(page, step, body);
+    Some(match step {
+        "site" => form(html! { div.filters {
+            (ui::hidden("site", machine["site"].text()))
+            (Field::new("title", "Site name").value(site_name(page, machine)).placeholder("Harbour Clinic").required().text())
+            button.primary { "Save name" }
+        } }),
+        "network" => unless_flag(machine, "--listen", form(network(machine))),
+        "certificate" => {
+            unless_flag(machine, "WARDMESH__HTTP__TLS__CERTIFICATE", form(certificate(machine)))
+        }
+        "recovery" => html! {
+            (unless_flag(machine, "--backup-recipient", form(recovery(machine))))
+            @if !machine["recovery_recipients"].items().is_empty() {
+                (forms::form(page, "recovery-file", html! { button { "Download the recovery file" } }))
+            }
+            p.muted { "A download and a new key each need your second factor, and raise a finding." }
+        },
+        "access" => form(limits(machine, access)),
+        _ => return None,
+    })
+}
+
+fn network(machine: &Value) -> Markup {
+    let is_open = machine["open_to_network"].flag();
+    let url = url::Url::parse(machine["url"].text()).ok().filter(|_| is_open);
+    let host = url.as_ref().and_then(url::Url::host_str).unwrap_or(machine["host_name"].text());
+    html! {
+        (Field::new("host", "This server's DNS name or IP address").value(host).hint("Remote sensors remember it, so a name is best.").required().text())
+        p.row {
+            button.primary { "Open and restart" }
+            @if is_open { button name="remove" value="true" formnovalidate { "Close to other machines" } }
+        }
+    }
+}
+
+fn certificate(machine: &Value) -> Markup {
+    html! {
+        (Field::new("chain", "Certificate, followed by its chain (PEM)").required().textarea(4))
+        (Field::new("secret_key", "Private key (PEM)").hint("Kept in a file on this machine.").required().textarea(4))
+        p.row {
+            button.primary { "Use this certificate" }
+            @if machine["own_certificate"].flag() { button name="remove" value="true" formnovalidate { "Remove the certificate" } }
+        }
+    }
+}
+
+fn recovery(machine: &Value) -> Markup {
+    let key = machine["recovery_recipients"][0].or(machine["backup_recipients"][0].text());
+    html! {
+        (Field::new("recipient", "Encrypt it to this age public key").value(key).placeholder("age1…")
+            .hint("Check that you hold its private key, on another machine.").required().text())
+        button.primary { "Keep a recovery file" }
+    }
+}
+
+/// The present access settings, with the recommended ones filled in.
+fn limits(machine: &Value, access: &Value) -> Markup {
+    let listed = |members: &[&str]| {
+        let all: BTreeSet<_> =
+            members.iter().flat_map(|name| access[name].items()).map(Value::text).collect();
+        Vec::from_iter(all).join(", ")
+    };
+    let idle = match access["idle_timeout_seconds"].as_u64().unwrap_or(900) {
+        seconds if seconds % 60 == 0 => format!("{}m", seconds / 60),
+        seconds => format!("{seconds}s"),
+    };
+    html! {
+        (unless_flag(machine, REQUIRE_MFA, Field::new("require_mfa", "Admit only people with a second factor to the console and approvals").checkbox(true)))
+        (unless_flag(machine, "WARDMESH__HTTP__IDLE_TIMEOUT", Field::new("idle_timeout", "End idle sessions after").value(&idle).text()))
+        (unless_flag(machine, "WARDMESH__DELIVERY__ALLOWED_NETWORKS", Field::new("allowed_networks", "Networks that notifications and connectors may reach")
+            .value(&listed(&["allowed_networks"])).placeholder("10.20.0.0/16").hint("Leave it empty for any.").text()))
+        (unless_flag(machine, "WARDMESH__DELIVERY__SECRET_HOSTS", Field::new("bindings", "Hosts to which each stored password may go")
+            .value(&listed(&["secret_hosts", "secret_hosts_in_use"])).placeholder("mail-password=mail.example.org").text()))
+        button.primary { "Apply and restart" }
+    }
+}
+
+/// A field that a variable settles is not in the form, and is left out of the change.
+async fn access_change(page: &Page, form: &Form) -> Result<Value, Failure> {
+    let sent = |name| form.pairs().any(|(own, _)| own == name).then(|| form.get(name));
+    let setup = page.get(Link::api("/setup")).await?;
+    let is_settled = setup["machine"]["flags"].items().contains(&json!(REQUIRE_MFA));
+    Ok(json!({
+        "change": "access",
+        "require_mfa": (!is_settled).then(|| sent("require_mfa").is_some()),
+        "idle_timeout": sent("idle_timeout"),
+        "allowed_networks": sent("allowed_networks").map(parts::words),
+        "secret_hosts": sent("bindings").map(parts::words),
+    }))
+}
+
+pub(super) async fn submit(page: &Page, step: &str, form: &Form) -> Reply {
+    let is_removed = form.optional("remove").is_some();
+    let change = match step {
+        "site" => {
+            page.send("POST", Link::api("/sites"), &parts::filled(form, &["site", "title"]))
+                .await?;
+            return page.done(Link::console("/setup"), "Site named.");
+        }
+        "recovery-file" => {
+            let file =
+                page.call("POST", &Link::api("/setup/recovery-file"), &[], Bytes::new()).await?;
+            return Ok(attachment(
+                "wardmesh-recovery.age",
+                "application/octet-stream",
+                file.into_body(),
+            ));
+        }
+        "network" => {
+            json!({ "change": "network", "host": (!is_removed).then(|| form.get("host")) })
+        }
+        "certificate" if is_removed => json!({ "change": "certificate", "pem": "" }),
+        "certificate" => {
+            json!({ "change": "certificate", "pem": format!("{}\n{}\n", form.get("chain"), form.get("secret_key")) })
+        }
+        "recovery" => json!({ "change": "recovery", "recipient": form.get("recipient") }),
+        "access" => access_change(page, form).await?,
+        _ => return Err(Failure::not_found("There is no such step.")),
+    };
+    let status = change_machine(page, change).await?;
+    if !status["restarting"].flag() {
+        return page.done(Link::console("/setup"), "Saved.");
+    }
+    let origin = if step == "access" { "" } else { status["url"].text() };
+    page.render(Heading::new("The server is restarting").parent("Set-up", Link::console("/setup")), html! {
+        div.card.stack {
+            p { "The change is saved. The restart takes a few seconds, and you may have to sign in again." }
+            @if origin.starts_with("https:") && !status["own_certificate"].flag() {
+                p { "Your browser will warn of an unknown CA until you add your own certificate in the next step." }
+            }
+            p { a.button.primary href={ (origin) "/console/setup" } { "Continue" @if !origin.is_empty() { " at " (origin) } } }
+        }
+    })
+}
