@@ -33,7 +33,7 @@ with open(sys.argv[2], 'rb') as file:
             time.sleep(0.02)
 "#;
 
-fn sh(command: &str) {
+pub(crate) fn sh(command: &str) {
     let done = Command::new("sh").args(["-ec", command]).output().unwrap();
     assert!(done.status.success(), "{command}: {}", String::from_utf8_lossy(&done.stderr));
 }

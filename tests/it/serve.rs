@@ -14,13 +14,23 @@ use crate::harness::{PATIENCE, PROGRAM, scenario, wait_until};
 use crate::live_capture::{PLAYER, TAP, WIRE, lay_wire};
 
 mod access;
+mod browser;
+mod clocks;
 mod first_steps;
+mod lost_machine;
+mod repairs;
+mod settings;
 mod sinks;
 
+const LISTEN: &str = "--listen 127.0.0.1:0";
 const REPLAY: &str = "--listen 127.0.0.1:0 --replay ward.pcap";
 
 /// A working directory with a simulated capture, `ward.pcap`. The data directory is `data`.
-struct Machine(tempfile::TempDir);
+struct Machine {
+    folder: tempfile::TempDir,
+    /// `NAME=VALUE` words for `serve`.
+    variables: Vec<std::ffi::OsString>,
+}
 
 /// A running `serve`. Dropping it is `kill -9`.
 struct Server<'a> {
@@ -30,13 +40,13 @@ struct Server<'a> {
 
 impl Machine {
     fn new() -> Self {
-        let machine = Self(tempfile::tempdir().unwrap());
+        let machine = Self { folder: tempfile::tempdir().unwrap(), variables: Vec::new() };
         scenario("a", 26, 5, 1).write(&machine.path("ward.pcap")).unwrap();
         machine
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
+        self.folder.path().join(name)
     }
 
     fn read(&self, name: &str) -> String {
@@ -45,7 +55,7 @@ impl Machine {
 
     fn command(&self, line: &str) -> Command {
         let mut command = Command::new(PROGRAM);
-        command.args(line.split_whitespace()).current_dir(self.0.path());
+        command.args(line.split_whitespace()).current_dir(self.folder.path());
         command.env("XDG_CONFIG_HOME", self.path("config"));
         command.env(UNTIL_STDIN_CLOSES, "1").stdin(Stdio::piped());
         command
@@ -67,6 +77,9 @@ impl Machine {
         command.env("WARDMESH__DISK__LOW_BYTES", "134217728");
         command.env("WARDMESH__SPOOL__BUDGET_BYTES", "2097152");
         command.env("WARDMESH__HTTP__TRUSTED_PROXIES", "127.0.0.1");
+        command.envs(
+            self.variables.iter().map(|word| word.to_str().unwrap().split_once('=').unwrap()),
+        );
         command.stdout(File::create(self.path("stdout")).unwrap());
         command.stderr(File::create(self.path("stderr")).unwrap());
         Server { machine: self, process: command.spawn().unwrap() }
@@ -93,7 +106,7 @@ impl Machine {
         let processes = fs::read_dir("/proc").unwrap().flatten();
         let mut folders =
             processes.filter_map(|process| process.path().join("cwd").read_link().ok());
-        folders.any(|folder| folder.starts_with(self.0.path()))
+        folders.any(|folder| folder.starts_with(self.folder.path()))
     }
 }
 
@@ -105,10 +118,33 @@ impl Server<'_> {
     /// Runs a command with the connection flags that the banner suggests; `null` if it fails.
     fn ask(&self, command: &str) -> Value {
         let banner = self.machine.read("stdout");
-        let access = &banner[banner.find("--token-file").unwrap()..];
+        let access = banner[banner.find("--token-file").unwrap()..].lines().next().unwrap();
         let line = format!("{command} -o json --server {} {access}", self.url());
         serde_json::from_slice(&self.machine.command(&line).output().unwrap().stdout)
             .unwrap_or_default()
+    }
+
+    /// The failed checks of `doctor`, one a line.
+    fn failures(&self) -> String {
+        let findings = self.ask("doctor")["findings"].take();
+        let failed = findings.as_array().unwrap().iter().filter(|one| one["verdict"] == "bad");
+        failed.map(|one| format!("{}: {}\n", one["check"], one["says"]).replace('"', "")).collect()
+    }
+
+    /// Has another machine join, with a kill while it waits.
+    fn add_node<'a>(&self, machine: &'a Machine) -> Server<'a> {
+        fs::create_dir(machine.path("data")).unwrap();
+        let paths = [
+            self.machine.path("data/authority"),
+            self.machine.path("data/admin-token"),
+            machine.path("data"),
+        ];
+        assert!(Command::new("cp").arg("-a").args(paths).status().unwrap().success());
+        drop(machine.serve("--listen 127.0.0.3:0 --join"));
+        let node = machine.serve("--listen 127.0.0.3:0");
+        let banner = machine.read("stdout").replace("FIRST_NODE_URL", &self.url());
+        machine.run(&banner[banner.find("cluster add").unwrap()..], 0);
+        node
     }
 
     fn events(&self) -> u64 {
@@ -182,7 +218,7 @@ fn one_command_serves_a_private_inventory_that_survives_a_kill() {
         ("--data data --join", 2, "has its own cluster"),
         ("--data new --join", 2, "copy authority/"),
         ("--data data --replay stdout", 2, "not a capture"),
-        ("--data data --interface missing0", 2, "'missing0' not found"),
+        ("--data new --interface missing0", 2, "'missing0' not found"),
         ("--data data --advertise box:1", 2, "without a port"),
         ("--data data/node/data", 1, "a directory of its own"),
     ];
@@ -247,6 +283,11 @@ fn replay_remotely(server: &Server<'_>, remote: &Machine) {
     let token = server.ask("token create --site local");
     let enrol = token["command"].as_str().unwrap().strip_prefix("wardmesh-").unwrap();
     remote.run(&format!("{enrol} --config sensor.toml"), 0);
+    replay_again(remote);
+}
+
+/// Replays the capture with a sensor that is enrolled.
+fn replay_again(remote: &Machine) {
     let mut replay = remote.command("sensor replay ward.pcap --config sensor.toml");
     let mut replay = replay.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     wait_until("the remote replay ends", || replay.try_wait().unwrap().is_some());
@@ -261,17 +302,7 @@ fn it_moves_to_another_address_enrols_a_sensor_and_grows_to_three_nodes() {
     replay_remotely(&server, &second);
     assert_eq!(server.events(), second.expected_events());
     let devices = server.ask("devices list");
-    let joined = [&second, &third].map(|machine| {
-        fs::create_dir(machine.path("data")).unwrap();
-        let paths =
-            [first.path("data/authority"), first.path("data/admin-token"), machine.path("data")];
-        assert!(Command::new("cp").arg("-a").args(paths).status().unwrap().success());
-        drop(machine.serve("--listen 127.0.0.3:0 --join"));
-        let node = machine.serve("--listen 127.0.0.3:0");
-        let banner = machine.read("stdout").replace("FIRST_NODE_URL", &server.url());
-        machine.run(&banner[banner.find("cluster add").unwrap()..], 0);
-        node
-    });
+    let joined = [&second, &third].map(|machine| server.add_node(machine));
     drop(server);
     for node in &joined {
         wait_until("the remaining nodes answer", || node.ask("devices list") == devices);
@@ -287,8 +318,8 @@ fn it_captures_live_and_uses_https_beyond_loopback() {
     lay_wire();
     let machine = Machine::new();
     // As under sudo: the data directory is inside another user's private folder.
-    fs::set_permissions(machine.0.path(), fs::Permissions::from_mode(0o700)).unwrap();
-    chown(machine.0.path(), Some(65_532), Some(65_532)).unwrap();
+    fs::set_permissions(machine.folder.path(), fs::Permissions::from_mode(0o700)).unwrap();
+    chown(machine.folder.path(), Some(65_532), Some(65_532)).unwrap();
     let server = machine.serve(&format!("--interface {TAP}"));
     assert_eq!(server.url(), "http://127.0.0.1:8443");
     let devices = |server: &Server<'_>| server.ask("devices list").as_array().map_or(0, Vec::len);

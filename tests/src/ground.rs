@@ -98,6 +98,12 @@ impl Ground {
     }
 }
 
+/// The `NAME=VALUE` words under which a process takes its time from a file; `None` without libfaketime.
+#[must_use]
+pub fn clock_variables(scratch: &Path, file: &Path) -> Option<Vec<OsString>> {
+    faketime(scratch).map(|library| clock_by(&library, file))
+}
+
 /// The variables under which a library sets a process's clock by a file.
 fn clock_by(library: &Path, file: &Path) -> Vec<OsString> {
     let variable = |name: &str, path: &Path| {

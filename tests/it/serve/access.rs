@@ -120,7 +120,7 @@ fn scheduled_backups_are_encrypted_pruned_watched_and_restored() {
         let entries = fs::read_dir(machine.path("backups")).into_iter().flatten().flatten();
         let mut names: Vec<_> =
             entries.map(|entry| entry.file_name().into_string().unwrap()).collect();
-        names.retain(|name| name.ends_with(".age"));
+        names.retain(|name| name.ends_with(".snapshot.age"));
         names.sort();
         names
     };

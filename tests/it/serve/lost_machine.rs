@@ -1,0 +1,114 @@
+//! A backup on a new machine: with its recovery file, with copied keys, and alone.
+
+use age::secrecy::ExposeSecret;
+use serde_json::json;
+
+use super::browser::Person;
+use super::*;
+
+/// Writes a private key to `key`, and returns its public key.
+pub(super) fn new_key(machine: &Machine) -> String {
+    let key = age::pq::Identity::generate();
+    fs::write(machine.path("key"), key.to_string().expose_secret()).unwrap();
+    key.to_public().to_string()
+}
+
+fn copy(from: &Machine, name: &str, to: &Machine) {
+    fs::create_dir_all(to.path(name).parent().unwrap()).unwrap();
+    assert!(
+        Command::new("cp")
+            .arg("-a")
+            .args([from.path(name), to.path(name)])
+            .status()
+            .unwrap()
+            .success()
+    );
+}
+
+#[test]
+fn the_recovery_file_brings_back_people_secrets_settings_and_later_sensors() {
+    let [mut old, new, remote, stranger] = [(); 4].map(|()| Machine::new());
+    old.variables.push("WARDMESH__HTTP__IDLE_TIMEOUT=7m".into());
+    let key = new_key(&old);
+    let server = old
+        .serve(&format!("{REPLAY} --site harbour --backup-dir backups --backup-recipient {key}"));
+    let person = Person::enrol(&server);
+    server.await_events(old.expected_events());
+    server.ask(&format!("snapshot save backups/last.age --recipient {key}"));
+    server.post("sites", &json!({"site": "local", "title": "Annex"}));
+    replay_remotely(&server, &remote);
+    server.post(
+        "setup/machine",
+        &json!({"change": "secret", "name": "mail-password", "value": "hunter2"}),
+    );
+    let restore = format!(
+        "--restore {} --identity {}",
+        old.path("backups/last.age").display(),
+        old.path("key").display()
+    );
+    wait_until("a current recovery file", || {
+        let trial = tempfile::tempdir().unwrap();
+        old.run(&format!("serve --data {} {restore} --no-start", trial.path().display()), 0);
+        trial.path().join("sink-secrets/mail-password").exists()
+    });
+    drop(server);
+
+    // A server that is started too early must not destroy the file.
+    let early = stranger.serve(&format!(
+        "{LISTEN} --backup-dir {} --backup-recipient {key}",
+        old.path("backups").display()
+    ));
+    wait_until("the file is set aside", || stranger.read("stderr").contains("is kept as"));
+    early.stop();
+    assert!(stranger.run(&format!("serve --data data {restore}"), 2).contains("node/data aside"));
+    fs::remove_dir_all(stranger.path("data/node/data")).unwrap();
+    assert!(stranger.run(&format!("serve --data data {restore}"), 1).contains("differs from"));
+
+    let server = new.serve(&restore);
+    assert!(
+        new.read("stderr").contains("Repeat the revocations")
+            && !new.read("stderr").contains("set up again")
+    );
+    assert_eq!(server.events(), old.expected_events());
+    assert_eq!(person.open(&server, "/api/v1/whoami").status, 401);
+    assert!(person.can_sign_in(&server));
+    assert_eq!(new.read("data/sink-secrets/mail-password"), "hunter2");
+    assert_eq!(server.get("access")["idle_timeout_seconds"], 420);
+    assert_eq!(server.get("setup")["machine"]["backup_recipients"], json!([key]));
+    replay_again(&remote);
+    let events = server.events();
+    assert!(events > old.expected_events());
+    assert_eq!(server.ask("sensors list").as_array().unwrap().len(), 2);
+    server.stop();
+    assert_private(&new.path("data"));
+    assert_eq!(new.serve(&restore).events(), events, "the same flags restore only once");
+}
+
+#[test]
+fn a_backup_starts_and_captures_without_a_recovery_file() {
+    let [old, with_keys, bare] = [(); 3].map(|()| Machine::new());
+    let server = old.serve(&format!("{LISTEN} --site harbour"));
+    server.ask("snapshot save backup");
+    server.stop();
+    ["backup", "data/authority", "data/admin-token"]
+        .iter()
+        .for_each(|name| copy(&old, name, &with_keys));
+    with_keys.run("snapshot restore backup --data data/node/data", 0);
+    copy(&old, "backup", &bare);
+    assert!(bare.run("serve --data data --restore ward.pcap", 1).contains("ward.pcap"));
+    for (machine, flags, has_new_keys) in
+        [(&with_keys, "", false), (&bare, "--restore backup", true)]
+    {
+        let server = machine.serve(&format!("{REPLAY} {flags}"));
+        server.await_events(machine.expected_events());
+        let sensors = server.ask("sensors list");
+        assert!(sensors[0]["site"] == "harbour" && sensors[1].is_null(), "{sensors}");
+        let told = machine.read("stderr");
+        assert!(told.contains("must be set up again"), "{told}");
+        assert_eq!(
+            told.contains("people reset") && told.contains("Remote sensors"),
+            has_new_keys,
+            "{told}"
+        );
+    }
+}
