@@ -86,7 +86,7 @@ fn the_recovery_file_needs_a_second_factor_and_each_access_is_a_finding() {
         403
     );
     assert_eq!(person.set_up(&server, "recovery", &[("recipient", &key)]).status, 303);
-    wait_until("the file", || machine.path("backups/wardmesh-recovery.age").exists());
+    wait_until("the file", || machine.path("backups/recovery-wardmesh.age").exists());
     assert_eq!(server.post("setup/recovery-file", &json!({})).status, 403);
     fs::write(machine.path("downloaded"), person.set_up(&server, "recovery-file", &[]).bytes)
         .unwrap();

@@ -9,7 +9,7 @@ from appliance.machine import Machine, until
 
 DATA = "/var/lib/wardmesh"
 BACKUPS = "/var/backups/wardmesh"
-RECOVERY_FILE = "wardmesh-recovery.age"
+RECOVERY_FILE = "recovery-wardmesh.age"
 API_CA = f"{DATA}/authority/api-ca.pem"
 
 

@@ -26,7 +26,7 @@ use crate::commands::prelude::*;
 use crate::commands::snapshot::encryption;
 
 /// The file's name without `.age`. One that is set aside gets a time after it.
-pub(super) const STEM: &str = "wardmesh-recovery";
+pub(super) const STEM: &str = "recovery-wardmesh";
 
 const VERSION: &str = "version";
 const FORMAT: &[u8] = b"wardmesh recovery 1\n";

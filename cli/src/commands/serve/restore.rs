@@ -23,7 +23,7 @@ pub(super) struct Flags {
     pub(super) restore: Option<PathBuf>,
     /// Take the keys and settings from this recovery file
     ///
-    /// The default is wardmesh-recovery.age beside the backup.
+    /// The default is recovery-wardmesh.age beside the backup.
     #[arg(long, value_name = "FILE", requires = "restore")]
     recovery: Option<PathBuf>,
     /// Decrypt both with the age private keys in this file

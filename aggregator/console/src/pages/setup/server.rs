@@ -172,7 +172,7 @@ pub(super) async fn submit(page: &Page, step: &str, form: &Form) -> Reply {
             let file =
                 page.call("POST", &Link::api("/setup/recovery-file"), &[], Bytes::new()).await?;
             return Ok(attachment(
-                "wardmesh-recovery.age",
+                "recovery-wardmesh.age",
                 "application/octet-stream",
                 file.into_body(),
             ));
