@@ -360,8 +360,7 @@ fn take_up_changed(
     change: &dyn Fn(&mut State),
 ) -> io::Result<()> {
     let Some((path, cluster)) = restored(data)? else { return Ok(()) };
-    let (meta, mut state) = read(&path)?;
-    change(&mut state);
+    let (meta, state) = read(&path)?;
     if state.retired(node).is_some() {
         let what = format!(
             "node {node} was removed from the cluster that {} is of: give this node another id",
@@ -370,7 +369,10 @@ fn take_up_changed(
         return Err(io::Error::new(io::ErrorKind::InvalidInput, what));
     }
     let (from, index) = (state.applied(), state.applied().saturating_add(LEAP));
-    let state = Whole(state.refounded(cluster, index).picture());
+    let mut state = state.refounded(cluster, index);
+    // The first digest stays the backup's, and the next one has these changes.
+    change(&mut state);
+    let state = Whole(state.picture());
     restore::begin(data, (node, member), cluster, (&meta, index), &state)?;
     // From here on the node has it: what it promises next must not be thrown away for it again.
     fs::remove_file(&path)?;

@@ -226,7 +226,6 @@ scenario("age decrypts a scheduled backup, and a cluster restored from it has th
   };
 
   for (const file of ["authority", "admin-token"]) cpSync(`${directory}/one/${file}`, `${directory}/new/${file}`, { recursive: true });
-  writeFileSync(`${directory}/new/serve.toml`, `site = "local"\ningest_port = ${await freePort()}\nraft_port = ${await freePort()}\njoin = false\n`);
   assert.equal(ask(`snapshot restore ${backup} --identity key.txt --data new/node/data`).digest, digest);
   const restored = await serve("new");
   assert.equal(await digestAt(restored, index + 1e9), digest);
