@@ -93,9 +93,9 @@ fn status_of(world: &World, node: usize, path: &str) -> u16 {
     agent.get(&url).call().unwrap().status().as_u16()
 }
 
-/// What must be the same wherever it is asked: all but how the answer was come by.
+/// What must be the same wherever it is asked: all but how and when the answer was come by.
 fn content(answer: &Value) -> Value {
-    answer.get("data").unwrap_or(answer).clone()
+    answer.get("data").or(answer.get("faults")).unwrap_or(answer).clone()
 }
 
 #[test]

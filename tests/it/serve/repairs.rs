@@ -18,7 +18,7 @@ fn a_damaged_lost_or_revoked_identity_is_replaced_while_it_runs() {
     wait_until("a new identity", has_identity);
     let sensors = server.ask("sensors list");
     assert_eq!(sensors.as_array().unwrap().len(), 1);
-    server.ask(&format!("sensors revoke {}", sensors[0]["id"].as_str().unwrap()));
+    server.ask(&format!("sensors revoke --yes {}", sensors[0]["id"].as_str().unwrap()));
     wait_until("a new sensor connects", || {
         let all = server.ask("sensors list");
         all.as_array()

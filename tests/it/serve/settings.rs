@@ -1,5 +1,7 @@
 //! The set-up checklist of `serve`: a change is tested before it is stored, and needs no shell.
 
+use std::io::Write;
+
 use serde_json::json;
 
 use super::browser::Person;
@@ -71,6 +73,27 @@ fn a_refused_change_keeps_the_working_settings_and_stores_no_secret() {
     assert_eq!(server.ask("sinks list")[0]["to"], json!(["a@example.org"]));
     assert_eq!(machine.read("data/sink-secrets/mail-password"), "working");
     assert!(!is_stored(&machine.path("data"), "mistyped"));
+}
+
+#[test]
+fn a_secret_that_passes_its_test_is_stored_in_its_file_alone() {
+    let machine = Machine::new();
+    let server = machine.serve(LISTEN);
+    let receiver = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let sink = json!({"name": "desk", "type": "alertmanager", "url": format!("http://{}", receiver.local_addr().unwrap()),
+        "secret_file": "desk", "secret": "new-token"});
+    let received = std::thread::spawn(move || {
+        let (mut stream, _) = receiver.accept().unwrap();
+        stream
+            .write_all(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n")
+            .unwrap();
+        std::io::read_to_string(stream).unwrap()
+    });
+    let answer = server.post("sinks", &sink);
+    assert_eq!(answer.status, 201, "{}", answer.text());
+    assert!(received.join().unwrap().contains("new-token"));
+    assert_eq!(machine.read("data/sink-secrets/desk"), "new-token");
+    assert!(!is_stored(&machine.path("data/node"), "new-token"));
 }
 
 #[test]

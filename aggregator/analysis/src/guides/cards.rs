@@ -59,7 +59,7 @@ mod tests {
     use crate::guides::rules;
 
     /// The first words of rules about Wardmesh itself.
-    const PLATFORM_RULES: [&str; 14] = [
+    const PLATFORM_RULES: [&str; 15] = [
         "admin",
         "audit",
         "backup",
@@ -70,6 +70,7 @@ mod tests {
         "history",
         "inventory",
         "node",
+        "recovery",
         "sensor",
         "sink",
         "site",

@@ -11,12 +11,14 @@ fn with_devices(health: &str) -> FakeApi {
 
 #[tokio::test]
 async fn the_traffic_step_is_done_only_when_traffic_arrives() {
-    let serve = |capturing: Value| json!({ "machine": { "capturing": capturing } });
+    let serve = |site: &str| json!({ "machine": { "site": site } });
+    let missing = json!({ "faults": [{ "check": "capture", "failed": true }] });
     for (api, next) in [
         (FakeApi::new().on("GET /sensors", json!({ "data": [{ "state": "online" }] })), "traffic"),
         (with_devices("blind"), "traffic"),
-        (with_devices("ok").on("GET /setup", serve(json!([]))), "traffic"),
-        (with_devices("ok").on("GET /setup", serve(json!(["eth1"]))), "networks"),
+        (with_devices("ok").on("GET /faults", missing), "traffic"),
+        (with_devices("ok").on("GET /setup", serve("local")), "site"),
+        (with_devices("ok").on("GET /setup", serve("north")), "networks"),
         (with_devices("ok").on("GET /setup", json!({ "skipped": ["networks"] })), "equipment"),
     ] {
         api.get("/console/setup").await.assert_has(&format!("id=\"{next}\" aria-current=\"step\""));
@@ -26,11 +28,7 @@ async fn the_traffic_step_is_done_only_when_traffic_arrives() {
 
 #[tokio::test]
 async fn a_mail_server_that_refuses_the_test_is_not_kept_and_its_password_is_not_shown() {
-    let api = FakeApi::new()
-        .on("POST /setup/machine", json!({}))
-        .on("POST /sinks", json!({}))
-        .failing("POST /sinks/mail/test", 502, "Wrong password.")
-        .on("DELETE /sinks/mail", json!({}));
+    let api = FakeApi::new().failing("POST /sinks", 502, "Wrong password.");
     let answer = api
         .post(
             "/console/setup/mail",
@@ -38,14 +36,10 @@ async fn a_mail_server_that_refuses_the_test_is_not_kept_and_its_password_is_not
         )
         .await;
     answer.assert_has("Wrong password.");
-    assert!(
-        !answer.body.contains("hunter2")
-            && !api.sent("POST /sinks").to_string().contains("hunter2")
-    );
-    assert_eq!(
-        (api.sent("POST /setup/machine")["value"].text(), api.calls("DELETE /sinks/mail").len()),
-        (" hunter2", 1)
-    );
+    assert!(!answer.body.contains("hunter2"));
+    let sink = api.sent("POST /sinks");
+    assert!(sink["secret"] == " hunter2" && sink["test"] == true, "{sink}");
+    assert_eq!(api.calls("POST /setup/machine"), []);
 }
 
 #[tokio::test]
