@@ -52,6 +52,8 @@ struct Pass {
     nanos: i64,
     /// An expiry up to this time does not depend on an unconfirmed step.
     certain: Timestamp,
+    /// Nanoseconds of the unconfirmed forward steps.
+    unconfirmed: i64,
     before: BTreeMap<String, Lifetime>,
     after: Vec<Lifetime>,
 }
@@ -62,7 +64,7 @@ impl Pass {
         let mut row =
             known.unwrap_or(Lifetime { name, issued: *until, stored: *until, stepped: 0 });
         if *until <= self.certain {
-            row.stepped = row.stepped.min(0);
+            row.stepped = row.stepped.min(self.unconfirmed);
         }
         row.stepped = row.stepped.saturating_add(self.nanos);
         let first_end = row.issued.shifted(row.stepped.min(0));
@@ -86,6 +88,7 @@ impl State {
             to,
             nanos: to.offset_from(self.core.at),
             certain: self.times().earlier(),
+            unconfirmed: self.core.at.offset_from(self.times().earlier()),
             before: known.map(|row| (row.key(), row.clone())).collect(),
             after: Vec::new(),
         };

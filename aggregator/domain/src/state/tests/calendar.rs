@@ -57,6 +57,7 @@ fn a_step_that_is_undone_leaves_dates_and_credentials_right() {
         let began = fleet.state.at();
         see(&mut fleet, &mut feed, PUMP);
         grant(&mut fleet, 1, Duration::from_hours(1));
+        grant(&mut fleet, 2, Duration::ZERO);
         invite(&mut fleet, "early");
 
         fleet.step_clock(step);
@@ -73,6 +74,7 @@ fn a_step_that_is_undone_leaves_dates_and_credentials_right() {
         assert_eq!(fleet.device(PUMP).last_seen, began, "{step}");
         see(&mut fleet, &mut feed, MONITOR);
         assert_eq!(fleet.device(MONITOR).last_seen, now, "{step}");
+        assert_eq!(fleet.state.credential(&[2; 32]).unwrap().grant.until, began, "{step}");
         let until = fleet.state.credential(&[1; 32]).unwrap().grant.until;
         assert_eq!(until, began.plus(Duration::from_hours(1)), "{step}");
         assert!(fleet.state.document(&tenant(), Invitation::NAME, "early").is_some(), "{step}");
