@@ -12,6 +12,7 @@ use crate::{QueryApi, ToSchema};
 
 /// A check that does not pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = HealthFault)]
 #[non_exhaustive]
 pub struct Fault {
     /// The check: `capture`, `clock`, `disk`, `certificate`, `address` or `backup`.
