@@ -172,8 +172,8 @@ impl QueryApi {
     pub async fn authenticate(&self, claimed: Claimed) -> Result<Principal, Error> {
         let (key, buckets, id) = (self.account_key()?.clone(), claimed.buckets(), claimed.id());
         let Claimed { tenant, password, code, from, .. } = claimed;
-        let stepped = self.backend.state().times().stepped;
-        self.guard.throttle.lock().follow_steps(stepped);
+        let times = self.backend.state().times();
+        self.guard.throttle.lock().follow_steps(times.stepped);
         self.guard.throttle.lock().wait(&buckets, self.now()).map(throttled).map_or(Ok(()), Err)?;
         let _place = self.waiting_place(from)?;
         self.catch_up_anonymously().await?;
@@ -207,8 +207,15 @@ impl QueryApi {
                 &Principal { tenant, from, ..Principal::anyone() },
                 about.clone(),
             );
+            let mut hint = "A code works once: wait for the next one.".to_owned();
+            if times.is_in_doubt() {
+                hint += &format!(
+                    " Codes also need the server's clock to be right: it shows {:.16} UTC.",
+                    now.to_rfc3339_millis()
+                );
+            }
             Error::new(ErrorKind::Unauthorized, "The address, password or code is wrong.")
-                .hint("A code works once: wait for the next one.")
+                .hint(hint)
         };
         let enabled = person.as_ref().filter(|person| is_right && !person.is_disabled);
         let (enabled, (mut account, revision)) = enabled.zip(account).ok_or_else(rejected)?;

@@ -40,12 +40,15 @@ fn size(nanos: i64) -> Duration {
 
 /// Such as `10 hours ahead of`.
 fn relation(nanos: i64) -> String {
+    format!("{} {}", length(nanos), if nanos < 0 { "behind" } else { "ahead of" })
+}
+
+fn length(nanos: i64) -> String {
     let seconds = size(nanos).as_secs();
     let units = [(86_400, "days"), (3_600, "hours"), (60, "minutes")];
     let fitting = units.into_iter().find(|(length, _)| seconds >= 2 * length);
     let (length, unit) = fitting.unwrap_or((1, "seconds"));
-    let direction = if nanos < 0 { "behind" } else { "ahead of" };
-    format!("{} {unit} {direction}", (seconds + length / 2) / length)
+    format!("{} {unit}", (seconds + length / 2) / length)
 }
 
 impl Evidence {
@@ -88,7 +91,13 @@ impl Evidence {
             ),
             None => Fault::warning(
                 "clock",
-                format!("{found}, after an outage or a step"),
+                match self.times.is_behind() {
+                    true => format!("the clock was set back by {}", length(self.step())),
+                    false => format!(
+                        "the server was off for {}, or its clock stepped ahead",
+                        length(self.step())
+                    ),
+                },
                 format!(
                     "if it is not {:.16} UTC, {SET_CLOCK}",
                     self.times.calendar.to_rfc3339_millis()
