@@ -255,7 +255,13 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
         secret.clone().map(|value| secret_change(&api, &asked, &add, value)).transpose()?;
     let trial = secret.map(|text| text.trim().to_owned());
     if is_tested {
-        deliver_test(&api, &asked, add.settings.clone(), trial.clone()).await?;
+        deliver_test(&api, &asked, add.settings.clone(), trial.clone()).await.map_err(
+            |problem| {
+                problem.hint(
+                    "Nothing was saved, so the earlier settings stay. You can try again at once.",
+                )
+            },
+        )?;
     }
     let undo = match find(&api.view(&asked), &add.settings.name) {
         Ok(former) => Intent::AddSink(Box::new(replacement(former.settings.clone()))),

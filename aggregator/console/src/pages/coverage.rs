@@ -86,16 +86,28 @@ async fn sensors(page: &Page) -> Result<Markup, Failure> {
     let (sensors, list) = (read(page, "/sensors").await?, page.link("/admin/sensors"));
     let states = [
         ("online", "Reporting", Tone::Good),
+        ("blind", "Not capturing", Tone::High),
         ("silent", "Silent", Tone::Critical),
         ("enrolled", "Never connected", Tone::High),
         ("quarantined", "Awaiting approval", Tone::Medium),
     ];
+    let is_blind = |one: &Value| {
+        one["state"] == "online"
+            && page
+                .sites
+                .items()
+                .iter()
+                .any(|site| site["id"] == one["site"] && site["health"] == "blind")
+    };
     let parts = states.map(|(state, label, tone)| {
         (
             label,
-            count(&sensors, |one| one["state"] == state),
+            count(
+                &sensors,
+                |one| if is_blind(one) { state == "blind" } else { one["state"] == state },
+            ),
             tone,
-            list.clone().with("state", state),
+            list.clone().with("state", if state == "blind" { "online" } else { state }),
         )
     });
     let at_site =

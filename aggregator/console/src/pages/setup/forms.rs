@@ -100,6 +100,7 @@ fn mail(page: &Page, is_serve: bool) -> Markup {
                 @if is_serve { (Field::new("password", "SMTP password").autocomplete("new-password").hint("Kept in a file on this machine.").input("password")) }
                 @else { (Field::new("secret_file", "Password file").hint("Its name in every node's secrets directory.").text()) }
             }
+            (Field::new("ca", "Its CA, if that is your own (PEM, optional)").textarea(2))
             button.primary { "Save and send a test" }
         },
     )
@@ -131,7 +132,7 @@ pub(super) async fn change_machine(page: &Page, change: Value) -> Result<Value, 
 
 /// Tests the notification, and only then saves it with its password.
 async fn connect_mail(page: &Page, form: &Form) -> Result<(), Failure> {
-    let mut sink = parts::filled(form, &["url", "from", "username", "secret_file"]);
+    let mut sink = parts::filled(form, &["url", "from", "username", "secret_file", "ca"]);
     if let Some((_, password)) =
         form.pairs().find(|(name, value)| *name == "password" && !value.is_empty())
     {
@@ -185,7 +186,7 @@ pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> 
         }
         "backups" => {
             change_machine(&page, json!({ "change": "backups", "dir": form.get("dir"), "recipient": form.optional("recipient") })).await?;
-            "The first backup has started."
+            "A backup has started."
         }
         "skip" => {
             let (state, step) = (page.get(Link::api("/setup")).await?, json!(form.get("step")));

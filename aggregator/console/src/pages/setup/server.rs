@@ -119,7 +119,7 @@ fn recovery(machine: &Value) -> Markup {
     let key = machine["recovery_recipients"][0].or(machine["backup_recipients"][0].text());
     html! {
         (Field::new("recipient", "Encrypt it to this age public key").value(key).placeholder("age1…")
-            .hint("Check that you hold its private key, on another machine.").required().text())
+            .hint("On another machine, “age-keygen -o backup-key.txt” prints one. Check that you hold its private key.").required().text())
         button.primary { "Keep a recovery file" }
     }
 }
