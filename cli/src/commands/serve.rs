@@ -22,6 +22,7 @@ use crate::commands::advisories::Update;
 use crate::commands::prelude::*;
 
 mod addresses;
+mod backup_folder;
 mod backups;
 mod banner;
 mod bootstrap;
@@ -176,6 +177,9 @@ pub(crate) fn run(args: Args) -> Result<(), Failure> {
     args.restore.run(&directory)?;
     if directory.awaits_restore() {
         restore::explain(&directory);
+        if directory.has_lost_data() {
+            std::fs::remove_file(directory.path(directory::DATA_LOST))?;
+        }
     }
     if args.restore.no_start {
         return Ok(());
@@ -209,6 +213,10 @@ fn prepare(args: Args, directory: Directory) -> Result<Start, Failure> {
         addresses::try_listen(choices.api_address())?;
     }
     let settings = Settings::resolve(&args, &choices, &directory)?;
+    if !is_established && !settings.join && (settings.sensor.is_some() || directory.is_enrolled()) {
+        directory
+            .write(directory::DATA_LOST, "Delete this file to go on without the earlier data.\n")?;
+    }
     let addresses = Addresses::claim(&choices, &settings)?;
     let token = directory.prepare_credentials()?;
     if !settings.join {
@@ -239,7 +247,11 @@ async fn supervise(start: Start) -> anyhow::Result<End> {
     let uploads = extras.captures.clone();
     let mut signal = std::pin::pin!(shutdown::signal());
     let node = tokio::select! {
-        node = Aggregator::start_with(config.clone(), extras) => node?,
+        node = Aggregator::start_with(config.clone(), extras) => node.inspect_err(|_| {
+            if controls.directory.has_data() && controls.started_with.backup_dir.is_some() {
+                note("If the data is damaged, move node/data aside and use --restore; see docs/administer/single-server.md.");
+            }
+        })?,
         () = &mut signal => return Ok(End::Stop),
     };
     let replica = Arc::clone(controls.node.get_or_init(|| node.replica()));

@@ -112,3 +112,59 @@ fn a_backup_starts_and_captures_without_a_recovery_file() {
         );
     }
 }
+
+#[test]
+fn damage_to_the_data_folder_reaches_no_backup_and_no_recovery_file() {
+    const RECOVERY: &str = "backups/recovery-wardmesh.age";
+    let machine = Machine::new();
+    let flags = format!("{LISTEN} --backup-dir backups --backup-recipient {}", new_key(&machine));
+    let server = machine.serve(LISTEN);
+    let person = Person::enrol(&server);
+    super::settings::add_mail(&server);
+    server.stop();
+    let server = machine.serve(&flags);
+    let files = || {
+        Vec::from_iter(
+            fs::read_dir(machine.path("backups")).unwrap().map(|entry| entry.unwrap().path()),
+        )
+    };
+    wait_until("both files", || {
+        machine.path(RECOVERY).exists()
+            && files().iter().any(|file| file.to_string_lossy().contains("snapshot"))
+    });
+    let recovery = fs::read(machine.path(RECOVERY)).unwrap();
+    for name in ["authority/ingest-ca.key", "sink-secrets/mail-password"] {
+        let file = format!("data/{name}");
+        let whole = machine.read(&file);
+        fs::write(machine.path(&file), "").unwrap();
+        wait_until(name, || {
+            server.get("setup")["machine"]["recovery_error"].to_string().contains(name)
+        });
+        fs::write(machine.path(&file), whole).unwrap();
+    }
+    server.stop();
+
+    let settings = machine.read("data/serve.toml");
+    fs::write(machine.path("data/serve.toml"), "").unwrap();
+    fs::rename(machine.path("data/authority/account.key"), machine.path("account.key")).unwrap();
+    let server = machine.serve(&flags);
+    wait_until("the lost key", || server.failures().contains("account.key is not the key"));
+    assert_eq!(machine.read("data/serve.toml"), settings);
+    server.stop();
+    fs::rename(machine.path("account.key"), machine.path("data/authority/account.key")).unwrap();
+
+    fs::remove_dir_all(machine.path("data/node/data")).unwrap();
+    let server =
+        machine.serve(&format!("{flags} --backup-every 1s --backup-keep 1 --replay ward.pcap"));
+    server.await_events(machine.expected_events());
+    assert!(server.failures().contains("the earlier data was gone"));
+    server.stop();
+    assert!(files().len() == 2 && fs::read(machine.path(RECOVERY)).unwrap() == recovery);
+
+    fs::remove_dir_all(machine.path("data/node/data")).unwrap();
+    fs::write(machine.path("data/restoring"), "").unwrap();
+    assert!(machine.run("serve --data data", 2).contains("a restore was interrupted"));
+    let backup = files().into_iter().max().unwrap();
+    let server = machine.serve(&format!("{flags} --identity key --restore {}", backup.display()));
+    assert!(person.can_sign_in(&server) && !server.failures().contains("backup"));
+}

@@ -20,7 +20,7 @@ fn is_stored(path: &Path, secret: &str) -> bool {
 }
 
 /// Adds the checklist's mail notification with a password, untested.
-fn add_mail(server: &Server<'_>) {
+pub(super) fn add_mail(server: &Server<'_>) {
     server.post(
         "setup/machine",
         &json!({"change": "secret", "name": "mail-password", "value": "working"}),
@@ -146,7 +146,8 @@ fn the_checklist_names_the_site_and_tightens_access() {
         403
     );
     for refused in [
-        ("idle_timeout", "soon"),
+        ("idle_timeout", "1s"),
+        ("idle_timeout", "99d"),
         ("allowed_networks", "10.0.0.0/8"),
         ("bindings", "mail-password=example.org"),
     ] {
@@ -204,6 +205,9 @@ fn the_checklist_opens_the_console_with_the_hospitals_certificate() {
         assert!(answer.status >= 400 && !answer.text().contains("PRIVATE KEY"));
         assert!(!machine.path("data/https.pem").exists());
     }
+    assert!(
+        person.set_up(&server, "network", &[("host", "192.0.2.9")]).text().contains("is not among")
+    );
     let answers_with = |ca: &str| {
         let line = format!(
             "sites list --server https://127.0.0.2:8443 --token-file data/admin-token --ca {ca}"

@@ -45,7 +45,7 @@ pub(super) fn own() -> BTreeMap<IpAddr, String> {
     routes.lines().filter_map(attached).collect()
 }
 
-fn is_lost(ip: IpAddr) -> bool {
+pub(super) fn is_lost(ip: IpAddr) -> bool {
     UdpSocket::bind((ip, 0)).is_err_and(|cause| cause.kind() == ErrorKind::AddrNotAvailable)
 }
 

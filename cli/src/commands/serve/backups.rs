@@ -1,19 +1,18 @@
-//! Scheduled backups of `serve`, with their retention.
+//! Scheduled backups of `serve`.
 
-use std::io::ErrorKind;
 use std::num::NonZeroUsize;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wardmesh_aggregator::backup;
 use wardmesh_aggregator::machine::Fault;
-use wardmesh_aggregator::state::calendar::{NOTABLE_STEP, Times};
+use wardmesh_aggregator::state::calendar::NOTABLE_STEP;
 use wardmesh_common::clock;
+use wardmesh_common::id::TenantId;
 use wardmesh_common::time::{Timestamp, span};
 
 use super::Running;
+use super::backup_folder::{Rotation, backups, name, place_warning, redate, try_folder};
 use super::choices::{Choices, recipients};
 use super::directory::RESTORED_FROM;
 use super::job::Outcome;
@@ -22,7 +21,6 @@ use crate::commands::snapshot::encryption::{Recipient, RecipientParser};
 use crate::commands::snapshot::save::{Destination, parse_span, report};
 use crate::failure::Exit;
 
-const PREFIX: &str = "wardmesh-";
 const EVERY: &str = "24h";
 const KEEP: NonZeroUsize = NonZeroUsize::new(14).unwrap();
 
@@ -34,9 +32,6 @@ const RETRY_MAX: Duration = Duration::from_hours(1);
 
 /// A snapshot of a large inventory takes longer to build than one request may wait.
 const ATTEMPTS: u32 = 20;
-
-/// Folders that are emptied at a reboot, or at each stop of the packaged service.
-const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Backups")]
@@ -72,106 +67,6 @@ impl Schedule {
     }
 }
 
-/// Such as `2027-01-05T021700Z`. Windows shares take no colon.
-pub(super) fn time_in_name(at: Timestamp) -> String {
-    format!("{:.19}Z", at.to_rfc3339_millis()).replace(':', "")
-}
-
-/// The name of a backup, such as `wardmesh-2027-01-05T021700Z.snapshot.age`.
-fn name(at: Timestamp, is_encrypted: bool) -> String {
-    format!("{PREFIX}{}.snapshot{}", time_in_name(at), if is_encrypted { ".age" } else { "" })
-}
-
-/// The time of a file that `name` named; `None` for any other, which is never deleted.
-fn time_of(file: &str) -> Option<Timestamp> {
-    let time = file.strip_prefix(PREFIX)?;
-    let at =
-        format!("{}:{}:{}Z", time.get(..13)?, time.get(13..15)?, time.get(15..17)?).parse().ok()?;
-    [false, true].iter().any(|is_encrypted| name(at, *is_encrypted) == file).then_some(at)
-}
-
-/// The backups in a folder, the oldest first.
-fn backups(folder: &Path) -> Vec<(Timestamp, PathBuf)> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut all: Vec<_> = entries
-        .filter_map(|entry| Some((time_of(entry.file_name().to_str()?)?, entry.path())))
-        .collect();
-    all.sort();
-    all
-}
-
-/// Creates the folder, and writes a byte to it.
-pub(super) fn try_folder(folder: &Path) -> Result<(), Fault> {
-    let probe = std::fs::create_dir_all(folder)
-        .and_then(|()| tempfile::tempfile_in(folder)?.write_all(b"\n"));
-    probe.map_err(|cause| {
-        let folder = folder.display();
-        let remedy = match cause.kind() {
-            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "free some space on that disk".to_owned(),
-            _ => format!(
-                "create the folder for the server's user; for the packaged service, also put the lines [Service] and \
-                 ReadWritePaths=-{folder} into /etc/systemd/system/wardmesh.service.d/backup.conf, \
-                 and run 'systemctl daemon-reload && systemctl restart wardmesh'"
-            ),
-        };
-        Fault::failure("backup", format!("cannot create files in {folder}: {}", cause.kind()), remedy)
-    })
-}
-
-/// Warns of a folder that would be lost together with the data, or before it.
-fn place_warning(folder: &Path, data: &Path) -> Option<Fault> {
-    let folder = folder.canonicalize().ok()?;
-    let place = if folder.starts_with(data) {
-        "inside the data folder, on the same disk"
-    } else if folder.metadata().ok()?.dev() == data.metadata().ok()?.dev() {
-        "on the same disk as the data"
-    } else {
-        ""
-    };
-    let is_temporary = TEMPORARY.iter().any(|root| folder.starts_with(root));
-    let reasons = [place, if is_temporary { "in a temporary folder" } else { "" }];
-    let reasons: Vec<_> = reasons.into_iter().filter(|reason| !reason.is_empty()).collect();
-    let message = format!("the backups in {} are {}", folder.display(), reasons.join(", and "));
-    (!reasons.is_empty())
-        .then(|| Fault::warning("backup", message, "use a folder on another disk or a share"))
-}
-
-/// Renames the backups that a wrong clock dated into the future, which would pass for the latest. Returns whether there were any.
-fn redate(folder: &Path, now: Timestamp, times: Times) -> bool {
-    let undone = now.plus(NOTABLE_STEP)..=times.log;
-    let mut has_renamed = false;
-    for (_, file) in backups(folder).into_iter().rev().filter(|(at, _)| undone.contains(at)) {
-        let is_encrypted = file.extension().is_some_and(|ending| ending == "age");
-        let mut earlier = (1..3_600).map(|seconds| {
-            folder.join(name(now.minus(Duration::from_secs(seconds)), is_encrypted))
-        });
-        if let Some(free) = earlier.find(|path| !path.exists())
-            && std::fs::rename(&file, &free).is_ok()
-        {
-            // Most backups have no rollups.
-            let _ = std::fs::rename(backup::rollups_path(&file), backup::rollups_path(&free));
-            has_renamed = true;
-        }
-    }
-    has_renamed
-}
-
-/// Deletes the oldest backups. One that only an unconfirmed step has made due pushes none out.
-fn prune(folder: &Path, newest: &Path, keep: NonZeroUsize, times: Times) -> anyhow::Result<()> {
-    let mut all = backups(folder);
-    all.retain(
-        |(at, file)| {
-            if times.is_in_doubt() { *at <= times.earlier() } else { file.as_path() <= newest }
-        },
-    );
-    all.truncate(all.len().saturating_sub(keep.get()));
-    let files = all.into_iter().flat_map(|(_, file)| [backup::rollups_path(&file), file]);
-    files.filter(|file| file.exists()).try_for_each(|file| {
-        std::fs::remove_file(&file)
-            .with_context(|| format!("cannot delete the old backup {}", file.display()))
-    })
-}
-
 fn save(client: &Client, destination: &Destination<'_>, with_rollups: bool) -> Result<(), Failure> {
     let wanted = vec![("min_index", client.get("/api/v1/cluster", &[])?["applied"].to_string())];
     patiently(|| destination.snapshot(client, &wanted))?;
@@ -199,11 +94,25 @@ struct Scheduler {
 }
 
 impl Scheduler {
+    /// The second in which this server's data began.
+    fn founded(&self) -> Timestamp {
+        let first = self
+            .running
+            .replica
+            .state()
+            .sites(&TenantId::default_tenant())
+            .map(|site| site.defined_at)
+            .min();
+        Timestamp::from_parts(first.unwrap_or_default().as_millis() / 1_000, 0)
+    }
+
     /// Makes a backup if the latest is too old. Restarts make no extra ones, which would push older ones out.
     fn run(&mut self, is_requested: bool) -> Outcome {
         let choices = self.running.choices();
-        let Some(folder) = &choices.backup_dir else {
-            return Outcome { fault: None, pause: RETRY_MAX };
+        let Some(folder) =
+            choices.backup_dir.as_ref().filter(|_| !self.running.directory.has_lost_data())
+        else {
+            return Outcome { fault: None, pause: PERIOD };
         };
         let every = span(choices.backup_every.as_deref().unwrap_or(EVERY)).unwrap_or(RETRY_MAX);
         let times = self.running.replica.state().times();
@@ -213,7 +122,8 @@ impl Scheduler {
             clock::now()
         };
         let has_renamed = redate(folder, now.max(times.later()), times);
-        let dates = backups(folder).into_iter().map(|(at, _)| at);
+        let founded = Some(self.founded()).filter(|at| *at <= now).unwrap_or_default();
+        let dates = backups(folder).into_iter().map(|(at, _)| at).filter(|at| *at >= founded);
         let recent =
             dates.filter(|at| now.since(*at) < every && at.since(now) < NOTABLE_STEP).max();
         let is_restored = std::mem::take(&mut self.is_restored);
@@ -238,10 +148,12 @@ impl Scheduler {
         let Ok(recipients) = recipients(choices.backup_recipient.as_deref()) else { return };
         let file = folder.join(name(now, !recipients.is_empty()));
         let destination = Destination { file: &file, recipients: &recipients };
+        let from = self.founded();
         let attempt = || {
             save(client, &destination, choices.backup_rollups)?;
             let times = replica.state().times();
-            prune(folder, &file, choices.backup_keep.unwrap_or(KEEP), times)
+            let until = if times.is_in_doubt() { times.earlier() } else { now };
+            Rotation { keep: choices.backup_keep.unwrap_or(KEEP), every, from, until }.prune(folder)
         };
         let fault = try_folder(folder).err().or_else(|| {
             let cause = attempt().err()?;
@@ -295,36 +207,4 @@ fn patiently<T>(attempt: impl Fn() -> Result<T, Failure>) -> Result<T, Failure> 
         }
     }
     attempt()
-}
-
-#[test]
-fn only_the_schedules_own_names_count_as_backups() {
-    let own = "wardmesh-2027-01-05T021700Z.snapshot";
-    assert_eq!(time_of(own).map(|at| name(at, true)), Some(format!("{own}.age")));
-    for other in [
-        &format!("{own}.rollups"),
-        &format!("{own}.keep"),
-        "wardmesh-2027-01-05.snapshot",
-        "wardmesh-é",
-    ] {
-        assert_eq!(time_of(other), None, "{other}");
-    }
-}
-
-#[test]
-fn a_step_pushes_no_backup_out_and_leaves_none_in_the_future() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let day = |number: u64| Timestamp::from_parts(number * 86_400, 0);
-    let file = |number| folder.path().join(name(day(number), true));
-    let dates = || backups(folder.path()).into_iter().map(|(at, _)| at).collect::<Vec<_>>();
-    [1, 2, 900].into_iter().try_for_each(|number| std::fs::write(file(number), ""))?;
-    let mut times = wardmesh_aggregator::state::State::new().times();
-    times.log = day(900);
-    times.calendar = day(900);
-    times.steady = day(3);
-    prune(folder.path(), &file(900), NonZeroUsize::try_from(2)?, times)?;
-    assert_eq!(dates(), [1, 2, 900].map(day));
-    assert!(redate(folder.path(), day(3), times));
-    assert_eq!(dates(), [day(1), day(2), day(3).minus(Duration::from_secs(1))]);
-    Ok(())
 }

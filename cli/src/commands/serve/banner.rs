@@ -24,7 +24,10 @@ fn write(
     let config = &running.config;
     let settings = running.settings();
     let scheme = if config.http.tls.is_some() { "https" } else { "http" };
-    let url = format!("{scheme}://{}", config.http.advertise);
+    let has_no_address = running.addresses.fault.as_ref().is_some_and(|fault| fault.failed);
+    let address =
+        if has_no_address { &config.http.listen.to_string() } else { &config.http.advertise };
+    let url = format!("{scheme}://{address}");
     let path = |name: &str| quoted(&directory.path(name).to_string_lossy());
     writeln!(out, "The Wardmesh console and API are listening on {url}")?;
     writeln!(out, "  Token:  sign in with the contents of {}", path(TOKEN))?;

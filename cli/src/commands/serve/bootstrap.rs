@@ -56,6 +56,10 @@ fn initialise(running: &Running, client: &Client) -> anyhow::Result<()> {
     match retry(|| client.post("/api/v1/cluster/init", &json!({"expect": 1}))) {
         // The log had not been replayed yet.
         Err(Failure::Problem(problem)) if problem.code == "already-initialised" => Ok(()),
+        Err(Failure::Problem(problem)) if problem.status == 507 => Err(Failure::Problem(problem))
+            .context(
+                "cannot create the cluster: a node needs 512 MiB of free space (disk.low_bytes)",
+            ),
         result => result.map(drop).with_context(|| {
             let address = &running.config.raft.advertise;
             format!("cannot create the cluster at {address} (--advertise must name this machine)")

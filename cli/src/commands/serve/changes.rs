@@ -2,18 +2,23 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::ensure;
 use wardmesh_aggregator::access::tls::TlsFiles;
 use wardmesh_aggregator::machine::MachineChange;
+use wardmesh_common::time::span;
 
 use super::addresses::{self, LOOPBACK};
 use super::choices::{CERTIFICATE, Choices, IN_DATA, KEY, recipients};
 use super::controls::Controls;
 use super::directory::HTTPS;
-use super::{backups, certificate, configs, sensor};
+use super::{backup_folder, certificate, configs, sensor};
 use crate::commands::certs::parse_host;
 use crate::commands::prelude::*;
+
+/// A shorter idle limit would leave no time to change it back.
+const IDLE_MIN: Duration = Duration::from_mins(2);
 
 /// As much as a node reads of a secret.
 const SECRET_BYTES_MAX: usize = 8_192;
@@ -63,7 +68,7 @@ impl Draft<'_> {
             recipients(recipient.as_deref())?.is_empty() == recipient.is_none(),
             "the key is empty"
         );
-        backups::try_folder(folder)
+        backup_folder::try_folder(folder)
             .map_err(|fault| anyhow::anyhow!("{}; {}", fault.message, fault.remedy))?;
         self.choices.backup_dir = Some(folder.to_owned());
         self.choices.backup_recipient = recipient;
@@ -76,6 +81,11 @@ impl Draft<'_> {
         let bound = &self.controls.addresses;
         let host = host.map(parse_host).transpose().map_err(anyhow::Error::msg)?;
         if let Some(host) = &host {
+            let present = Vec::from_iter(addresses::own().keys().map(IpAddr::to_string)).join(", ");
+            ensure!(
+                !host.parse().is_ok_and(addresses::is_lost),
+                "{host} is not among this machine's addresses ({present}); behind NAT, give a DNS name"
+            );
             (host.as_str(), 0).to_socket_addrs().with_context(|| {
                 format!("{host} has no address: add it to the DNS, or give an IP address")
             })?;
@@ -191,6 +201,12 @@ pub(super) fn apply(controls: &Controls, change: MachineChange) -> anyhow::Resul
             }
         }
         MachineChange::Access { require_mfa, idle_timeout, allowed_networks, secret_hosts } => {
+            let is_usable =
+                |text: &str| text.is_empty() || span(text).is_some_and(|limit| limit >= IDLE_MIN);
+            ensure!(
+                idle_timeout.as_deref().is_none_or(is_usable),
+                "the idle limit must be a duration of at least 2m, such as 15m"
+            );
             let values = [
                 (REQUIRE_MFA, require_mfa.map(|is_required| is_required.to_string())),
                 (IDLE_TIMEOUT, idle_timeout),

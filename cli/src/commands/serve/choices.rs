@@ -54,20 +54,18 @@ fn given_variables() -> impl Iterator<Item = (String, String)> {
 
 impl Choices {
     pub(super) fn load(directory: &Directory) -> anyhow::Result<Self> {
-        let read = |text: &str| {
-            let choices: Self = toml::from_str(text)?;
-            recipients(choices.backup_recipient.as_deref())?;
-            recipients(choices.recovery_recipient.as_deref())?;
-            anyhow::Ok(choices)
-        };
-        read(&directory.read(CHOICES)?.unwrap_or_default())
-            .with_context(|| directory.path(CHOICES).display().to_string())
+        let choices: Self = directory.read_settings(CHOICES)?.unwrap_or_default();
+        for keys in [&choices.backup_recipient, &choices.recovery_recipient] {
+            recipients(keys.as_deref())
+                .with_context(|| directory.path(CHOICES).display().to_string())?;
+        }
+        Ok(choices)
     }
 
     pub(super) fn store(&self, directory: &Directory) -> anyhow::Result<()> {
         let comment =
             "Chosen in the console, or restored. The flags and variables of 'wardmesh serve' win.";
-        directory.write_toml(CHOICES, comment, self)
+        directory.write_settings(CHOICES, comment, self)
     }
 
     /// The settings that apply to this process.

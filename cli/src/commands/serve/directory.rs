@@ -7,7 +7,9 @@ use std::time::{Duration, Instant};
 
 use rustix::fs::Mode;
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use wardmesh_aggregator::backup;
+use wardmesh_common::tls::authority::{Authority, AuthorityFiles};
 
 use crate::commands::certs;
 use crate::commands::prelude::*;
@@ -20,6 +22,10 @@ pub(super) const HTTPS: &str = "https.pem";
 pub(super) const RECOVERY_MARK: &str = "recovery.mark";
 /// The path of the restored backup.
 pub(super) const RESTORED_FROM: &str = "restored-from";
+/// Exists while a restore writes its files.
+pub(super) const RESTORING: &str = "restoring";
+/// Exists from a start that found the node's data gone, until a restore or until a person deletes it.
+pub(super) const DATA_LOST: &str = "data-lost";
 pub(super) const TOKEN: &str = "admin-token";
 pub(super) const AUTHORITY: &str = "authority";
 /// Beside the CAs, so that a node that joins gets it with them.
@@ -82,7 +88,7 @@ impl Directory {
         anyhow::ensure!(
             !is_occupied
                 || fs::read_to_string(root.join(NODE_CONFIG)).is_ok_and(is_generated)
-                || [SETTINGS, RESTORED_FROM].iter().any(|name| root.join(name).exists())
+                || [SETTINGS, RESTORING].iter().any(|name| root.join(name).exists())
                 || backup::restored(&root.join(NODE_DATA))?.is_some(),
             "{} has data but no {SETTINGS}; give 'wardmesh serve' a directory of its own",
             root.display()
@@ -104,10 +110,19 @@ impl Directory {
         self.path(NODE_DATA).join("raft").exists() || self.awaits_restore()
     }
 
-    /// The missing files of the CAs. A node that joined may have no account key.
-    pub(super) fn missing_keys(&self) -> impl Iterator<Item = PathBuf> {
-        let needed = KEYS.into_iter().filter(|name| *name != ACCOUNT_KEY);
-        needed.map(|name| self.path(name)).filter(|path| !path.exists())
+    pub(super) fn has_lost_data(&self) -> bool {
+        self.path(DATA_LOST).exists()
+    }
+
+    /// Fails if a file of the CAs is missing or damaged.
+    pub(super) fn check_authorities(&self) -> anyhow::Result<()> {
+        for purpose in ["ingest", "raft", "api"] {
+            let file = |ending| self.path(&format!("{AUTHORITY}/{purpose}-ca.{ending}"));
+            let files =
+                AuthorityFiles { certificate: file("pem"), key: file("key"), trusted: None };
+            Authority::load(&files).with_context(|| format!("the {purpose} CA cannot be read"))?;
+        }
+        Ok(())
     }
 
     pub(super) fn is_enrolled(&self) -> bool {
@@ -155,6 +170,49 @@ impl Directory {
         self.write(name, &format!("# {comment}\n{}", toml::to_string(value)?))
     }
 
+    /// Writes a file of settings, and a spare copy.
+    pub(super) fn write_settings(
+        &self,
+        name: &str,
+        comment: &str,
+        value: &impl Serialize,
+    ) -> anyhow::Result<()> {
+        self.write_toml(name, comment, value)?;
+        // The settings hold without it, and the next start tries again.
+        let _ = self.write_toml(&spare(name), comment, value);
+        Ok(())
+    }
+
+    /// Reads a file of settings. If it is missing or blank, as after a disk error, its spare copy replaces it.
+    pub(super) fn read_settings<T: DeserializeOwned>(
+        &self,
+        name: &str,
+    ) -> anyhow::Result<Option<T>> {
+        let is_whole = |text: &String| !text.trim().is_empty() && !text.contains('\0');
+        let own = self.read(name)?;
+        let text = match self.read(&spare(name)).ok().flatten().filter(is_whole) {
+            Some(copy) if !own.as_ref().is_some_and(is_whole) => {
+                note(&format!(
+                    "warning: {name} was missing or blank, and is replaced by {}",
+                    spare(name)
+                ));
+                self.write(name, &copy)?;
+                Some(copy)
+            }
+            _ => own,
+        };
+        let Some(text) = text else { return Ok(None) };
+        let value = toml::from_str(&text).with_context(|| {
+            format!(
+                "{} is damaged; correct it, or delete it to use the last good copy",
+                self.path(name).display()
+            )
+        })?;
+        // A full disk must not stop the start.
+        let _ = self.write(&spare(name), &text);
+        Ok(Some(value))
+    }
+
     /// Creates the CAs and the admin token if they are missing. Returns the token.
     pub(super) fn prepare_credentials(&self) -> anyhow::Result<String> {
         let authority = self.path(AUTHORITY);
@@ -167,6 +225,9 @@ impl Directory {
             let created = self.create_authorities(&authority);
             created.with_context(|| format!("cannot create {}", authority.display()))?;
         }
+        self.check_authorities().context(
+            "copy authority/ back from the recovery file; see docs/administer/single-server.md",
+        )?;
         if let Some(token) = self.read(TOKEN)?.filter(|text| !text.trim().is_empty()) {
             return Ok(token.trim().to_owned());
         }
@@ -177,7 +238,7 @@ impl Directory {
 
     /// Creates the key of local accounts if it is missing. Only a cluster's first node may.
     pub(super) fn prepare_account_key(&self) -> anyhow::Result<()> {
-        match self.read(ACCOUNT_KEY)? {
+        match self.read(ACCOUNT_KEY)?.filter(|text| !text.trim().is_empty()) {
             Some(_) => Ok(()),
             None => self.write(
                 ACCOUNT_KEY,
@@ -197,6 +258,10 @@ impl Directory {
         fs::rename(&staged, authority)?;
         Ok(sync(&self.root)?)
     }
+}
+
+fn spare(name: &str) -> String {
+    format!("{name}.spare")
 }
 
 /// Takes an exclusive lock on a folder. Returns `None` if another process holds it past the timeout.

@@ -18,10 +18,10 @@ use wardmesh_common::clock;
 
 use super::choices::{Choices, IN_DATA, recipients};
 use super::controls::Controls;
-use super::directory::{AUTHORITY, CHOICES, KEYS, RECOVERY_MARK, SETTINGS, TOKEN};
+use super::directory::{ACCOUNT_KEY, AUTHORITY, CHOICES, KEYS, RECOVERY_MARK, SETTINGS, TOKEN};
 use super::job::Outcome;
 use super::settings::Settings;
-use super::{Running, backups};
+use super::{Running, backup_folder};
 use crate::commands::prelude::*;
 use crate::commands::snapshot::encryption;
 
@@ -39,7 +39,11 @@ const SECRETS_VARIABLE: &str = "WARDMESH__DELIVERY__SECRETS";
 /// The latest files that are recognised, as on backup disks that take turns.
 const MARKS_MAX: usize = 1_024;
 
+/// The start of [`SENSOR_KEYS`], which tells the cluster.
+const LINEAGE_BYTES: usize = 8;
+
 const BYTES_MAX: u64 = 64 << 20;
+const COPY_BACK: &str = "if a file was lost, copy it back from the recovery file and restart; see docs/administer/single-server.md";
 const PERIOD: Duration = Duration::from_secs(5);
 
 /// Files by their relative paths.
@@ -74,8 +78,9 @@ impl Contents {
     /// The machine as it is now. Its flags and variables become stored choices.
     pub(super) fn of(controls: &Controls, node: &Replica) -> anyhow::Result<Self> {
         let directory = &controls.directory;
-        if let Some(file) = directory.missing_keys().next() {
-            anyhow::bail!("{} is missing", file.display());
+        directory.check_authorities()?;
+        if let Some(files) = controls.choices().tls() {
+            files.load().map_err(anyhow::Error::msg)?;
         }
         let mut contents = Self::default();
         contents.add(AUTHORITY, &directory.path(AUTHORITY))?;
@@ -150,12 +155,32 @@ impl Contents {
         Some(contents)
     }
 
-    /// Recognises an encrypted file as one that holds these keys.
+    /// Recognises an encrypted file as one that holds these keys, for this cluster.
     pub(super) fn mark(&self, encrypted: &[u8]) -> String {
-        let keys = KEYS.iter().filter_map(|name| self.0.get(*name));
+        let keys = KEYS.iter().filter_map(|name| self.0.get(*name)).map(Vec::as_slice);
+        let lineage = self.0.get(SENSOR_KEYS).and_then(|bytes| bytes.get(..LINEAGE_BYTES));
+        let keys = keys.chain(lineage);
         let hash = keys.fold(Sha256::new_with_prefix(encrypted), Digest::chain_update).finalize();
         hash.iter().map(|byte| format!("{byte:02x}")).collect()
     }
+}
+
+/// Fails if a key or a secret that is in use is gone. The present recovery file may still have it.
+fn check_complete(running: &Running, contents: &Contents) -> anyhow::Result<()> {
+    let access = running.client.get("/api/v1/access", &[])?;
+    let bindings = access["secret_hosts_in_use"].as_array().into_iter().flatten();
+    let secrets = bindings.filter_map(|pair| {
+        Some(format!("{}/{}", DeliveryConfig::SECRETS, pair.as_str()?.split_once('=')?.0))
+    });
+    let account_key = (access["local_accounts"] == true).then(|| ACCOUNT_KEY.to_owned());
+    for name in secrets.chain(account_key).chain([TOKEN.to_owned()]) {
+        ensure!(
+            contents.0.get(&name).is_some_and(|bytes| !bytes.is_empty()),
+            "{name} is missing or empty"
+        );
+    }
+    ensure!(access["unreadable_accounts"] == 0, "{ACCOUNT_KEY} is not the key of every account");
+    Ok(())
 }
 
 /// Writes the file unless it is current. One with other keys may be the only copy of them, so it is set aside.
@@ -169,6 +194,9 @@ fn keep_current(running: &Running, folder: &Path, written: &mut Contents) -> any
     // Two servers that share a folder must not keep setting each other's file aside.
     if contents == *written && (later_files == Some(0) || is_foreign) {
         return Ok(());
+    }
+    if file.exists() && !marks.is_empty() {
+        check_complete(running, &contents)?;
     }
     let encrypted = contents.encrypt(&running.choices())?;
     fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
@@ -185,7 +213,8 @@ fn keep_current(running: &Running, folder: &Path, written: &mut Contents) -> any
         std::iter::once(mark.as_str()).chain(marks.lines()).take(MARKS_MAX).collect();
     running.directory.write(RECOVERY_MARK, &marks.join("\n"))?;
     if is_foreign {
-        let aside = folder.join(format!("{STEM}-{}.age", backups::time_in_name(clock::now())));
+        let aside =
+            folder.join(format!("{STEM}-{}.age", backup_folder::time_in_name(clock::now())));
         fs::rename(&file, &aside).with_context(|| format!("cannot rename {}", file.display()))?;
         note(&format!("a recovery file with other keys is kept as {}", aside.display()));
     }
@@ -201,14 +230,14 @@ pub(super) fn start(running: &Arc<Running>) -> std::io::Result<()> {
     let mut written = Contents::default();
     running.recovery.repeat("recovery", move |_| {
         let choices = own.choices();
-        let fault = choices.backup_dir.and_then(|folder| {
+        let fault = choices.backup_dir.filter(|_| !own.directory.has_lost_data()).and_then(|folder| {
             if choices.recovery_recipient.is_none() {
                 let message = "no recovery file is kept, so a lost machine would take the keys and second factors with it";
                 let remedy = "give it an age public key in the set-up checklist, or start with --backup-recipient";
                 return Some(Fault::warning("backup", message, remedy));
             }
             let cause = keep_current(&own, &folder, &mut written).err()?;
-            let remedy = backups::try_folder(&folder).map_or_else(|fault| fault.remedy, |()| "check the data folder".to_owned());
+            let remedy = backup_folder::try_folder(&folder).map_or_else(|fault| fault.remedy, |()| COPY_BACK.to_owned());
             Some(Fault::failure("backup", format!("the recovery file is not current: {cause:#}"), remedy))
         });
         Outcome { fault, pause: PERIOD }

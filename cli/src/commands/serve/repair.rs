@@ -7,6 +7,7 @@ use wardmesh_aggregator::machine::{Fault, MachineHealth};
 use wardmesh_sensor::capture::live::link::Link;
 
 use super::addresses::Addresses;
+use super::directory::{DATA_LOST, Directory};
 use super::{Running, certificate, identity, sensor};
 use crate::commands::prelude::*;
 
@@ -83,13 +84,9 @@ fn check_capture(running: &Running, health: &mut MachineHealth) {
 }
 
 fn certificate_fault(running: &Running) -> Option<Fault> {
-    if let Some(file) = running.directory.missing_keys().next() {
+    if let Err(cause) = running.directory.check_authorities() {
         let remedy = "copy it back from the recovery file before the next start; see docs/administer/single-server.md";
-        return Some(Fault::failure(
-            "certificate",
-            format!("{} is missing", file.display()),
-            remedy,
-        ));
+        return Some(Fault::failure("certificate", format!("{cause:#}"), remedy));
     }
     let files = running.wanted_tls.as_ref()?;
     if let Err(cause) =
@@ -102,9 +99,30 @@ fn certificate_fault(running: &Running) -> Option<Fault> {
             "check the disk and the files in authority/",
         ));
     }
-    let cause = certificate::check(files).err()?;
     let remedy = "give the server a valid certificate, in the set-up checklist or in its files";
-    Some(Fault::failure("certificate", format!("HTTPS: {cause:#}"), remedy))
+    if let Err(cause) = certificate::check(files) {
+        return Some(Fault::failure("certificate", format!("HTTPS: {cause:#}"), remedy));
+    }
+    let Addresses { api, host, .. } = &running.addresses;
+    let is_fit = api.ip().is_loopback() || certificate::covers(&files.certificate, host);
+    (!is_fit).then(|| {
+        Fault::warning(
+            "certificate",
+            format!("the HTTPS certificate is not valid for {host}"),
+            remedy,
+        )
+    })
+}
+
+fn data_fault(directory: &Directory) -> Option<Fault> {
+    let marker = directory.path(DATA_LOST);
+    let message =
+        "the earlier data was gone at a start, so the server began empty and makes no backups";
+    let remedy = format!(
+        "stop it, move node/data aside and start with --restore; or delete {} to go on",
+        marker.display()
+    );
+    marker.exists().then(|| Fault::failure("backup", message, remedy))
 }
 
 /// Runs every check once, and logs the failures that are new. Blocks.
@@ -113,6 +131,7 @@ pub(super) fn check(running: &Running) {
     if running.has_sensor() {
         check_capture(running, &mut health);
     }
+    health.faults.extend(data_fault(&running.directory));
     health.faults.extend(certificate_fault(running));
     health.faults.extend(running.addresses.fault.clone());
     let before = running.set_health(health.clone());

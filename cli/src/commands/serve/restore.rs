@@ -8,12 +8,12 @@ use wardmesh_aggregator::backup;
 use wardmesh_aggregator::config::DeliveryConfig;
 
 use super::directory::{
-    ACCOUNT_KEY, AUTHORITY, Directory, KEYS, NODE_DATA, RECOVERY_MARK, RESTORED_FROM, SETTINGS,
-    TOKEN,
+    ACCOUNT_KEY, AUTHORITY, Directory, KEYS, NODE_DATA, RECOVERY_MARK, RESTORED_FROM, RESTORING,
+    SETTINGS, TOKEN,
 };
 use super::recovery::{Contents, SENSOR_KEYS, STEM};
 use crate::commands::prelude::*;
-use crate::commands::snapshot::encryption::Opened;
+use crate::commands::snapshot::encryption::{COPY_PREFIX, Opened};
 
 #[derive(clap::Args, Debug)]
 #[command(next_help_heading = "Restore")]
@@ -72,10 +72,21 @@ fn beside(backup: &Path) -> Vec<PathBuf> {
     files
 }
 
+/// Deletes the decrypted backups that an interrupted restore has left.
+fn remove_decrypted(directory: &Directory) -> std::io::Result<()> {
+    let entries = fs::read_dir(directory.path(""))?.flatten();
+    let is_copy = |entry: &fs::DirEntry| {
+        entry.file_name().to_string_lossy().starts_with(COPY_PREFIX)
+            && entry.path().join("snapshot").exists()
+    };
+    entries.filter(is_copy).try_for_each(|entry| fs::remove_dir_all(entry.path()))
+}
+
 struct Recovery {
     file: PathBuf,
     contents: Contents,
     sensor_keys: Vec<u8>,
+    mark: String,
 }
 
 impl Flags {
@@ -91,12 +102,13 @@ impl Flags {
         })?;
         let open = |file: &PathBuf| {
             let mut contents = Contents::decrypt(file, identity)?;
+            let mark = contents.mark(&fs::read(file)?);
             let sensor_keys = contents.0.remove(SENSOR_KEYS).unwrap_or_default();
             ensure!(
                 backup::takes_sensor_keys(decrypted, &sensor_keys)?,
                 "it belongs to another server than the backup"
             );
-            Ok(Recovery { file: file.clone(), contents, sensor_keys })
+            Ok(Recovery { file: file.clone(), contents, sensor_keys, mark })
         };
         let found = open(first)
             .or_else(|cause| files[1..].iter().find_map(|file| open(file).ok()).ok_or(cause));
@@ -107,13 +119,31 @@ impl Flags {
 
     /// Restores the backup, if there is one. The same flags can stay for later starts.
     pub(super) fn run(&self, directory: &Directory) -> Result<(), Failure> {
-        let Some(file) = &self.restore else { return Ok(()) };
+        remove_decrypted(directory)?;
+        let Some(file) = &self.restore else {
+            let marker = directory.path(RESTORING);
+            let advice = format!(
+                "a restore was interrupted; repeat it, or delete {} to start empty",
+                marker.display()
+            );
+            return if marker.exists() && !directory.has_data() {
+                Err(Failure::Usage(advice))
+            } else {
+                Ok(())
+            };
+        };
+        if file.file_name().is_some_and(|name| name.to_string_lossy().starts_with(STEM)) {
+            let advice = "--restore takes a backup, and --recovery the recovery file";
+            return Err(Failure::Usage(advice.to_owned()));
+        }
         let file = std::path::absolute(file)?;
         let name = file.display().to_string();
         let data = directory.path(NODE_DATA);
         if directory.has_data() {
-            let advice =
-                format!("to restore, move {} aside or use an empty directory", data.display());
+            let advice = format!(
+                "to restore, use an empty directory, or for a backup of this server move {} aside",
+                data.display()
+            );
             if directory.read(RESTORED_FROM)?.is_some_and(|before| before == name) && !self.no_start
             {
                 note(&format!("{name} was restored before, and the data is kept; {advice}"));
@@ -124,22 +154,25 @@ impl Flags {
         let opened = Opened::new(&file, self.identity.as_deref(), &directory.path(""))?;
         let checked = backup::examine(&opened.path).context(name.clone())?;
         backup::has_rollups(&opened.path, &checked).context(name.clone())?;
-        if let Some(recovery) = self.recovery(&file, &opened.path)? {
-            recovery.unpack(directory)?;
-        }
+        let recovery = self.recovery(&file, &opened.path)?;
+        recovery.iter().try_for_each(|recovery| recovery.check_keys(directory))?;
+        directory.write(RESTORING, &name)?;
+        recovery.iter().try_for_each(|recovery| recovery.unpack(directory))?;
         directory.write(RESTORED_FROM, &name)?;
         backup::restore(&opened.path, &data).context(name)?;
+        fs::remove_file(directory.path(RESTORING))?;
         note(&format!(
-            "Restored the backup of {}, with {} devices.",
-            checked.taken_at, checked.devices
+            "Restored the backup of {}, with {}.",
+            checked.taken_at,
+            wardmesh_common::wording::counted(checked.devices as u64, "device")
         ));
         Ok(())
     }
 }
 
 impl Recovery {
-    /// Writes the files that the directory lacks. It never replaces a key.
-    fn unpack(&self, directory: &Directory) -> anyhow::Result<()> {
+    /// Fails if the directory has other keys, which are never replaced.
+    fn check_keys(&self, directory: &Directory) -> anyhow::Result<()> {
         for name in KEYS {
             let present = fs::read(directory.path(name)).ok();
             ensure!(
@@ -152,12 +185,17 @@ impl Recovery {
                 self.file.display()
             );
         }
+        Ok(())
+    }
+
+    /// Writes the files that the directory lacks.
+    fn unpack(&self, directory: &Directory) -> anyhow::Result<()> {
         for (name, bytes) in &self.contents.0 {
             if !directory.path(name).exists() {
                 directory.write(name, bytes)?;
             }
         }
-        directory.write(RECOVERY_MARK, &self.contents.mark(&fs::read(&self.file)?))?;
+        directory.write(RECOVERY_MARK, &self.mark)?;
         directory.write(&format!("{NODE_DATA}/{}", backup::SENSOR_KEYS), &self.sensor_keys)?;
         note(&format!("Restored the keys, secrets and settings from {}.", self.file.display()));
         Ok(())

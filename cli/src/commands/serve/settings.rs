@@ -39,9 +39,8 @@ impl Settings {
         directory: &Directory,
     ) -> Result<Self, Failure> {
         let usage = |why: &str| Err(Failure::Usage(format!("{}: {why}", args.data.display())));
-        let mut settings: Self = match directory.read(SETTINGS)? {
-            Some(text) => toml::from_str(&text)
-                .with_context(|| directory.path(SETTINGS).display().to_string())?,
+        let mut settings: Self = match directory.read_settings(SETTINGS)? {
+            Some(stored) => stored,
             None => Self::initial(choices)?,
         };
         if args.join && !settings.join && directory.path(NODE_DATA).exists() {
@@ -69,7 +68,7 @@ impl Settings {
     }
 
     pub(super) fn store(&self, directory: &Directory) -> anyhow::Result<()> {
-        directory.write_toml(SETTINGS, "Remembered flags of 'wardmesh serve'.", self)
+        directory.write_settings(SETTINGS, "Remembered flags of 'wardmesh serve'.", self)
     }
 
     /// An instance on another API port leaves the standard ports alone, so several can share a machine.

@@ -13,6 +13,9 @@ use wardmesh_aggregator::backup;
 
 use crate::failure::Failure;
 
+/// The start of the name of a decrypted copy's folder.
+pub(crate) const COPY_PREFIX: &str = "decrypted-";
+
 const MAGIC: &[u8] = b"age-encryption.org/";
 
 /// A public key, as `age-keygen` prints it.
@@ -114,7 +117,7 @@ impl Opened {
         let identity = identity.ok_or_else(missing)?;
         let folder = std::fs::create_dir_all(scratch).and_then(|()| {
             tempfile::Builder::new()
-                .prefix("decrypted-")
+                .prefix(COPY_PREFIX)
                 .permissions(PermissionsExt::from_mode(0o700))
                 .tempdir_in(scratch)
         });

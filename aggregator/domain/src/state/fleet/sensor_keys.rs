@@ -34,7 +34,7 @@ impl State {
         digest::keyed(self.hash_key(), b"lineage")
     }
 
-    /// The keys of the sensors that are neither revoked nor quarantined.
+    /// The keys of the sensors that are neither revoked nor quarantined. The first eight bytes tell the cluster's lineage.
     #[doc(hidden)]
     pub fn sensor_keys(&self) -> Vec<u8> {
         let admitted = self

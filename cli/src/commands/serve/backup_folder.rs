@@ -1,0 +1,178 @@
+//! The folder of scheduled backups: its place, the names of its files, and their rotation.
+
+use std::io::ErrorKind;
+use std::num::NonZeroUsize;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use wardmesh_aggregator::backup;
+use wardmesh_aggregator::machine::Fault;
+use wardmesh_aggregator::state::calendar::{NOTABLE_STEP, Times};
+use wardmesh_common::time::Timestamp;
+
+use crate::commands::prelude::*;
+
+const PREFIX: &str = "wardmesh-";
+
+/// Folders that are emptied at a reboot, or at each stop of the packaged service.
+const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
+
+/// Such as `2027-01-05T021700Z`. Windows shares take no colon.
+pub(super) fn time_in_name(at: Timestamp) -> String {
+    format!("{:.19}Z", at.to_rfc3339_millis()).replace(':', "")
+}
+
+/// The name of a backup, such as `wardmesh-2027-01-05T021700Z.snapshot.age`.
+pub(super) fn name(at: Timestamp, is_encrypted: bool) -> String {
+    format!("{PREFIX}{}.snapshot{}", time_in_name(at), if is_encrypted { ".age" } else { "" })
+}
+
+/// The time of a file that `name` named; `None` for any other, which is never deleted.
+fn time_of(file: &str) -> Option<Timestamp> {
+    let time = file.strip_prefix(PREFIX)?;
+    let at =
+        format!("{}:{}:{}Z", time.get(..13)?, time.get(13..15)?, time.get(15..17)?).parse().ok()?;
+    [false, true].iter().any(|is_encrypted| name(at, *is_encrypted) == file).then_some(at)
+}
+
+/// The backups in a folder, the oldest first.
+pub(super) fn backups(folder: &Path) -> Vec<(Timestamp, PathBuf)> {
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut all: Vec<_> = entries
+        .filter_map(|entry| Some((time_of(entry.file_name().to_str()?)?, entry.path())))
+        .collect();
+    all.sort();
+    all
+}
+
+/// Creates the folder, and writes a byte to it.
+pub(super) fn try_folder(folder: &Path) -> Result<(), Fault> {
+    let probe = std::fs::create_dir_all(folder)
+        .and_then(|()| tempfile::tempfile_in(folder)?.write_all(b"\n"));
+    probe.map_err(|cause| {
+        let folder = folder.display();
+        let remedy = match cause.kind() {
+            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "free some space on that disk".to_owned(),
+            _ => format!(
+                "create the folder for the server's user; for the packaged service, also put the lines [Service] and \
+                 ReadWritePaths=-{folder} into /etc/systemd/system/wardmesh.service.d/backup.conf, \
+                 and run 'systemctl daemon-reload && systemctl restart wardmesh'"
+            ),
+        };
+        Fault::failure("backup", format!("cannot create files in {folder}: {}", cause.to_string().split(" at path").next().unwrap_or_default()), remedy)
+    })
+}
+
+/// Warns of a folder that would be lost together with the data, or before it.
+pub(super) fn place_warning(folder: &Path, data: &Path) -> Option<Fault> {
+    let folder = folder.canonicalize().ok()?;
+    let place = if folder.starts_with(data) {
+        "inside the data folder, on the same disk"
+    } else if folder.metadata().ok()?.dev() == data.metadata().ok()?.dev() {
+        "on the same disk as the data"
+    } else {
+        ""
+    };
+    let is_temporary = TEMPORARY.iter().any(|root| folder.starts_with(root));
+    let reasons = [place, if is_temporary { "in a temporary folder" } else { "" }];
+    let reasons: Vec<_> = reasons.into_iter().filter(|reason| !reason.is_empty()).collect();
+    let message = format!("the backups in {} are {}", folder.display(), reasons.join(", and "));
+    (!reasons.is_empty())
+        .then(|| Fault::warning("backup", message, "use a folder on another disk or a share"))
+}
+
+/// Renames the backups that a wrong clock dated into the future, which would pass for the latest. Returns whether there were any.
+pub(super) fn redate(folder: &Path, now: Timestamp, times: Times) -> bool {
+    let undone = now.plus(NOTABLE_STEP)..=times.log;
+    let mut has_renamed = false;
+    for (_, file) in backups(folder).into_iter().rev().filter(|(at, _)| undone.contains(at)) {
+        let is_encrypted = file.extension().is_some_and(|ending| ending == "age");
+        let mut earlier = (1..3_600).map(|seconds| {
+            folder.join(name(now.minus(Duration::from_secs(seconds)), is_encrypted))
+        });
+        if let Some(free) = earlier.find(|path| !path.exists())
+            && std::fs::rename(&file, &free).is_ok()
+        {
+            // Most backups have no rollups.
+            let _ = std::fs::rename(backup::rollups_path(&file), backup::rollups_path(&free));
+            has_renamed = true;
+        }
+    }
+    has_renamed
+}
+
+/// The backups to keep.
+pub(super) struct Rotation {
+    pub(super) keep: NonZeroUsize,
+    pub(super) every: Duration,
+    /// Earlier backups are another server's, and are never deleted.
+    pub(super) from: Timestamp,
+    /// Later backups may be due only to an unconfirmed step, and push none out.
+    pub(super) until: Timestamp,
+}
+
+impl Rotation {
+    /// Deletes the oldest backups. Those that follow each other within half an interval count as one.
+    pub(super) fn prune(&self, folder: &Path) -> anyhow::Result<()> {
+        let mut counted = Vec::<Timestamp>::new();
+        let own = backups(folder)
+            .into_iter()
+            .rev()
+            .filter(|(at, _)| (self.from..=self.until).contains(at));
+        for (at, file) in own {
+            if counted.last().is_none_or(|later| later.since(at) >= self.every / 2) {
+                counted.push(at);
+            }
+            let files = [backup::rollups_path(&file), file].into_iter();
+            for file in files.filter(|file| counted.len() > self.keep.get() && file.exists()) {
+                std::fs::remove_file(&file)
+                    .with_context(|| format!("cannot delete the old backup {}", file.display()))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn only_the_schedules_own_names_count_as_backups() {
+    let own = "wardmesh-2027-01-05T021700Z.snapshot";
+    assert_eq!(time_of(own).map(|at| name(at, true)), Some(format!("{own}.age")));
+    for other in [
+        &format!("{own}.rollups"),
+        &format!("{own}.keep"),
+        "wardmesh-2027-01-05.snapshot",
+        "wardmesh-é",
+    ] {
+        assert_eq!(time_of(other), None, "{other}");
+    }
+}
+
+#[test]
+fn neither_a_step_nor_a_new_server_pushes_a_backup_out() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let hour = |number: u64| Timestamp::from_parts(number * 3_600, 0);
+    let add = |number| std::fs::write(folder.path().join(name(hour(number), true)), "");
+    let kept_at = |number| {
+        let rotation = Rotation {
+            keep: 2.try_into()?,
+            every: Duration::from_hours(24),
+            from: hour(10),
+            until: hour(number),
+        };
+        rotation.prune(folder.path())?;
+        anyhow::Ok(Vec::from_iter(
+            backups(folder.path()).into_iter().map(|(at, _)| at.as_millis() / 3_600_000),
+        ))
+    };
+    [1, 24, 48, 9_000].into_iter().try_for_each(add)?;
+    assert_eq!(kept_at(50)?, [1, 24, 48, 9_000]);
+    let mut times = wardmesh_aggregator::state::State::new().times();
+    times.log = hour(9_000);
+    assert!(redate(folder.path(), hour(50), times));
+    add(50)?;
+    assert_eq!(kept_at(50)?, [1, 24, 48, 49, 50]);
+    add(74)?;
+    assert_eq!(kept_at(74)?, [1, 48, 49, 50, 74]);
+    Ok(())
+}
