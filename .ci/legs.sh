@@ -401,10 +401,10 @@ leg_bench() {
 leg_history() {
     local tools=$PWD/target/history-tools PATH=$PATH:/usr/sbin options
     read -ra options <<<"${HISTORY_OPTIONS:-}"
-    need clickhouse-server zookeeper libfaketime
+    need clickhouse-server zookeeper
     need_venv
-    { command -v clickhouse-server && ls /usr/share/java/zookeeper.jar /usr/lib/*/faketime; } >/dev/null \
-        || { left_out 'ClickHouse, ZooKeeper or libfaketime is not installed'; return; }
+    { command -v clickhouse-server && ls /usr/share/java/zookeeper.jar; } >/dev/null \
+        || { left_out 'ClickHouse or ZooKeeper is not installed'; return; }
     { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check -r tests/system/history/requirements.txt; } \
         || { left_out 'chdb and DuckDB cannot be installed'; return; }
     programs && within 1800 "$tools/bin/python" tests/system/history/check.py --bin "$WARDMESH_BIN" "${options[@]}"

@@ -2,8 +2,10 @@
 
 import difflib
 import json
+import subprocess
 import time
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from fleet import EVER, Fleet, metric, say
@@ -125,12 +127,20 @@ def check(fleet: Fleet, server: Endpoint, is_cluster: bool) -> None:
     # The archive always keeps its newest file.
     fleet.cli(node, "cluster snapshot")
     empty_archive(fleet, settings)
-    library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
-    ENVIRONMENT.update(LD_PRELOAD=str(library), FAKETIME="+2d", DONT_FAKE_MONOTONIC="1")
-    node.start(fleet.build)
-    del ENVIRONMENT["LD_PRELOAD"]
-    until("retention", lambda: stored() == 0)
-    page = node.get("events", since=EVER)
-    assert not page["data"] and page["meta"]["missing"][0]["reason"] == "expired", page
-    fleet.kill()
+    with TemporaryDirectory() as scratch:
+        library = Path(scratch, "days.so")
+        has_run = Path(scratch, "has-run")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("days.c")], check=True)
+        ENVIRONMENT.update(LD_PRELOAD=str(library), HAS_RUN=str(has_run))
+        node.start(fleet.build)
+        del ENVIRONMENT["LD_PRELOAD"]
+        until("the outage", lambda: any("was off for 2 days" in one["message"] for one in node.get("faults")["faults"]))
+        # Retention is applied every ten seconds.
+        time.sleep(12)
+        assert stored() > 0, "an outage alone deleted events"
+        has_run.touch()
+        until("retention", lambda: stored() == 0)
+        page = node.get("events", since=EVER)
+        assert not page["data"] and page["meta"]["missing"][0]["reason"] == "expired", page
+        fleet.kill()
     say(f"{database} on {server.sql('SELECT version()')}: {len(events)} events repaired, answered alike and expired")
