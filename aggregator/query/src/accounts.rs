@@ -24,6 +24,7 @@ use wardmesh_domain::documents::Person;
 use wardmesh_domain::documents::PersonalCredential;
 use wardmesh_domain::documents::Secret;
 use wardmesh_domain::documents::UsedCodes;
+use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::documents::Change;
 
 /// Hashes at once: with half of the cores at most, sign-ins leave the rest to ingest.
@@ -154,9 +155,8 @@ impl QueryApi {
         .await?
     }
 
-    /// Keeps an authenticator's code as evidence about the clock.
-    pub(super) fn note_code(&self, spent: Spent) {
-        let times = self.backend.state().times();
+    /// Keeps an authenticator's code as evidence about the times by which it was judged.
+    pub(super) fn note_code(&self, spent: Spent, times: Times) {
         let mut codes = self.guard.codes.lock();
         match spent {
             Spent::Current => {
@@ -172,12 +172,13 @@ impl QueryApi {
     pub async fn authenticate(&self, claimed: Claimed) -> Result<Principal, Error> {
         let (key, buckets, id) = (self.account_key()?.clone(), claimed.buckets(), claimed.id());
         let Claimed { tenant, password, code, from, .. } = claimed;
-        let times = self.backend.state().times();
-        self.guard.throttle.lock().follow_steps(times.stepped);
+        let stepped = self.backend.state().times().stepped;
+        self.guard.throttle.lock().follow_steps(stepped);
         self.guard.throttle.lock().wait(&buckets, self.now()).map(throttled).map_or(Ok(()), Err)?;
         let _place = self.waiting_place(from)?;
         self.catch_up_anonymously().await?;
         let turn = self.hashing_turn().await?;
+        let times = self.backend.state().times();
         let now = self.now();
         self.guard.throttle.lock().charge(&buckets, now).map_err(throttled)?;
 
@@ -223,7 +224,7 @@ impl QueryApi {
         let mut used = used.unwrap_or(UsedCodes::through(account.step));
         let spent =
             second_factor::spend(&key, &owner(&tenant, &id), &mut account, &mut used, &code, now);
-        self.note_code(spent);
+        self.note_code(spent, times);
         if matches!(spent, Spent::Repeated | Spent::Wrong) {
             return Err(rejected());
         }

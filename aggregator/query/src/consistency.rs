@@ -57,7 +57,10 @@ impl QueryApi {
         self.catch_up().await.map_err(|problem| {
             let is_lasting = problem.kind == ErrorKind::NotInitialised;
             if is_lasting { problem } else { problem.hint("Try again in a few seconds.") }
-        })
+        })?;
+        // A code or a link must not be judged by the time before an outage.
+        self.backend.clock_settled().await;
+        Ok(())
     }
 
     /// Keeps anonymous requests that wait for another system from taking all of the node's capacity.

@@ -146,6 +146,7 @@ impl QueryApi {
             }
         };
         let seed = key.open(&open.seed_owner(), form.sealed_seed).unwrap_or_default();
+        let times = self.backend.state().times();
         let step = second_factor::step_of(&seed, form.code, self.now()).ok_or_else(|| {
             Error::field("/code", "The code is wrong")
                 .hint("Enter the six digits that your app shows now, and check its clock.")
@@ -167,7 +168,7 @@ impl QueryApi {
         account.step = step;
         let mut used = UsedCodes::through(0);
         used.add(step);
-        self.note_code(Spent::Current);
+        self.note_code(Spent::Current, times);
         account.recovery_codes =
             codes.iter().map(|code| second_factor::recovery_hash(key, code)).collect();
         person.generation += 1;

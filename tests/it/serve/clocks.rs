@@ -58,14 +58,14 @@ fn one_node_recovers_from_a_start_with_its_clock_ahead() {
     let server = machine.serve(REPLAY);
     let use_token =
         |code| machine.run(&format!("whoami --server {} --token-file token", server.url()), code);
-    server.await_events(machine.expected_events());
+    use_token(4);
     assert!(!person.can_sign_in(&server));
     assert!(
         server.failures().contains("clock: the clock is 10 hours ahead"),
         "{}",
         server.failures()
     );
-    use_token(4);
+    server.await_events(machine.expected_events());
     for offset in [3_650 * DAY, 0] {
         machine.set_clock(offset);
         await_calendar(&server, offset);
