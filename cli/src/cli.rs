@@ -105,6 +105,8 @@ enum Top {
     Views(crate::commands::views::Args),
     /// Review a model: units, advisories, recalls and what newer firmware adds
     Model(crate::commands::models::Args),
+    /// Link models to the products that vulnerability sources name
+    Models(crate::commands::product_links::Args),
     /// List the latest changes of labels and findings, or undo one
     Undo(crate::commands::undo::Args),
     /// Manage the site contacts that response cards show
@@ -359,6 +361,9 @@ pub fn run() -> ExitCode {
         Top::Logout => return exit(printed(crate::commands::login::logout)).into(),
         Top::Views(args) => {
             return exit(printed(|out| crate::commands::views::run(&args, out))).into();
+        }
+        Top::Models(args) => {
+            return exit(printed(|out| crate::commands::product_links::run(&args, out))).into();
         }
         Top::Model(args) => {
             return exit(printed(|out| crate::commands::models::run(&args, out))).into();

@@ -7,6 +7,8 @@
 //!    └─► scanned (a scanner's results) ─────────┘
 //! ```
 //!
+//! `products` gives a model the further names that a person has confirmed.
+//!
 //! Derived beside the state, so matching costs ingest nothing and can improve without a format change.
 
 use wardmesh_domain::state::advisories::AdvisedProduct;
@@ -30,6 +32,8 @@ mod memo;
 mod part;
 #[allow(missing_docs)]
 mod priority;
+#[allow(missing_docs)]
+mod products;
 #[allow(missing_docs)]
 mod reach;
 #[allow(missing_docs)]
@@ -70,6 +74,9 @@ pub use {
     matcher::{Assessed, Equipment, Rated, SOFTWARE_PREFIX},
     part::{Hit, Part},
     priority::Rank,
+    products::links::{Decision, Relation, read_links, read_product},
+    products::list::{PRODUCT_LIST_KEY, additions},
+    products::offers::{Identity, Offer, Opened},
     reach::Vector,
     recorded::filter::{Filter, WatchList},
     scanned::ScannedDevices,

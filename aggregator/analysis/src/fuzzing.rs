@@ -7,6 +7,8 @@ use wardmesh_domain::state::sboms::Model;
 use wardmesh_domain::state::segmentation::{Peer, Ports, Protocol};
 
 use super::advisories::records::archive::{Item, Walker, spool_in_memory};
+use super::advisories::records::products::Collected;
+use super::advisories::resemblance::Terms;
 use super::advisories::scheme::Scheme;
 use super::files::{self, Choices};
 use super::indicators::IndicatorList;
@@ -15,7 +17,7 @@ use super::remote_access::window::Window;
 use super::search::Order;
 use super::{advisories, cmms, feeds, networks, oui_registry, recalls, sbom, segmentation};
 
-/// CSV and workbooks, as equipment, subnet, lease, port and MAC registry lists.
+/// CSV and workbooks, as equipment, subnet, lease, port, link and MAC registry lists.
 pub fn tables(bytes: &[u8]) -> bool {
     let (choices, knowledge) = (Choices::default(), Knowledge::built_in());
     let site = |_: &str| "a".parse::<SiteId>().map_err(|cause| cause.to_string());
@@ -26,6 +28,7 @@ pub fn tables(bytes: &[u8]) -> bool {
         | Addresses::read(bytes, &choices, site, Timestamp::EPOCH, 8).is_ok()
         | networks::ports::Ports::read(bytes, Some("switch")).is_ok()
         | oui_registry::read(bytes, &choices).is_ok()
+        | super::exposures::read_links(bytes, true, &|_, _| Ok(Model::default())).is_ok()
 }
 
 /// CSAF, CVE records and their archives, KEV, EPSS, recalls, SBOMs, VEX, MUD and indicator lists.
@@ -43,7 +46,9 @@ fn records(bytes: &[u8]) -> bool {
     let mut is_read = false;
     let mut visit = |item: Item<'_>| {
         if let Item::Record { json, layout, .. } = item {
-            is_read |= advisories::records::read(json, layout).is_ok();
+            let record = advisories::records::read(json, layout);
+            record.iter().for_each(|record| Collected::default().add_record(record));
+            is_read |= record.is_ok();
         }
         Ok::<_, ()>(())
     };
@@ -83,6 +88,7 @@ pub fn phrases(bytes: &[u8]) -> bool {
     ];
     std::hint::black_box(schemes.map(|scheme| scheme.relation(text, version)));
     std::hint::black_box(advisories::name::Name::prose(text));
+    std::hint::black_box(Terms::read("", text).resemblance(&Terms::read("", version)));
     range.first_unaffected(Some(version)).is_some()
         | advisories::identifier::Identifier::read(text).is_some()
         | super::exposures::names_software(text)

@@ -1,7 +1,8 @@
 //! Derives the questions that only the hospital can answer. None is stored: an ordinary write settles it.
 //!
 //! ```text
-//! site ─► one doubt for each subject ─► like doubts together ─► questions
+//! site ─► one doubt for each subject ─► like doubts together ─┬─► questions
+//! models ─► products ─────────────────────────────────────────┘
 //! ```
 //!
 //! A new kind adds a function in `doubts`, and a [`Write`] if no present one answers it.
@@ -14,18 +15,23 @@ use wardmesh_domain::state::evidence::Field;
 use crate::segmentation::site::Site;
 
 mod doubts;
+pub mod products;
 
 /// Subjects of one question. Further ones make another question.
 const SUBJECTS_MAX: usize = 200;
 
-pub const KINDS: [&str; 4] = ["shared-address", "zone", "provisional-class", "conflict"];
+pub const KINDS: [&str; 5] = ["shared-address", "zone", "provisional-class", "conflict", "product"];
 
 /// The write that answers a question.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Write {
     AddressUse,
     Zone,
     Label(Field),
+    /// Links the subject, a model of this vendor, to products.
+    Link {
+        vendor: String,
+    },
 }
 
 /// The part of a question that like subjects share.
@@ -46,6 +52,8 @@ pub struct Topic {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct Dependents {
+    /// The known exploited flaws that it may open.
+    pub exploited: u32,
     pub medical: u32,
     pub all: u32,
 }
@@ -53,6 +61,7 @@ pub struct Dependents {
 impl std::iter::Sum for Dependents {
     fn sum<I: Iterator<Item = Self>>(parts: I) -> Self {
         parts.fold(Self::default(), |sum, one| Self {
+            exploited: sum.exploited.max(one.exploited),
             medical: sum.medical + one.medical,
             all: sum.all + one.all,
         })
@@ -62,7 +71,7 @@ impl std::iter::Sum for Dependents {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Subject {
-    /// The address, prefix or device ID that the write names.
+    /// The address, prefix, device ID or model that the write names.
     pub key: String,
     pub name: String,
     pub device: Option<DeviceId>,
@@ -78,7 +87,8 @@ struct Doubt {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Question {
-    pub site: SiteId,
+    /// `None` if the answer holds for all sites.
+    pub site: Option<SiteId>,
     pub topic: Topic,
     pub subjects: Vec<Subject>,
     pub dependents: Dependents,
@@ -95,7 +105,7 @@ pub fn open(sites: &[Site], scope: Option<&[SiteId]>) -> Vec<Question> {
         for (topic, subjects) in topics {
             questions.extend(Vec::from_iter(subjects.into_values()).chunks(SUBJECTS_MAX).map(
                 |some| Question {
-                    site: site.id.clone(),
+                    site: Some(site.id.clone()),
                     topic: topic.clone(),
                     subjects: some.to_vec(),
                     dependents: some.iter().map(|one| one.dependents).sum(),

@@ -8,14 +8,27 @@ use crate::prelude::*;
 pub const CHANGED: &str =
     "the question is answered, or its subjects have changed; look at the questions again";
 
+/// Whether several answers may be right at once.
+#[must_use]
+pub fn takes_several(question: &Value) -> bool {
+    let write = &question["write"];
+    write["body"].pointer(write["answer_at"].text()).is_some_and(Value::is_array)
+}
+
 /// The bodies to post to the question's path. `chosen` has keys or names of its subjects, or nothing for all.
 ///
 /// # Errors
-/// The answer is empty, or a chosen name is not that of exactly one subject.
-pub fn bodies(question: &Value, answer: &str, chosen: &[&str]) -> Result<Vec<Value>, String> {
-    if answer.trim().is_empty() {
-        return Err("the answer is empty".to_owned());
-    }
+/// An answer is empty or one too many, or a chosen name is not that of exactly one subject.
+pub fn bodies(question: &Value, answers: &[&str], chosen: &[&str]) -> Result<Vec<Value>, String> {
+    let answer = match answers {
+        _ if answers.iter().any(|one| one.trim().is_empty()) => {
+            return Err("the answer is empty".to_owned());
+        }
+        ["none"] if takes_several(question) => json!([]),
+        _ if takes_several(question) => json!(answers),
+        [only] => json!(only),
+        _ => return Err("this question takes one answer".to_owned()),
+    };
     let subjects = question["subjects"].items();
     let key_of = |name: &&str| match Vec::from_iter(
         subjects.iter().filter(|one| one["key"] == *name || one["name"] == *name),
@@ -32,13 +45,12 @@ pub fn bodies(question: &Value, answer: &str, chosen: &[&str]) -> Result<Vec<Val
     let write = &question["write"];
     let filled = |subject: Value| {
         let mut body = write["body"].clone();
-        *body.pointer_mut(write["answer_at"].text())? = json!(answer);
+        *body.pointer_mut(write["answer_at"].text())? = answer.clone();
         *body.pointer_mut(write["subject_at"].text())? = subject;
         Some(body)
     };
-    let takes_several =
-        write["body"].pointer(write["subject_at"].text()).is_some_and(Value::is_array);
-    let each = if takes_several { vec![keys.into()] } else { keys };
+    let takes_all = write["body"].pointer(write["subject_at"].text()).is_some_and(Value::is_array);
+    let each = if takes_all { vec![keys.into()] } else { keys };
     each.into_iter()
         .map(filled)
         .collect::<Option<_>>()

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use wardmesh_analysis::exposures::{Catalogue, coverage_print};
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::documents::{Kind, ModelSupport, ScanImport};
+use wardmesh_domain::documents::{Kind, ModelSupport, ProductLink, ProductList, ScanImport};
 use wardmesh_domain::profiling::Compiled;
 use wardmesh_domain::state::State;
 
@@ -55,8 +55,8 @@ impl Recipe for Documents {
     }
 
     fn version(&self, _: &QueryApi, state: &State) -> Version {
-        let documents =
-            [ScanImport::NAME, ModelSupport::NAME].map(|kind| state.documents_print(&self.0, kind));
+        let kinds = [ScanImport::NAME, ModelSupport::NAME, ProductLink::NAME, ProductList::NAME];
+        let documents = kinds.map(|kind| state.documents_print(&self.0, kind));
         Version::of((state.matching_print(), documents))
     }
 

@@ -64,6 +64,7 @@ pub mod parameters;
 pub mod patches;
 pub mod people;
 pub mod policy_changes;
+pub mod products;
 pub mod propose;
 pub mod requester;
 pub mod risk_trend;

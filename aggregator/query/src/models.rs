@@ -24,6 +24,21 @@ pub struct Named {
 }
 
 impl Named {
+    /// A unit of the model that need not exist.
+    pub(crate) fn unit(&self, firmware: &str) -> Unseen {
+        let said = [
+            (Field::Vendor, &*self.vendor),
+            (Field::Model, &self.model),
+            (Field::Software, firmware),
+        ];
+        let said = said.into_iter().filter(|(_, text)| !text.is_empty());
+        let listed = Listed {
+            said: said.map(|(field, text)| (field, text.to_owned())).collect(),
+            ..Listed::default()
+        };
+        Unseen { listed, ..Unseen::default() }
+    }
+
     pub fn filter(&self, with_unseen: bool) -> Filter {
         let named = [(Attribute::Model, &self.model), (Attribute::Vendor, &self.vendor)];
         let conditions = named
@@ -191,22 +206,15 @@ pub async fn review(
             .filter(|vendor| !vendor.is_empty())
             .or_else(|| vendors.pop_first().filter(|_| vendors.is_empty()));
         if samples.is_empty() || !firmware.is_empty() {
-            let said = [
-                (Field::Vendor, review.vendor.clone().unwrap_or_default()),
-                (Field::Model, named.model),
-                (Field::Software, firmware.clone()),
-            ];
-            let listed = Listed {
-                said: said.into_iter().filter(|(_, text)| !text.is_empty()).collect(),
-                ..Listed::default()
-            };
-            let unit = Unseen { listed: listed.clone(), ..Unseen::default() };
+            let vendor = review.vendor.clone().unwrap_or_default();
+            let unit = Named { vendor, model: named.model }.unit(&firmware);
             let assessor = found.assessor;
             let matcher = Matcher::new(&assessor.catalogue, &assessor.treatments);
             let assessed = matcher.assess_equipment(&tenant, Equipment::Unseen(&unit));
             review.add(&mut advisories, &firmware, &assessed);
             review.limits.extend(assessed.limits(current));
-            review.class = review.class.take().or_else(|| assessor.catalogue.class_of(&listed));
+            review.class =
+                review.class.take().or_else(|| assessor.catalogue.class_of(&unit.listed));
         }
         if samples.is_empty() {
             review.limits.insert(

@@ -37,6 +37,7 @@ pub(crate) mod patches;
 pub(crate) mod people;
 pub mod policies;
 mod prelude;
+pub(crate) mod product_links;
 pub(crate) mod questions;
 pub(crate) mod recalls;
 pub(crate) mod remote_access;

@@ -55,8 +55,8 @@ enum Verb {
     Answer {
         /// Select the question by ID
         id: String,
-        /// Give this answer instead of the proposed one
-        answer: Option<String>,
+        /// Give this answer instead of the proposed one; a model may have several products
+        answer: Vec<String>,
         /// Answer only for this subject (repeatable)
         #[arg(long, value_name = "SUBJECT")]
         only: Vec<String>,
@@ -71,20 +71,35 @@ pub(crate) fn run(Args { verb, site, access }: &Args, out: &mut dyn Write) -> Re
     let client = access.client();
     let all = client.pages(PATH, query, usize::MAX).collect_items()?.items;
     let question = all.iter().find(|one| one["id"] == *id).context(answers::CHANGED)?;
-    let Verb::Answer { answer, only, .. } = verb else { return show(question, access.output, out) };
-    let answer = answer.clone().unwrap_or_else(|| at(question, "/proposed"));
+    let Verb::Answer { answer, only, .. } = verb else { return show(question, access, out) };
+    let proposed = [at(question, "/proposed")];
+    if answer.is_empty() && answers::takes_several(question) {
+        return Err(Failure::Usage(format!(
+            "name each right product, or 'none': 'wardmesh questions get {id}' shows them, and the answer rejects the others"
+        )));
+    }
+    let given = if answer.is_empty() { &proposed[..] } else { answer };
+    let given: Vec<_> = given.iter().map(String::as_str).collect();
     let chosen: Vec<_> = only.iter().map(String::as_str).collect();
-    for body in answers::bodies(question, &answer, &chosen).map_err(Failure::Usage)? {
+    for body in answers::bodies(question, &given, &chosen).map_err(Failure::Usage)? {
         client.post(&format!("/api/v1{}", at(question, "/write/path")), &body)?;
     }
     let count = if only.is_empty() { items(&question["subjects"]).len() } else { only.len() };
-    note(&format!("answered '{answer}' for {}", counted(count as u64, "subject")));
+    note(&format!("answered '{}' for {}", given.join("', '"), counted(count as u64, "subject")));
     Ok(())
 }
 
-fn show(question: &Value, format: Format, out: &mut dyn Write) -> Result<(), Failure> {
+fn show(question: &Value, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
+    let format = access.output;
     if format != Format::Table {
         return Ok(output::thing(question, format, out)?);
+    }
+    if question["kind"] == "product" {
+        writeln!(out, "{}\n", visible(&at(question, "/question")))?;
+        let vendor = question["write"]["body"]["vendor"].as_str().map(str::to_owned);
+        let query =
+            list::query([("vendor", &vendor), ("model", &Some(at(question, "/subjects/0/key")))]);
+        return super::product_links::print_candidates(access, &query, out);
     }
     for (label, member) in [
         ("Question", "/question"),

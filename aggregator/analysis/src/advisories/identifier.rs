@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use packageurl::PackageUrl;
 use wardmesh_domain::state::records::{Form, ProductKind, Span};
 
+use super::records::products::NAME_BYTES_MAX;
 use super::records::span;
 
 /// Namespaces under which tools write the same distribution.
@@ -128,6 +129,24 @@ pub(crate) fn named_key(vendor: &str, product: &str) -> String {
 /// The vendor and product in a CPE key or a named key.
 pub(crate) fn split_key(key: &str) -> Option<(&str, &str)> {
     key.strip_prefix("cpe:").or_else(|| key.strip_prefix("name:"))?.split_once(':')
+}
+
+/// A key's name as people write it, and without the word that tells firmware from its hardware.
+pub(crate) fn spelled(name: &str) -> String {
+    name.replace('_', " ").replace(" firmware", "").trim().to_owned()
+}
+
+/// The name by which a model is linked to a product: `cisco:ip phone 7841`. `None` if a part is missing, or it is too long.
+pub(crate) fn product_name(vendor: &str, name: &str) -> Option<String> {
+    let parts = [vendor.replace(['_', ':'], " ").trim().to_owned(), spelled(name)];
+    let is_named = |part: &String| part.contains(char::is_alphanumeric) && part != "n/a";
+    let product = parts.iter().all(is_named).then(|| parts.join(":").to_lowercase());
+    product.filter(|product| product.len() <= NAME_BYTES_MAX)
+}
+
+/// The vendor and the name in a [`product_name`].
+pub(crate) fn split_product(product: &str) -> (&str, &str) {
+    product.split_once(':').unwrap_or(("", product))
 }
 
 /// A CPE name in the formatted string binding of version 2.3 or the URI binding of 2.2 (NIST IR 7695).

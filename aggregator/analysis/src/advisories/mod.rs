@@ -24,6 +24,7 @@ mod rating;
 #[doc(hidden)]
 #[allow(missing_docs)]
 pub mod records;
+pub(crate) mod resemblance;
 pub(crate) mod scheme;
 #[cfg(test)]
 mod tests;

@@ -10,6 +10,7 @@ mod list;
 mod makers;
 mod nvd;
 pub mod osv;
+pub mod products;
 pub mod sweep;
 #[cfg(test)]
 mod tests;

@@ -82,6 +82,16 @@ impl Variants {
         self.names.iter().any(|name| name.is_model(own))
     }
 
+    /// Whether one of the names is that model, or has the number of that catalogued model.
+    pub(crate) fn settles(&self, own: &Name) -> bool {
+        let has_number = |name: &Name| {
+            !name.codes.is_empty() && name.likeness(own, &Name::default()) == Some(Likeness::Same)
+        };
+        self.is_model(own)
+            || self.abbreviations.contains(&own.folded())
+            || own.line.is_some() && !own.codes.is_empty() && self.names.iter().any(has_number)
+    }
+
     /// Whether one of the names is a product line of the catalogue and nothing more.
     pub(crate) fn is_line(&self) -> bool {
         self.names.iter().any(|Name { line, terms, codes, .. }| {

@@ -35,17 +35,14 @@ impl Flaw<'_> {
         self.part.matched(advised, self.hit).fixed_version.clone()
     }
 
-    /// Its own fix, or the one that its part has for all of its CVE records.
     fn latest_fix(&self) -> Option<&String> {
-        let fix = self.hit.as_stated().map_or(&self.part.fixed_version, |one| &one.fixed_version);
-        fix.as_ref().filter(|_| self.hit.standing != Standing::Unknown)
+        self.part.fix_of(self.hit).filter(|_| self.hit.standing != Standing::Unknown)
     }
 }
 
 fn open_flaws(assessment: &Assessment, is_wanted: impl Fn(&Part) -> bool) -> Vec<Flaw<'_>> {
-    let parts = assessment.parts.iter().filter(|part| is_wanted(part));
-    let all = parts.flat_map(|part| part.hits.iter().map(move |hit| Flaw { part, hit }));
-    all.filter(|flaw| flaw.hit.standing.is_open()).collect()
+    let wanted = assessment.open_hits().filter(|(part, _)| is_wanted(part));
+    wanted.map(|(part, hit)| Flaw { part, hit }).collect()
 }
 
 fn order(version: &str) -> impl Ord + use<> {

@@ -11,6 +11,7 @@ use super::coverage::{Check, Knows};
 use super::flaws::{self, Link};
 use super::memo::Memo;
 use super::part::{Hit, Part};
+use super::products::doubts::Doubt;
 use super::recorded::similar;
 use super::scanned::{self, Finding};
 use super::software::{Kind, Software};
@@ -33,6 +34,8 @@ pub(super) struct Assessment {
     repeated: Vec<u32>,
     /// The distinct checks of all software.
     pub(super) checks: Vec<Check>,
+    /// For each model, by its position among the software.
+    pub(super) doubts: Vec<(usize, Doubt)>,
     pub(super) knows: Knows,
     /// An SBOM has a component that neither the catalogue nor a source knows.
     pub(super) has_unknown_component: bool,
@@ -48,6 +51,21 @@ pub(super) struct Assessment {
 
 impl Assessment {
     pub(super) fn new(catalogue: &Catalogue, own: &[Software], findings: &[Finding]) -> Self {
+        let mut assessment = Self::matched(catalogue, own, findings);
+        for (at, model) in own.iter().enumerate().filter(|(_, one)| one.kind == Kind::Firmware) {
+            let check = assessment.software[at].1;
+            let doubt = catalogue.doubt(&assessment, model, check.has_source());
+            assessment.software[at].1 = check.with_identity(model, doubt.gap);
+            assessment.doubts.push((at, doubt));
+        }
+        assessment.checks = assessment.software.iter().map(|(_, check)| *check).collect();
+        assessment.checks.sort_unstable();
+        assessment.checks.dedup();
+        assessment
+    }
+
+    /// Its hits, without the doubts about its models.
+    pub(super) fn matched(catalogue: &Catalogue, own: &[Software], findings: &[Finding]) -> Self {
         let mut recorded: Vec<_> = own.iter().map(|one| catalogue.part(one)).collect();
         let own: Vec<_> = recorded.iter().map(|part| Arc::clone(&part.software)).collect();
         let Stated { mut matches, sboms, recalls, covered } = Stated::of(catalogue, &own);
@@ -66,14 +84,16 @@ impl Assessment {
                 let check = catalogue.check(part).with_csaf(&part.software, is_covered, is_named);
                 let check = match system {
                     Some(_) => check.with_hardware(catalogue.check(own)),
-                    None => check.with_doubt(|| similar::has_other_name(catalogue, own, &stated)),
+                    None => check.with_doubt(|| {
+                        let is_guessed = !is_named
+                            && own.software.kind != Kind::Firmware
+                            && own.names.are_heuristic();
+                        is_guessed || similar::has_other_name(catalogue, own, &stated)
+                    }),
                 };
                 (Arc::clone(&own.software), check)
             })
             .collect();
-        let mut checks: Vec<_> = software.iter().map(|(_, check)| *check).collect();
-        checks.sort_unstable();
-        checks.dedup();
         recorded.retain(|part| !part.hits.is_empty() || !part.undecided.is_empty());
         let links = flaws::reconcile(catalogue, &mut matches, &mut recorded);
         let mut parts = stated_parts(catalogue, matches, &recorded);
@@ -100,7 +120,6 @@ impl Assessment {
             parts,
             links,
             repeated,
-            checks,
             sboms: sboms.iter().map(|one| one.sbom).collect(),
             recalls,
             ..Self::default()
@@ -122,7 +141,9 @@ impl Assessment {
             let own = &self
                 .own()
                 .next()
-                .filter(|one| one.kind == Kind::Firmware && one.doubt.is_none())?
+                .filter(|one| {
+                    one.kind == Kind::Firmware && (one.doubt.is_none() || one.is_proposed)
+                })?
                 .installed;
             Lexicon::new(&catalogue.knowledge, Company(own.makers.clone()), "").class(&own.name)
         });
@@ -143,6 +164,17 @@ impl Assessment {
 
     pub(super) fn has_hits(&self) -> bool {
         self.parts.iter().any(|part| !part.hits.is_empty())
+    }
+
+    pub(super) fn open_hits(&self) -> impl Iterator<Item = (&Part, &Hit)> {
+        let all =
+            self.parts.iter().flat_map(|part| part.hits.iter().map(move |hit| (&**part, hit)));
+        all.filter(|(_, hit)| hit.standing.is_open())
+    }
+
+    pub(super) fn doubt_about(&self, model: &Software) -> Option<(Check, &Doubt)> {
+        let (at, doubt) = self.doubts.iter().find(|(at, _)| *self.software[*at].0 == *model)?;
+        Some((self.software[*at].1, doubt))
     }
 
     pub(super) fn is_shadowed(&self, part: usize, hit: &Hit) -> bool {

@@ -22,6 +22,7 @@ use super::carry::Carried;
 use super::components::ComponentIndex;
 use super::coverage::{Check, Feeds, Gap};
 use super::memo::Memo;
+use super::products::Products;
 use super::recorded::index::{Index, watch_keys};
 use super::recorded::{derived, filter};
 use super::scanned::{Finding, Scans, Target};
@@ -61,6 +62,7 @@ pub struct Catalogue {
     checks: Memo<Check, Software>,
     pub(super) carried: Arc<Carried>,
     pub(super) support: Arc<Vec<Support>>,
+    pub(super) products: Arc<Products>,
     pub(super) scans: Arc<Scans>,
     scan_parts: Arc<Memo<Arc<Part>, Finding>>,
     /// By a device's software and its scanners' results.
@@ -115,6 +117,7 @@ impl Catalogue {
             listed: sboms.iter().map(|_| OnceLock::new()).collect(),
             lexicon: Lexicon::of(&knowledge, "").into(),
             imports: published.imports(tenant),
+            products: Products::of(published, tenant, &knowledge).into(),
             advisories: advisories.into(),
             sboms,
             recalls,
@@ -146,7 +149,10 @@ impl Catalogue {
     /// Keeps the previous catalogue's matches of unchanged advisories, and the devices' software unless a pack has changed.
     #[doc(hidden)]
     #[must_use]
-    pub fn following(self, previous: &Self) -> Self {
+    pub fn following(mut self, previous: &Self) -> Self {
+        if let Some(products) = Arc::get_mut(&mut self.products) {
+            products.following(&previous.products);
+        }
         let carried =
             Carried::new(previous.parts.entries(), &previous.advisories, &self.advisories);
         let [own, earlier] =
@@ -178,6 +184,7 @@ impl Catalogue {
             checks: Memo::default(),
             carried: Arc::clone(&self.carried),
             support: Arc::clone(&self.support),
+            products: Arc::clone(&self.products),
             scans: Arc::clone(&self.scans),
             scan_parts: Arc::clone(&self.scan_parts),
             scanned: Memo::default(),
@@ -260,7 +267,8 @@ impl Catalogue {
     }
 
     pub(super) fn assess_software(&self, software: &[Software]) -> Arc<Assessment> {
-        self.assessments.get(software, || Arc::new(Assessment::new(self, software, &[])))
+        self.assessments
+            .get(software, || Arc::new(Assessment::new(self, &self.identified(software), &[])))
     }
 
     /// The assessment of a device together with the results of its scans.
@@ -331,10 +339,12 @@ impl Catalogue {
             .unwrap_or_else(|| installed.name.clone())
     }
 
-    /// The watch-list keys of the catalogued software and of every SBOM's components.
+    /// The watch-list keys of the catalogued software, of linked products and of every SBOM's components.
     pub(super) fn standing_keys(&self) -> impl Iterator<Item = String> {
         let components = (0..self.sboms.len()).flat_map(|at| self.components_of(at));
-        filter::built_in_keys().chain(components.flat_map(|one| watch_keys(one)))
+        filter::built_in_keys()
+            .chain(self.products.links.watch_keys())
+            .chain(components.flat_map(|one| watch_keys(one)))
     }
 
     /// The class that the product catalogue gives the model of a CMMS entry.

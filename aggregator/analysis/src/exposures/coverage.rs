@@ -106,6 +106,14 @@ pub fn coverage_print(imports: &Imports) -> u64 {
     HashKey::default().hash_one((imports.watched_print(), Progress::of(imports)))
 }
 
+impl Catalogue {
+    /// Whether a key was on the watch list when NVD was last filtered, or NVD never was.
+    pub(super) fn was_watched(&self, key: &str) -> bool {
+        let filtered_at = Progress::of(&self.imports).nvd;
+        filtered_at.is_none_or(|at| self.imports.generation_of(key).is_some_and(|own| own <= at))
+    }
+}
+
 /// How far one software could be checked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Check {
@@ -210,6 +218,19 @@ impl Check {
         Self { gap: self.gap.or_else(doubt), ..self }
     }
 
+    /// Adds the doubt about a model's identity. A product that is only proposed counts as no source.
+    pub(super) fn with_identity(self, model: &Software, doubt: Option<Gap>) -> Self {
+        let gap = self.gap.into_iter().chain(doubt).min();
+        match model.is_proposed {
+            true => Self {
+                feeds: Feeds(0),
+                gap: gap.filter(|gap| *gap == Gap::NotYetAssessed).or(doubt),
+                ..self
+            },
+            false => Self { gap, ..self },
+        }
+    }
+
     /// `current` has the feeds that are complete and recent.
     pub(super) fn gap(self, current: Feeds) -> Option<Gap> {
         let insufficient = Feeds::from_iter(self.needs_records.then_some(Feed::Csaf));
@@ -245,7 +266,11 @@ impl Knows {
             let listed = if one.is_from_sbom() { !(Self::MODEL | Self::SYSTEM) } else { 0 };
             bits | listed
                 | match one.kind {
-                    Kind::Firmware if is_part_number(&one.installed.name) => 0,
+                    Kind::Firmware
+                        if is_part_number(&one.installed.name) && one.linked.is_empty() =>
+                    {
+                        0
+                    }
                     Kind::Firmware => Self::MODEL,
                     Kind::OperatingSystem if one.known.is_some() || one.windows.is_some() => {
                         Self::SYSTEM
@@ -404,9 +429,13 @@ impl Assessment {
         let is_identified = self.knows.0 & (Knows::MODEL | Knows::SYSTEM) != 0;
         let gap = gaps().flatten().min().or((!is_identified).then_some(Gap::NoProduct));
         // A partial feed, or a product without a version, still finds some exposures.
-        let has_result = self.has_hits()
-            || gaps()
-                .any(|gap| matches!(gap, None | Some(Gap::IncompleteFeed | Gap::SimilarProduct)));
+        let has_hits =
+            self.parts.iter().any(|part| !part.hits.is_empty() && !part.software.is_proposed);
+        let has_result = has_hits
+            || self.checks.iter().any(|check| match check.gap(current) {
+                None | Some(Gap::IncompleteFeed) => true,
+                Some(gap) => gap == Gap::SimilarProduct && check.has_source(),
+            });
         match gap {
             None => Checked::Fully,
             Some(gap) if has_result => Checked::Partly(gap),
@@ -421,6 +450,15 @@ impl Assessment {
             _ if !is_current => Checked::Partly(Gap::IncompleteFeed),
             _ => Checked::Fully,
         }
+    }
+
+    /// Whether the advisories of a question may name its software under another name.
+    fn may_be_named(&self, question: &Question<'_>) -> bool {
+        let is_doubted = |at: &u32| {
+            self.doubts.iter().any(|(_, doubt)| doubt.advisories.binary_search(at).is_ok())
+        };
+        question.advisories.iter().any(|(at, _)| is_doubted(at))
+            || self.software.iter().any(|(one, _)| question.candidates.may_include(one))
     }
 
     /// Whether it was checked for the advisories of a question.
@@ -451,9 +489,7 @@ impl Assessment {
             _ if question.needed.0 & Knows::COMPONENTS != 0 && self.has_unknown_component => {
                 Checked::Partly(Gap::NoSource)
             }
-            _ if self.software.iter().any(|(one, _)| question.candidates.may_include(one)) => {
-                Checked::Partly(Gap::SimilarProduct)
-            }
+            _ if self.may_be_named(question) => Checked::Partly(Gap::SimilarProduct),
             _ => Checked::Fully,
         }
     }

@@ -62,7 +62,7 @@ pub enum Equipment<'a> {
 
 /// The exposures and recalls of one piece of equipment.
 pub struct Assessed<'a> {
-    catalogue: &'a Catalogue,
+    pub(super) catalogue: &'a Catalogue,
     pub equipment: Equipment<'a>,
     pub(super) assessment: Arc<Assessment>,
     /// The disposition of each advisory that has one, and its target unless that is the device.
@@ -106,10 +106,7 @@ impl<'a> Rated<'a> {
 
     /// The version that removes it. For a CVE record, that is the one which removes all of its software's.
     pub(crate) fn fixed_version(&self) -> Option<&'a String> {
-        self.hit
-            .as_stated()
-            .map_or(&self.part.fixed_version, |matched| &matched.fixed_version)
-            .as_ref()
+        self.part.fix_of(self.hit)
     }
 }
 

@@ -193,6 +193,11 @@ impl Part {
         self.hits.binary_search_by_key(&advisory, |hit| hit.advisory).ok()
     }
 
+    /// A hit's own fix, or the version that removes all of the software's CVE records.
+    pub(super) fn fix_of<'a>(&'a self, hit: &'a Hit) -> Option<&'a String> {
+        hit.as_stated().map_or(&self.fixed_version, |matched| &matched.fixed_version).as_ref()
+    }
+
     /// The number of its hits, and of the known exploited ones.
     pub fn counts(&self) -> (usize, usize) {
         let exploited =

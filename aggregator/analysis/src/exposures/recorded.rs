@@ -10,4 +10,4 @@ pub(super) mod evaluate;
 pub(super) mod filter;
 pub(super) mod index;
 pub(super) mod similar;
-mod subject;
+pub(super) mod subject;

@@ -68,6 +68,10 @@ pub struct Software {
     pub(super) is_on_windows: Option<bool>,
     /// The most certain status that it can have, and why.
     pub(super) doubt: Option<(Standing, String)>,
+    /// The sources' products that this model is also matched as.
+    pub(super) linked: Vec<String>,
+    /// Its linked product is a candidate that nobody has confirmed.
+    pub(crate) is_proposed: bool,
 }
 
 impl Software {
@@ -87,11 +91,19 @@ impl Software {
             service,
             is_on_windows,
             doubt,
+            linked: Vec::new(),
+            is_proposed: false,
         }
     }
 
+    /// The same model under its own name only.
+    pub(super) fn unlinked(&self) -> Self {
+        let doubt = self.doubt.clone().filter(|_| !self.is_proposed);
+        Self { linked: Vec::new(), is_proposed: false, doubt, ..self.clone() }
+    }
+
     /// A product by its name, or by the catalogue's if it has one.
-    fn named(
+    pub(super) fn named(
         known: Option<&'static Known>,
         kind: Kind,
         name: &str,

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use super::reach::Access;
 use super::software::windows::Windows;
 use super::software::{Kind, Software};
-use super::vendors::Role;
+use super::vendors::{Position, Role};
 use super::verdict::{Pairing, Verdict, precedes};
 use super::{Catalogue, Installed, Standing, components};
 use crate::advisories::company::Company;
+use crate::advisories::entry::Entry;
+use crate::advisories::identifier::split_product;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::range::Membership;
 use crate::advisories::version::Version;
@@ -71,23 +73,17 @@ impl Stated {
                 continue;
             }
             let company = Company(software.installed.makers.clone());
+            let mut entries = linked_entries(catalogue, software);
+            let linked = entries.len();
             for vendor in catalogue.vendors.iter().filter(|vendor| vendor.company.is(&company)) {
                 stated.covered.extend(vendor.has_advisories().then(|| Arc::clone(software)));
                 let mentions = vendor.mentions(catalogue, &software.installed.name);
-                for (position, entry, role) in &mentions.entries {
-                    let pairing = Pairing {
-                        advised: &catalogue.advisories[position.0],
-                        position: *position,
-                        software,
-                    };
-                    let verdict = pairing.evaluate(entry, *role);
-                    let verdict =
-                        verdict.and_then(|one| on_system(one, entry.system.as_deref(), &systems));
-                    hosted.extend(
-                        (verdict.is_some() && *role == Role::Host(Likeness::Same))
-                            .then_some(*position),
-                    );
-                    verdicts.extend(verdict);
+                for mention @ (position, _, role) in &mentions.entries {
+                    // A confirmed link settles the doubt about a series or a kind.
+                    let is_settled =
+                        matches!(role, Role::Product(Likeness::Series | Likeness::Kind))
+                            && entries[..linked].iter().any(|(own, ..)| own == position);
+                    entries.extend((!is_settled).then(|| mention.clone()));
                 }
                 for at in &mentions.sboms {
                     let firmware = software.has_version(&catalogue.sboms[*at].sbom.model.firmware);
@@ -104,6 +100,17 @@ impl Stated {
                     }
                 }
                 stated.recalls.extend(mentions.recalls.iter().copied());
+            }
+            for (position, entry, role) in entries {
+                let pairing =
+                    Pairing { advised: &catalogue.advisories[position.0], position, software };
+                let verdict = pairing.evaluate(&entry, role);
+                let verdict =
+                    verdict.and_then(|one| on_system(one, entry.system.as_deref(), &systems));
+                hosted.extend(
+                    (verdict.is_some() && role == Role::Host(Likeness::Same)).then_some(position),
+                );
+                verdicts.extend(verdict);
             }
         }
         // A component that is known replaces the advice to check it.
@@ -129,6 +136,17 @@ impl Stated {
             .collect();
         stated
     }
+}
+
+/// The entries that name a model's linked products.
+fn linked_entries(catalogue: &Catalogue, software: &Software) -> Vec<(Position, Arc<Entry>, Role)> {
+    let each = software.linked.iter().flat_map(|product| {
+        let (vendor, name) = split_product(product);
+        let company = Company::read(&catalogue.knowledge, vendor);
+        let vendors = catalogue.vendors.iter().filter(move |vendor| vendor.company.is(&company));
+        vendors.flat_map(move |vendor| vendor.linked(catalogue, name))
+    });
+    each.collect()
 }
 
 /// Applies an entry's condition on the Windows release. `None` if the device is known to run something else.

@@ -11,8 +11,10 @@ use super::memo::Memo;
 use super::{Advised, Catalogue};
 use crate::advisories::company::Company;
 use crate::advisories::entry::Entry;
+use crate::advisories::identifier::spelled;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::name::{Lexicon, Name};
+use crate::advisories::words::{fold, has_digit};
 
 /// The positions of an advisory in the catalogue and of a product in the advisory.
 pub(super) type Position = (usize, usize);
@@ -20,7 +22,7 @@ pub(super) type Position = (usize, usize);
 /// The documents with one spelling of a vendor.
 #[derive(Debug, Default)]
 pub(super) struct Vendor {
-    name: String,
+    pub(super) name: String,
     pub(super) company: Company,
     products: Vec<Position>,
     hosts: Vec<Position>,
@@ -56,6 +58,8 @@ pub(super) enum Role {
 #[derive(Debug, Default)]
 pub(super) struct Mentions {
     pub(super) entries: Vec<(Position, Arc<Entry>, Role)>,
+    /// The entries that name that very model, and no family or part of it.
+    pub(super) exact: Vec<Position>,
     pub(super) sboms: Vec<usize>,
     pub(super) recalls: Vec<usize>,
 }
@@ -120,6 +124,36 @@ impl Vendor {
             Arc::new(self.parsed.get_or_init(|| self.parse(catalogue)).mentions(catalogue, product))
         };
         self.mentions.get(product.as_bytes(), find)
+    }
+
+    /// The entries that have a linked product's name, or would match a model of that name.
+    pub(super) fn linked(
+        &self,
+        catalogue: &Catalogue,
+        name: &str,
+    ) -> Vec<(Position, Arc<Entry>, Role)> {
+        let wanted = fold(name);
+        let products = self.parsed.get_or_init(|| self.parse(catalogue)).products.iter();
+        let equal = products.filter(|(at, _)| {
+            fold(&spelled(&catalogue.advisories[at.0].product(at.1).0.name)) == wanted
+        });
+        // An entry that lists models in its version field has not listed this one.
+        let role = |entry: &Entry| match entry.models {
+            Some(_) => Role::Model(Likeness::Series),
+            None => Role::Product(Likeness::Same),
+        };
+        let mut all =
+            Vec::from_iter(equal.map(|(at, entry)| (*at, Arc::clone(entry), role(entry))));
+        // A list of models would also match the advisories of each other one.
+        let is_list =
+            name.contains(',') || name.split(' ').filter(|word| has_digit(word)).count() > 1;
+        if !is_list {
+            let mentions = self.mentions(catalogue, name);
+            all.extend(
+                mentions.entries.iter().filter(|(at, ..)| mentions.exact.contains(at)).cloned(),
+            );
+        }
+        all
     }
 
     fn parse(&self, catalogue: &Catalogue) -> Parsed {
@@ -198,7 +232,17 @@ impl Parsed {
                 likeness.map(|likeness| (*position, Arc::clone(host), Role::Host(likeness))),
             );
         }
+        let exact = entries.iter().filter(|(_, entry, role)| match role {
+            Role::Product(Likeness::Same) | Role::Host(Likeness::Same) => {
+                entry.products.settles(&own)
+            }
+            Role::Model(Likeness::Same) => {
+                entry.models.as_ref().is_some_and(|one| one.settles(&own))
+            }
+            _ => false,
+        });
         Mentions {
+            exact: exact.map(|(position, ..)| *position).collect(),
             entries,
             sboms: self
                 .sboms

@@ -46,7 +46,8 @@ pub(super) fn at(site: &Site, scope: Option<&[SiteId]>) -> Vec<Doubt> {
 }
 
 fn weight(device: &Device) -> Dependents {
-    Dependents { medical: u32::from(device.category() == Some(Category::Medical)), all: 1 }
+    let medical = u32::from(device.category() == Some(Category::Medical));
+    Dependents { exploited: 0, medical, all: 1 }
 }
 
 fn subject(device: &Device, evidence: String) -> Subject {

@@ -35,6 +35,8 @@ enum Note {
     Windows,
     /// The advisory that the known facts do not decide.
     Undecided(String),
+    /// The flaws are those of a product that the model only resembles.
+    Unconfirmed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -147,7 +149,10 @@ impl Step {
         let advisory = flaw.advisory.notice.id.clone();
         if flaw.standing == Standing::Unknown {
             self.remedy.kind = Kind::Verify;
-            self.remedy.note = Note::Undecided(advisory);
+            self.remedy.note = match flaw.part.software.is_proposed {
+                true => Note::Unconfirmed,
+                false => Note::Undecided(advisory),
+            };
             self.detail = Some(flaw.matched().reason.clone());
             return;
         }
@@ -227,6 +232,9 @@ impl Remedy {
             (_, Note::Windows) => format!("Install the latest updates for {subject}{on}"),
             (_, Note::Undecided(advisory)) => {
                 format!("Check whether {advisory} applies to {subject}{on}")
+            }
+            (_, Note::Unconfirmed) => {
+                format!("Confirm the product of {subject}{on}: answer its question")
             }
             (Kind::Update, _) => format!("Update {subject} to {version}{on}"),
             (Kind::Mitigate | Kind::Verify, _) => {

@@ -155,6 +155,14 @@ impl Selection<'_> {
         ids
     }
 
+    /// One device for each combination of some attributes' values, with the number of all that have it.
+    pub fn representatives(&self, by: &[Attribute]) -> BTreeMap<DeviceId, u32> {
+        let groups = self.grouped(by, |group: &mut Option<(DeviceId, u32)>, slot| {
+            group.get_or_insert_with(|| (self.index.id(slot), 0)).1 += 1;
+        });
+        groups.into_values().flatten().collect()
+    }
+
     /// In no particular order.
     pub fn ids(&self) -> Vec<DeviceId> {
         self.slots.iter().map(|slot| self.index.id(*slot)).collect()

@@ -4,12 +4,13 @@ use crate::http::openapi::IntoParams;
 use crate::query::models::{self, ModelReview, Named};
 use crate::routes::prelude::*;
 
+mod links;
 mod support;
 mod traffic;
 
 operations! {
     GET "/api/v1/models/review" => review: SEE, Sites, Page, Seconds, Never, Bearer;
-    + support, traffic
+    + links, support, traffic
 }
 
 /// Names a model.

@@ -2,6 +2,7 @@
 
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
+use wardmesh_analysis::questions::products::NONE;
 use wardmesh_analysis::questions::{self, Question, Write};
 
 use crate::access::hash;
@@ -25,8 +26,8 @@ struct QuestionView {
     /// Kind of question.
     #[schema(inline, value_type = QuestionKinds)]
     kind: &'static str,
-    /// Site ID.
-    site: String,
+    /// Site ID; null if the answer holds for all sites.
+    site: Option<String>,
     /// The question about each subject.
     question: String,
     /// The first subjects' names, and the number of the rest.
@@ -47,14 +48,14 @@ struct QuestionView {
     write: QuestionWrite,
 }
 
-/// An address, network or device in question.
+/// An address, network, device or model in question.
 #[derive(Debug, Serialize, ToSchema)]
 struct QuestionSubject {
     /// The value that names it in the request.
     key: String,
     /// Display name.
     name: String,
-    /// Device ID; null for a network.
+    /// Device ID; null for a network or model.
     device: Option<String>,
     /// The reason for the question.
     evidence: String,
@@ -68,7 +69,7 @@ struct QuestionWrite {
     /// The body, with the proposed answer and no subject.
     #[schema(value_type = Object)]
     body: Value,
-    /// JSON pointer to the answer.
+    /// JSON pointer to the answer. An array takes several answers, or is empty for `none`.
     answer_at: String,
     /// JSON pointer to the subject's key. An array takes several; otherwise send one request for each.
     subject_at: &'static str,
@@ -76,10 +77,10 @@ struct QuestionWrite {
 
 impl QuestionWrite {
     fn of(Question { site, topic, .. }: &Question) -> Self {
-        let site = site.as_str();
+        let site = site.as_ref().map(SiteId::as_str);
         let answer = &topic.proposed;
         let reason = "Answer to a question";
-        match topic.write {
+        match &topic.write {
             Write::AddressUse => Self {
                 path: "/networks/uses",
                 body: json!({"site": site, "address": "", "use": answer, "reason": reason}),
@@ -98,6 +99,17 @@ impl QuestionWrite {
                 answer_at: format!("/labels/{field}"),
                 subject_at: "/ids",
             },
+            Write::Link { vendor } => {
+                let offered =
+                    [answer].into_iter().chain(&topic.alternatives).filter(|one| *one != NONE);
+                let vendor = Some(vendor).filter(|vendor| !vendor.is_empty());
+                Self {
+                    path: "/models/links",
+                    body: json!({"vendor": vendor, "model": "", "is": [answer], "is_not": Vec::from_iter(offered)}),
+                    answer_at: "/is".to_owned(),
+                    subject_at: "/model",
+                }
+            }
         }
     }
 }
@@ -105,12 +117,14 @@ impl QuestionWrite {
 /// Covers the proposal and the subjects, so that an answer by ID confirms only those that its author saw.
 fn id(Question { site, topic, subjects, .. }: &Question) -> String {
     let keys = Vec::from_iter(subjects.iter().map(|one| one.key.as_str())).join(" ");
+    let site = site.as_ref().map_or("", SiteId::as_str);
     let digest = hash(&format!("{site} {} {} {keys}", topic.text, topic.proposed));
     format!("q_{}", HEXLOWER.encode(&digest[..6]))
 }
 
 fn key(question: &Question) -> Vec<u8> {
-    let counts = [question.dependents.medical, question.dependents.all];
+    let counts =
+        [question.dependents.exploited, question.dependents.medical, question.dependents.all];
     counts
         .into_iter()
         .flat_map(|count| (!count).to_be_bytes())
@@ -135,7 +149,7 @@ impl QuestionView {
         Self {
             id: id(question),
             kind: topic.kind,
-            site: site.to_string(),
+            site: site.as_ref().map(SiteId::to_string),
             question: topic.text.clone(),
             subject,
             subjects: subjects.collect(),
@@ -151,7 +165,7 @@ impl QuestionView {
 
 /// List the questions that wait for an answer
 ///
-/// Sorted by the medical devices that depend on the answer, and then by all devices.
+/// Sorted by the known exploited flaws, the medical devices and then all devices that depend on the answer.
 #[describe(tag = "devices", operation_id = "list_questions",
     params(("site" = Option<String>, Query, description = "Filter by site."),
         ("kind" = inline(Option<QuestionKinds>), Query, description = "Filter by kind."),
@@ -168,6 +182,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
         return Err(Problem::parameter("kind", not_among(unknown, &questions::KINDS)));
     }
     let mut all = api.questions(&request.asked, site.as_ref()).await?;
+    all.extend(api.product_questions(&request.asked, site).await?);
     all.retain(|question| kind.as_ref().is_none_or(|kind| kind == question.topic.kind));
     all.sort_by_cached_key(key);
     request.answer(&api.view(&request.asked), all.into_iter(), key, QuestionView::of)

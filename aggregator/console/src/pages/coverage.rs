@@ -22,7 +22,7 @@ const REMEDIES: [(&str, &str, &str); 7] = [
     ("no_version", "Import the missing versions from the CMMS", "/devices/import"),
     ("no_product", "Import the missing models from the CMMS", "/devices/import"),
     ("not_named", "Ask the manufacturers, and record their letters", "/vulnerabilities"),
-    ("similar_product", "Correct the spelling of these models", "/models"),
+    ("similar_product", "Confirm the products of these models", "/coverage/questions"),
 ];
 
 /// A part of a bar: its name, count, colour and list.

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::parts;
 use crate::prelude::*;
 
+pub(super) mod products;
+
 /// Recalls that a page reads.
 const RECALLS_MAX: usize = 20;
 
@@ -13,6 +15,7 @@ pub(super) fn routes() -> Router {
         .route("/console/models", get(list))
         .route("/console/models/review", get(show))
         .route("/console/models/support", post(set_support))
+        .route("/console/models/products", get(products::show).post(products::decide))
 }
 
 /// The page of the model of anything that has `vendor` and `model`.
@@ -255,10 +258,14 @@ async fn show(page: Page) -> Reply {
             format!("{} at all your sites", ui::plural(total, "unit"))
         }
     );
-    let heading =
-        Heading::new(format!("{} {}", review["vendor"].text(), review["model"].text()).trim())
-            .parent("Models", page.link("/models"))
-            .lead(lead);
+    let heading = Heading::new(
+        format!("{} {}", review["vendor"].text(), review["model"].text()).trim(),
+    )
+    .parent("Models", page.link("/models"))
+    .lead(lead)
+    .actions(
+        html! { a.button href=(products::link(&page, &review)) { "Products in the sources" } },
+    );
     page.render(heading, html! {
         div.split {
             div.stack { (ui::card("Units by site and firmware", units(&page, &review))) (ui::card("Advisories", advisories(&page, &review))) }

@@ -23,6 +23,7 @@ mod figures;
 mod identity;
 mod lists;
 mod people;
+mod products;
 mod scans;
 mod service;
 mod setup;
@@ -44,6 +45,7 @@ pub use people::{
     Account, Holder, Invitation, PROVIDER_PREFIX, Person, PersonEvent, PersonalCredential,
     SessionActivity, UsedCodes,
 };
+pub use products::{FeedProduct, ProductLink, ProductList};
 pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult};
 pub use service::ServiceStatement;
 pub use setup::SkippedSteps;

@@ -225,6 +225,22 @@ fn kinds_keep_their_encoding() {
         is_encrypted: true,
         error: Some(text("a")),
     };
+    let product = FeedProduct {
+        name: text("a"),
+        is_system: true,
+        words: text("b"),
+        releases: vec![text("c")],
+        systems: vec![text("d")],
+    };
+    let link = ProductLink {
+        vendor: text("a"),
+        model: text("b"),
+        is: vec![text("c")],
+        is_not: vec![text("d")],
+        imported: vec![text("e")],
+        by: text("f"),
+        at,
+    };
     let mut codes = UsedCodes::through(1);
     codes.add(2);
     let samples = [
@@ -293,6 +309,8 @@ fn kinds_keep_their_encoding() {
             Vec::new(),
             &ScanHost { logged_in_at: Some(at), ..ScanHost::default() },
         ),
+        Change::put("sample", Vec::new(), &ProductList { products: vec![product] }),
+        Change::put("sample", Vec::new(), &link),
     ]
     .map(|change| {
         let content = change.content.unwrap();

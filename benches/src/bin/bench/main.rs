@@ -19,6 +19,7 @@ mod ingest;
 mod inspect;
 mod latency;
 mod notify;
+mod products;
 mod query;
 mod traffic;
 mod utilisation;
@@ -47,6 +48,7 @@ benchmarks!(
     inspect,
     latency,
     notify,
+    products,
     query,
     traffic,
     utilisation,

@@ -6,6 +6,7 @@ use std::io::{self, Read, Seek};
 use wardmesh_aggregator::analysis::advisories::records::archive::{
     Item, Seekable, WalkError, Walker,
 };
+use wardmesh_aggregator::analysis::advisories::records::products::Collected;
 use wardmesh_aggregator::analysis::advisories::records::sweep::Sweep;
 use wardmesh_aggregator::analysis::exposures::{Filter, WatchList};
 use wardmesh_aggregator::analysis::feeds::is_unrelated;
@@ -28,6 +29,9 @@ pub(super) const ARCHIVE_BYTES_MAX: u64 = 4 << 30;
 
 /// The JSON of the records in one request.
 const BATCH_BYTES: usize = 8 << 20;
+
+/// About 4 MiB of JSON.
+const PRODUCTS_PER_REQUEST: usize = 20_000;
 
 /// Copies a stream to a temporary file.
 pub(super) fn to_file(from: &mut dyn Read) -> io::Result<std::fs::File> {
@@ -69,11 +73,19 @@ pub(super) struct Importer<'a> {
     filter: OnceCell<RefCell<Filter>>,
     /// Records that a filter has passed, and records that are stored as they are.
     batches: RefCell<[Batch; 2]>,
+    /// The products of the records that were left out since the last part was recorded.
+    left_out: RefCell<Collected>,
 }
 
 impl<'a> Importer<'a> {
     pub(super) fn new(client: &'a Client, keeps_all: bool) -> Self {
-        Self { client, keeps_all, filter: OnceCell::new(), batches: RefCell::default() }
+        Self {
+            client,
+            keeps_all,
+            filter: OnceCell::new(),
+            batches: RefCell::default(),
+            left_out: RefCell::default(),
+        }
     }
 
     /// The cluster's filter. It is fetched on first use, so KEV should be imported before.
@@ -115,6 +127,9 @@ impl<'a> Importer<'a> {
         })?;
         if let Err(cause) = walked {
             return Ok(Err(cause));
+        }
+        for product in std::mem::take(&mut sweep.left_out_products).into_products() {
+            self.left_out.borrow_mut().add(&product);
         }
         if let Some((feed, part)) = sweep.part(path).filter(|_| !is_member) {
             self.record_part(feed, &part, sweep.as_of, &sweep.filtered_out)?;
@@ -158,6 +173,15 @@ impl<'a> Importer<'a> {
         filtered_out: &[(u16, u32)],
     ) -> Result<(), Failure> {
         self.flush()?;
+        if self.filter()?.borrow().list.wants_products() {
+            for some in self.left_out.take().into_products().chunks(PRODUCTS_PER_REQUEST) {
+                self.client.post_bytes(
+                    "/api/v1/advisories/products",
+                    "application/json",
+                    json!(some).to_string().into(),
+                )?;
+            }
+        }
         let generation = self.filter()?.borrow().list.latest();
         self.date_part(feed, part, (generation, as_of), filtered_out)
     }

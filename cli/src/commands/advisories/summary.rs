@@ -9,7 +9,9 @@ pub(super) fn print(advisory: &Value, out: &mut dyn Write) -> io::Result<()> {
     let each = |name: &'static str, member: &str, text: fn(&Value) -> String| {
         items(&advisory[member]).iter().map(|one| (name, text(one))).collect::<Vec<_>>()
     };
-    let severity = match at(advisory, "/id").starts_with("LETTER-") {
+    let severity = match at(advisory, "/id")
+        .starts_with(wardmesh_aggregator::analysis::advisories::letter::PREFIX)
+    {
         true => format!("{}, by the manufacturer", at(advisory, "/severity")),
         false => joined(advisory, &["/severity", "/cvss"], ", CVSS "),
     };

@@ -43,7 +43,8 @@ fn an_attacker_that_a_person_calls_a_viewer_is_blocked_only_by_choice() {
     let id = ward.inventory().one("ips", INTRUDER)["id"].as_str().unwrap().to_owned();
     let question = &ward.list("questions?kind=provisional-class")[0];
     let path = question["write"]["path"].as_str().unwrap().trim_start_matches('/');
-    for body in wardmesh_console::answers::bodies(question, "imaging-workstation", &[&id]).unwrap()
+    for body in
+        wardmesh_console::answers::bodies(question, &["imaging-workstation"], &[&id]).unwrap()
     {
         ward.ok(&format!("POST {path}"), body);
     }

@@ -13,7 +13,7 @@ impl Cluster {
 
     fn confirm_proposal(&mut self, question: &Value, chosen: &[&str]) {
         let path = question["write"]["path"].as_str().unwrap().trim_start_matches('/');
-        for body in bodies(question, question["proposed"].as_str().unwrap(), chosen).unwrap() {
+        for body in bodies(question, &[question["proposed"].as_str().unwrap()], chosen).unwrap() {
             self.ok(&format!("POST {path}"), body);
         }
         self.offline.settle();
@@ -53,7 +53,7 @@ fn the_lab_has_a_few_questions_and_none_after_its_answers() {
 
     let suspects = about(&all, SCANNER);
     assert_eq!(suspects, about(&all, PC), "like subjects are one question");
-    assert!(bodies(suspects, "relay", &["10.9.9.9"]).is_err());
+    assert!(bodies(suspects, &["relay"], &["10.9.9.9"]).is_err());
     lab.confirm_proposal(suspects, &[SCANNER]);
     assert_ne!(about(&lab.list("questions"), PC)["id"], suspects["id"]);
 

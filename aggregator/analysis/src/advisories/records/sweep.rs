@@ -7,6 +7,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::feeds::Feed;
 
 use super::archive::Item;
+use super::products::Collected;
 use super::unreadable;
 use super::{CveRecord, Origin, osv, read};
 use crate::exposures::OTHER_FILE;
@@ -24,6 +25,8 @@ pub struct Sweep {
     pub reasons: Vec<String>,
     /// The year and number of each CVE in the records that were left out.
     pub filtered_out: Vec<(u16, u32)>,
+    /// The products of those records.
+    pub left_out_products: Collected,
     /// The feed's time, or else that of the latest record.
     pub as_of: Option<Timestamp>,
     /// The number of records on all pages, if this file has fewer.
@@ -72,6 +75,7 @@ impl Sweep {
             return Some(record);
         }
         self.filtered += 1;
+        self.left_out_products.add_record(&record);
         self.filtered_out.extend(record.cves.iter().filter_map(|cve| advisory::cve(cve)));
         None
     }

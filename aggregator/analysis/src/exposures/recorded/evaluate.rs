@@ -55,9 +55,11 @@ impl<'a> Finding<'a> {
     pub(in crate::exposures) fn fixed_version(&self) -> Option<&'a str> {
         let span =
             self.span.filter(|span| matches!(span.form, Form::FromBefore | Form::AfterBefore))?;
-        // Cisco's `15.0(1)XA1` fixes one release train only.
+        let is_own_train = |bound: &str| {
+            cisco_train(bound).is_none_or(|train| self.version.and_then(cisco_train) == Some(train))
+        };
         Some(&*span.to)
-            .filter(|bound| !bound.is_empty() && !bound.contains('(') && self.standing.is_open())
+            .filter(|bound| !bound.is_empty() && is_own_train(bound) && self.standing.is_open())
     }
 
     pub(in crate::exposures) fn reason(&self, software: &Software) -> String {
@@ -74,6 +76,13 @@ impl<'a> Finding<'a> {
             Why::About(text, product) => format!("{text} {}", title(&product.key)),
         }
     }
+}
+
+/// The release and the letters of a Cisco version: `15.0` and `XA` for `15.0(1)XA1`. A fix holds for that train only.
+fn cisco_train(version: &str) -> Option<[&str; 2]> {
+    let (release, rest) = version.split_once('(')?;
+    let letters = rest.split_once(')')?.1.split(|one: char| !one.is_ascii_alphabetic()).next()?;
+    Some([release, letters])
 }
 
 /// A key's vendor and product as people write them.

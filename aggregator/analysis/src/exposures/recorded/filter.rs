@@ -1,5 +1,6 @@
-//! Decides which records of a feed are stored: those about watched or catalogued products, and those in KEV.
+//! Decides which records of a feed are stored: those about watched or catalogued products or strong candidates, and those in KEV.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde::{Deserialize, Serialize};
@@ -12,6 +13,7 @@ use super::subject::{Named, Subject, readings};
 use crate::advisories::identifier::{Identifier, split_key};
 use crate::advisories::name::Lexicon;
 use crate::advisories::records::osv;
+use crate::exposures::PRODUCT_LIST_KEY;
 use crate::exposures::software::known;
 
 /// Remembered decisions, at about 100 bytes each. NVD has 150,000 product names.
@@ -34,6 +36,11 @@ impl WatchList {
     /// The generation of the whole list.
     pub fn latest(&self) -> u32 {
         self.products.iter().map(|(_, generation)| *generation).max().unwrap_or(0)
+    }
+
+    /// Whether the cluster lists the products of the records that are left out.
+    pub fn wants_products(&self) -> bool {
+        self.products.iter().any(|(key, _)| key == PRODUCT_LIST_KEY)
     }
 
     /// The latest generation that added a product for an ecosystem of OSV, or else for NVD.
@@ -155,7 +162,9 @@ impl Filter {
         });
         let lookups = named.lookups();
         let mut namesakes = lookups.iter().filter_map(|name| names.get(name)).flatten();
+        let terms = LazyCell::new(|| named.terms());
         lexicon.as_ref().is_some_and(|lexicon| lexicon.class(named.text()).is_some())
+            || own.iter().any(|at| subjects[*at].resembles(&terms))
             || own.iter().any(|at| subjects[*at].likeness(knowledge, &named).is_some())
             || namesakes.any(|at| subjects[*at].by_name_alone(&named).is_some())
     }

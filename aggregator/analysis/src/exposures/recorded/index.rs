@@ -12,6 +12,7 @@ use crate::advisories::likeness::Likeness;
 use crate::advisories::records::unreadable;
 use crate::advisories::words::fold;
 use crate::exposures::Advised;
+use crate::exposures::products::links::watch_key;
 use crate::exposures::software::updates::{PatchLevel, Updates};
 use crate::exposures::software::{Software, known, windows};
 
@@ -37,6 +38,15 @@ pub(in crate::exposures) struct Names {
     /// A record that names it could not be read.
     pub(in crate::exposures) has_unreadable: bool,
     pub(super) patch_level: PatchLevel,
+}
+
+impl Names {
+    /// Whether some keys resemble the software, and none is its own.
+    pub(in crate::exposures) fn are_heuristic(&self) -> bool {
+        let is_alike =
+            |naming: &Naming| matches!(naming, Naming::Product(own) if *own != Likeness::Same);
+        !self.keys.is_empty() && self.keys.values().all(is_alike)
+    }
 }
 
 #[derive(Debug)]
@@ -194,9 +204,9 @@ impl Index {
     pub(in crate::exposures) fn names(&self, knowledge: &Knowledge, software: &Software) -> Names {
         let patch_level = software.windows.map(|own| self.updates.level(own)).unwrap_or_default();
         let mut names = Names { patch_level, ..Names::default() };
-        for subject in
-            Subject::keys(software).iter().filter_map(|key| Subject::read(knowledge, key))
-        {
+        let linked = software.linked.iter().map(|product| watch_key(product));
+        let keys = Subject::keys(software).into_iter().chain(linked);
+        for subject in keys.filter_map(|key| Subject::read(knowledge, &key)) {
             self.add_by_name(knowledge, &subject, &mut names);
         }
         let exact = exact_keys(software)

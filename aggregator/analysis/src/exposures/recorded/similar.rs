@@ -1,9 +1,8 @@
-//! Tells whether a source may name a software under another name. Such a source is no match, and clears nothing.
+//! Tells whether a source may name a component or system under another name. Such a source is no match, and clears nothing.
 //!
-//! NVD keeps a renamed product under both names, and often lists a flaw under only one of them.
+//! NVD keeps a renamed product under both names, and often lists a flaw under only one of them. Models have `products` instead.
 
 use std::borrow::Cow;
-use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use wardmesh_common::advisory::Maker;
@@ -14,7 +13,6 @@ use wardmesh_domain::state::records::{CveRecord, Form, Product, ProductKind};
 use super::subject::{Subject, readings};
 use crate::advisories::company::Company;
 use crate::advisories::identifier::{named_key, split_key};
-use crate::advisories::name::Lexicon;
 use crate::advisories::range::Membership;
 use crate::advisories::records::span;
 use crate::advisories::scheme::{Scheme, is_unbounded};
@@ -47,7 +45,7 @@ impl Identity {
         self.words.extend(words.into_iter().filter(is_distinct));
     }
 
-    /// `None` if the catalogue or a package URL gives all of the software's names.
+    /// `None` for a model, and if the catalogue or a package URL gives all of the software's names.
     fn of(knowledge: &Knowledge, software: &Software) -> Option<Self> {
         if let Some(known) = software.known.filter(|one| one.is_appliance()) {
             let mut own = Self { is_system: true, ..Self::default() };
@@ -57,7 +55,7 @@ impl Identity {
             return Some(own);
         }
         let subjects = Subject::keys(software);
-        if software.known.is_some() || subjects.is_empty() {
+        if software.known.is_some() || software.kind == Kind::Firmware || subjects.is_empty() {
             return None;
         }
         let (mut own, name) = (Self::default(), software.installed.name.as_str());
@@ -89,14 +87,6 @@ pub(in crate::exposures) struct Candidates<'a> {
     products: Vec<(Identity, Cow<'a, Product>)>,
 }
 
-/// The product catalogue has the other names of its models.
-fn is_catalogued(knowledge: &Knowledge, Software { kind, installed, .. }: &Software) -> bool {
-    *kind == Kind::Firmware
-        && Lexicon::new(knowledge, Company(installed.makers.clone()), "")
-            .class(&installed.name)
-            .is_some()
-}
-
 /// Whether an advisory that does not name a software has a product of its maker with a similar name, or a namesake.
 /// `stated` has the CSAF advisories that name it.
 pub(in crate::exposures) fn has_other_name(
@@ -105,11 +95,7 @@ pub(in crate::exposures) fn has_other_name(
     stated: &[u32],
 ) -> bool {
     let (knowledge, index) = (&catalogue.knowledge, catalogue.index());
-    let Some(own) =
-        Identity::of(knowledge, software).filter(|_| !is_catalogued(knowledge, software))
-    else {
-        return false;
-    };
+    let Some(own) = Identity::of(knowledge, software) else { return false };
     let numbers =
         |name: &str| Vec::from_iter(texts(name).into_iter().filter(|word| has_digit(word)));
     let own_numbers = numbers(&software.installed.name);
@@ -168,14 +154,7 @@ impl<'a> Candidates<'a> {
     pub(in crate::exposures) fn may_include(&self, software: &Software) -> bool {
         let own = (!self.products.is_empty()).then(|| Identity::of(self.knowledge, software));
         let Some(own) = own.flatten() else { return false };
-        let is_model = software.kind == Kind::Firmware;
-        let scheme = if is_model { Scheme::Firmware } else { Scheme::Upstream };
-        let is_catalogued = LazyCell::new(|| is_catalogued(self.knowledge, software));
-        let mut products = self
-            .products
-            .iter()
-            .filter(|(_, one)| matches!(one, Cow::Borrowed(_)) || !*is_catalogued);
-        products.any(|(other, product)| {
+        self.products.iter().any(|(other, product)| {
             let is_makers = own.makers.iter().any(|maker| other.makers.contains(maker));
             let is_similar = match is_makers {
                 true => {
@@ -188,18 +167,11 @@ impl<'a> Candidates<'a> {
                 return false;
             }
             let versions = software.installed.versions.iter();
-            let places = versions.map(|version| scheme.contains(version, &product.spans));
+            let places = versions.map(|version| Scheme::Upstream.contains(version, &product.spans));
             match (is_makers || is_similar).then(|| places.min_by_key(|(place, _)| *place)) {
                 None | Some(Some((Membership::Outside, _))) => false,
                 _ if is_similar => true,
-                // A maker's other models often have firmware below the same bound.
-                Some(Some((Membership::Inside, Some(span)))) => {
-                    if is_model {
-                        span.form == Form::Exact
-                    } else {
-                        !is_unbounded(span)
-                    }
-                }
+                Some(Some((Membership::Inside, Some(span)))) => !is_unbounded(span),
                 Some(_) => false,
             }
         })

@@ -7,9 +7,10 @@ use wardmesh_domain::classify::{Knowledge, is_filler};
 
 use crate::advisories::company::Company;
 use crate::advisories::entry::Entry;
-use crate::advisories::identifier::{Identifier, split_key};
+use crate::advisories::identifier::{Identifier, spelled, split_key};
 use crate::advisories::likeness::Likeness;
 use crate::advisories::name::{Lexicon, Name};
+use crate::advisories::resemblance::{STRONG, Terms};
 use crate::advisories::vocabulary::{GENERIC, WEAK};
 use crate::advisories::words::{fold, is_among, texts};
 use crate::exposures::installed;
@@ -20,7 +21,7 @@ const DESCRIPTORS: &str = "community corporation developers foundation group hol
     project software solutions systems team technologies technology";
 
 /// The readings of a vendor's name that are equal for two spellings of one maker.
-pub(super) fn readings(knowledge: &Knowledge, vendor: &str) -> Vec<Maker> {
+pub(in crate::exposures) fn readings(knowledge: &Knowledge, vendor: &str) -> Vec<Maker> {
     let spaced = vendor.replace('_', " ");
     let mut words = texts(&spaced);
     words.retain(|word| word != "the");
@@ -66,12 +67,15 @@ pub(super) struct Named {
 impl Named {
     pub(super) fn of(key: &str) -> Option<Self> {
         let (vendor, name) = split_key(key)?;
-        let text = name.replace('_', " ").replace(" firmware", "").trim().to_owned();
-        Some(Self { vendor: texts(vendor), text, entry: OnceLock::new() })
+        Some(Self { vendor: texts(vendor), text: spelled(name), entry: OnceLock::new() })
     }
 
     pub(super) fn text(&self) -> &str {
         &self.text
+    }
+
+    pub(super) fn terms(&self) -> Terms {
+        Terms::read(&self.vendor.join(" "), &self.text)
     }
 
     /// The folded names under which a product without a vendor may appear.
@@ -82,12 +86,13 @@ impl Named {
 
 /// An installed product that is matched by name.
 #[derive(Debug)]
-pub(super) struct Subject {
+pub(in crate::exposures) struct Subject {
     is_model: bool,
     vendor: String,
     name: String,
-    pub(super) makers: Vec<Maker>,
+    pub(in crate::exposures) makers: Vec<Maker>,
     parsed: OnceLock<(Lexicon, Name)>,
+    terms: OnceLock<Terms>,
 }
 
 impl Subject {
@@ -119,8 +124,16 @@ impl Subject {
         let (kind, rest) =
             key.split_once(':').filter(|(kind, _)| matches!(*kind, "model" | "name"))?;
         let (vendor, name) = rest.split_once(':')?;
+        Some(Self::new(knowledge, kind == "model", vendor, name))
+    }
+
+    pub(in crate::exposures) fn of_model(knowledge: &Knowledge, vendor: &str, name: &str) -> Self {
+        Self::new(knowledge, true, vendor, name)
+    }
+
+    fn new(knowledge: &Knowledge, is_model: bool, vendor: &str, name: &str) -> Self {
         let mut makers = readings(knowledge, vendor);
-        if kind == "model" {
+        if is_model {
             makers.extend(installed::makers(
                 knowledge,
                 Some(vendor).filter(|one| !one.is_empty()).as_slice(),
@@ -140,8 +153,20 @@ impl Subject {
         let acronyms = (3..=words.len().min(4))
             .map(|end| words[..end].iter().filter_map(|word| word.chars().next()).collect());
         makers.extend(starts.chain(initials).chain(acronyms).map(|name| Maker::read(&name)));
-        let (vendor, name) = (vendor.to_owned(), name.to_owned());
-        Some(Self { is_model: kind == "model", vendor, name, makers, parsed: OnceLock::new() })
+        Self {
+            is_model,
+            vendor: vendor.to_owned(),
+            name: name.to_owned(),
+            makers,
+            parsed: OnceLock::new(),
+            terms: OnceLock::new(),
+        }
+    }
+
+    /// Whether it is a model for which a product of its maker is a strong candidate.
+    pub(super) fn resembles(&self, product: &Terms) -> bool {
+        let own = || self.terms.get_or_init(|| Terms::read(&self.vendor, &self.name));
+        self.is_model && own().resemblance(product) >= STRONG
     }
 
     /// The folded name of a product without a vendor.

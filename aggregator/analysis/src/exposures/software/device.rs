@@ -267,7 +267,7 @@ fn applications(all: &[Software]) -> Vec<Software> {
     found.collect()
 }
 
-fn finish(mut all: Vec<Software>) -> Vec<Software> {
+pub(in crate::exposures) fn finish(mut all: Vec<Software>) -> Vec<Software> {
     all.extend(applications(&all));
     appliance::add_systems(&mut all);
     let kernel = known::kernel();

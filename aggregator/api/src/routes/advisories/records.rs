@@ -5,14 +5,18 @@ use wardmesh_analysis::advisories::read_described;
 use wardmesh_analysis::advisories::records::CveRecord;
 use wardmesh_analysis::advisories::records::archive::{Item, WalkError, Walker, spool_in_memory};
 use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::exposures::{Filter, WatchList};
+use wardmesh_analysis::exposures::{Filter, PRODUCT_LIST_KEY, WatchList, additions};
 use wardmesh_analysis::feeds::is_unrelated;
+use wardmesh_analysis::files::json;
+use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::descriptions::Descriptions;
 use wardmesh_domain::state::imports::{KEY_BYTES_MAX, Part, PartImport};
 use wardmesh_domain::state::publications::Publication;
 use wardmesh_domain::state::size_of_record;
 
 use super::import::{Imported, publish};
+use crate::http::body::Upload;
+use crate::query::equipment_import::commit as commit_all;
 use crate::routes::feeds::commit;
 use crate::routes::prelude::*;
 
@@ -29,8 +33,12 @@ const FAULTS_MAX: usize = 100;
 /// Keys in one command: 4 MiB at their greatest length.
 const KEYS_PER_COMMAND: usize = 512;
 
+/// The apply version that stores documents.
+const DOCUMENTS_SINCE: u16 = 4;
+
 operations! {
     POST "/api/v1/advisories/watch-list" => watch_list: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/advisories/products" => add_products: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Update and get the watch list
@@ -50,6 +58,13 @@ async fn extend(api: &Api, asked: &Asked) -> Result<(), Problem> {
     api.backend.ready_to_read(Consistency::Leader).await.map_err(|cause| api.unready(&cause))?;
     let survey = api.survey(asked).await?;
     let mut keys = aside(move || survey.unwatched()).await?;
+    let (apply_version, imports) = {
+        let view = api.view(asked);
+        (view.apply_version(), view.published().imports(&asked.principal.tenant))
+    };
+    if apply_version >= DOCUMENTS_SINCE && imports.generation_of(PRODUCT_LIST_KEY).is_none() {
+        keys.push(PRODUCT_LIST_KEY.to_owned());
+    }
     // Such a product stays "not yet assessed".
     keys.retain(|key| key.len() <= KEY_BYTES_MAX);
     for some in keys.chunks(KEYS_PER_COMMAND) {
@@ -63,6 +78,32 @@ async fn stored(api: &Api, asked: &Asked) -> Result<WatchList, Problem> {
     api.backend.ready_to_read(Consistency::Leader).await.map_err(|cause| api.unready(&cause))?;
     let (published, tenant) = (api.view(asked).published(), asked.principal.tenant.clone());
     Ok(aside(move || WatchList::of(&published, &tenant)).await?)
+}
+
+/// Add to the list of products
+///
+/// Used by `wardmesh advisories update` and `advisories import`, for the CVE records that they leave out.
+/// A model can then be linked to those products. Returns 409 before apply version 4.
+#[describe(tag = "advisories", operation_id = "add_products",
+    request_body(content = Vec<Object>, description = "Each product's `name`, `is_system`, `words`, `releases` and `systems`."),
+    responses((status = 204, description = "The list has the products.")))]
+async fn add_products(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+    let products = aside(move || json(&bytes)).await?.map_err(|cause| Problem::field("", cause))?;
+    let index = list_products(&api, &asked, products).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
+
+async fn list_products(
+    api: &Api,
+    asked: &Asked,
+    products: Vec<FeedProduct>,
+) -> Result<u64, Problem> {
+    let published = api.view(asked).published();
+    let tenant = asked.principal.tenant.clone();
+    let changes = aside(move || additions(&published, &tenant, products)).await?;
+    let changes = changes.map_err(|cause| Problem::field("", cause))?;
+    let intents = changes.into_iter().map(|change| asked.principal.write_documents(vec![change]));
+    Ok(commit_all(api, asked, intents.collect()).await?)
 }
 
 /// The CSAF advisories of an archive.
@@ -155,6 +196,7 @@ pub(super) async fn import(api: &Api, asked: &Asked, bytes: Bytes, filter: &str)
     }
     let (list, keeps_all) = (stored(api, asked).await?, filter == "none");
     let generation = list.latest();
+    let wants_products = list.wants_products();
     let (groups, sweep, advisories) = aside(move || sweep(&bytes, list, keeps_all)).await??;
     let part = sweep.part("").filter(|_| filter == "current");
     if groups.is_empty()
@@ -194,6 +236,10 @@ pub(super) async fn import(api: &Api, asked: &Asked, bytes: Bytes, filter: &str)
             one.remarks.iter().map(|remark| format!("{}: {remark}", one.id)).chain(one.skipped),
         );
         index = at;
+    }
+    if wants_products && sweep.filtered > 0 {
+        index =
+            index.max(list_products(api, asked, sweep.left_out_products.into_products()).await?);
     }
     if let Some((feed, name)) = part {
         let part = Part { feed, name, generation, as_of: sweep.as_of.unwrap_or(now) };

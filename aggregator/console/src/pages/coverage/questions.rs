@@ -12,14 +12,25 @@ fn source(page: &Page) -> Link {
     Link::api("/questions").with("site", page.site())
 }
 
+/// A model's products are chosen on a page of their own, which shows their flaws and has a search.
+fn link(page: &Page, question: &Value) -> Link {
+    match question["kind"] == "product" {
+        true => {
+            let model = json!({"vendor": question["write"]["body"]["vendor"], "model": question["subjects"][0]["key"]});
+            crate::pages::models::products::link(page, &model)
+        }
+        false => page.link("/coverage/questions").join(question["id"].text()),
+    }
+}
+
 fn rows(page: &Page, table: Table, questions: &[Value]) -> Markup {
     table
         .columns(&["Question", "Affects", "Answer"])
-        .empty("No open questions", "Questions come from traffic, so a site or network that no sensor sees has none.")
+        .empty("No open questions", "Questions come from traffic, and from models that resemble a product in the vulnerability feeds.")
         .rows(questions, |question| html! {
             td {
-                a href=(page.link("/coverage/questions").join(question["id"].text())) { (question["question"].text()) }
-                small { (page.site_title(question["site"].text())) ": " (question["subject"].text()) }
+                a href=(link(page, question)) { (question["question"].text()) }
+                small { (question["site"].as_str().map_or("All sites", |site| page.site_title(site))) ": " (question["subject"].text()) }
             }
             td { (ui::plural(question["devices"].number(), "device")) small { (question["medical_devices"].number()) " medical" } }
             td { (question["proposed"].text()) small { "Proposed" } }
@@ -80,7 +91,7 @@ pub(super) async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Re
     if chosen.is_empty() {
         return Err(Failure::invalid("Tick at least one subject."));
     }
-    let bodies = answers::bodies(&question, form.get("answer"), &chosen);
+    let bodies = answers::bodies(&question, &[form.get("answer")], &chosen);
     for body in bodies.map_err(|cause| Failure::invalid(ui::sentence(&cause)))? {
         let target =
             question["write"]["path"].text().split('/').skip(1).fold(Link::api(""), Link::join);

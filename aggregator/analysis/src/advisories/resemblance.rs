@@ -1,0 +1,254 @@
+//! Scores how much a source's product name resembles a model's, from 0 to 1. A score proposes, and never matches.
+//!
+//! Each word counts by how much it tells. The score needs no other product, so an import's filter and the server agree on it.
+
+use super::vocabulary::{GENERIC, WEAK};
+use super::words::{Word, is_among, split, texts};
+
+/// From this score on, a product of the model's maker is probably that model.
+pub(crate) const STRONG: f32 = 0.55;
+
+/// Words of a name that are compared.
+const TERMS_MAX: usize = 48;
+
+/// The share of the model's words in the score. The rest is that of the product's words.
+const MODEL_SHARE: f32 = 0.6;
+
+/// A word from this weight on tells one product from another.
+const DISTINCTIVE: f32 = 0.6;
+
+#[derive(Debug)]
+struct Term {
+    text: String,
+    /// A number with the wildcards that follow it: `81x`. Empty for a word.
+    pattern: String,
+    weight: f32,
+}
+
+/// A name, prepared for comparison.
+#[derive(Debug, Default)]
+pub(crate) struct Terms {
+    terms: Vec<Term>,
+    folded: String,
+    /// One letter for each term.
+    initials: String,
+    /// Two names that share none of these are not compared.
+    stems: Vec<[u8; 3]>,
+}
+
+impl Term {
+    fn is_number(&self) -> bool {
+        !self.pattern.is_empty()
+    }
+
+    fn likeness(&self, other: &Self) -> f32 {
+        if self.text == other.text {
+            return 1.0;
+        }
+        let shortens = |short: &Self, long: &Self| {
+            !short.is_number() && short.text.len() > 2 && long.text.starts_with(&short.text)
+        };
+        if shortens(self, other) || shortens(other, self) {
+            return 0.8;
+        }
+        if !self.is_number() || self.text.len() != other.pattern.len() {
+            return 0.0;
+        }
+        let mut digits = self.text.bytes().zip(other.pattern.bytes());
+        let series = other.text.trim_end_matches('0');
+        if digits.all(|(own, named)| own == named || named == b'x') {
+            0.9
+        } else if self.text.len() > 2 && series.len() > 1 && self.text.starts_with(series) {
+            0.6
+        } else {
+            0.0
+        }
+    }
+}
+
+fn weight(word: &Word, of_vendor: &[String]) -> f32 {
+    match word.text.len() {
+        1 if word.is_number() => 0.4,
+        2 if word.is_number() => 0.7,
+        _ if word.is_number() => 1.0,
+        _ if of_vendor.contains(&word.text) => 0.0,
+        _ if is_among(&word.text, GENERIC) || is_among(&word.text, WEAK) => 0.15,
+        1 => 0.2,
+        2 => 0.35,
+        3 => DISTINCTIVE,
+        _ => 0.8,
+    }
+}
+
+impl Terms {
+    pub(crate) fn read(vendor: &str, name: &str) -> Self {
+        let of_vendor = texts(vendor);
+        let mut terms = Vec::<Term>::new();
+        let mut words = split(name).into_iter().take(TERMS_MAX).peekable();
+        while let Some(word) = words.next() {
+            // Cisco's part numbers end in `K9` if the product has encryption.
+            if word.text == "k" && words.next_if(|next| next.text == "9").is_some() {
+                continue;
+            }
+            let mut pattern = if word.is_number() { word.text.clone() } else { String::new() };
+            while let Some(next) = words.next_if(|next| continues(&pattern, next)) {
+                pattern += &next.text;
+            }
+            terms.push(Term { weight: weight(&word, &of_vendor), pattern, text: word.text });
+        }
+        let initial = |term: &Term| term.text.chars().next().filter(char::is_ascii_alphabetic);
+        let mut read = Self {
+            folded: terms.iter().map(|term| term.text.as_str()).collect(),
+            initials: terms.iter().map(|term| initial(term).unwrap_or('#')).collect(),
+            stems: Vec::new(),
+            terms,
+        };
+        read.stems = read.find_stems();
+        read
+    }
+
+    fn find_stems(&self) -> Vec<[u8; 3]> {
+        let initials = self.initials.as_bytes().array_windows().copied();
+        let mut stems = Vec::from_iter(initials.filter(|letters| !letters.contains(&b'#')));
+        for (at, term) in self.terms.iter().enumerate() {
+            match *term.text.as_bytes() {
+                [digit] if term.is_number() => {
+                    let before = self.terms[..at].last().and_then(|one| one.text.bytes().last());
+                    stems.push([before.unwrap_or(b'#'), digit, b'#']);
+                }
+                [first, ..] if term.is_number() => {
+                    stems.push([b'#', first, term.text.len() as u8]);
+                    stems.push([b'#', first, term.pattern.len() as u8]);
+                }
+                [a, b, c, ..] if term.weight >= DISTINCTIVE => stems.push([a, b, c]),
+                _ => {}
+            }
+        }
+        stems.dedup();
+        stems
+    }
+
+    /// The score of a source's product for this model.
+    pub(crate) fn resemblance(&self, product: &Self) -> f32 {
+        if !self.stems.iter().any(|stem| product.stems.contains(stem)) {
+            return 0.0;
+        }
+        let mut own = Found::new(self);
+        let mut named = Found::new(product);
+        own.find_words(&mut named);
+        named.find_words(&mut own);
+        own.find_numbers(&mut named);
+        let score = MODEL_SHARE * own.share() + (1.0 - MODEL_SHARE) * named.share();
+        let both_lack =
+            |is_wanted: fn(&Term) -> bool| own.lacks(is_wanted) && named.lacks(is_wanted);
+        match () {
+            // Another model of the series.
+            () if both_lack(Term::is_number) => score * 0.5,
+            () if both_lack(|term| term.weight >= DISTINCTIVE) => score * 0.8,
+            () => score,
+        }
+    }
+}
+
+/// Whether a word belongs to the number before it, as in `81x` and `7x00`.
+fn continues(pattern: &str, next: &Word) -> bool {
+    let is_wildcard = next.text.bytes().all(|letter| letter == b'x');
+    !pattern.is_empty()
+        && next.gap.is_none()
+        && (is_wildcard || next.is_number() && pattern.ends_with('x'))
+}
+
+/// How well the other name has each term of a name.
+struct Found<'a> {
+    name: &'a Terms,
+    scores: [f32; TERMS_MAX],
+}
+
+impl<'a> Found<'a> {
+    const fn new(name: &'a Terms) -> Self {
+        Self { name, scores: [0.0; TERMS_MAX] }
+    }
+
+    fn raise(&mut self, at: usize, score: f32) {
+        self.scores[at] = self.scores[at].max(score);
+    }
+
+    fn find_words(&mut self, other: &mut Self) {
+        for (at, term) in self.name.terms.iter().enumerate().filter(|(_, one)| !one.is_number()) {
+            let each = other.name.terms.iter().map(|named| term.likeness(named));
+            self.raise(at, each.fold(0.0, f32::max));
+            if self.scores[at] > 0.0 || term.text.len() < 3 {
+                continue;
+            }
+            // `LaserJet` is `Laser Jet`, and `iLO` is `Integrated Lights-Out`.
+            if term.text.len() > 3 && other.name.folded.contains(&term.text) {
+                self.raise(at, 0.9);
+            } else if let Some(start) = other.name.initials.find(&term.text) {
+                self.raise(at, 0.85);
+                (start..start + term.text.len()).for_each(|spelt| other.raise(spelt, 0.85));
+            }
+        }
+    }
+
+    fn find_numbers(&mut self, other: &mut Self) {
+        for (at, term) in self.name.terms.iter().enumerate().filter(|(_, one)| one.is_number()) {
+            for (there, named) in other.name.terms.iter().enumerate() {
+                let score = term.likeness(named);
+                // `MX810` is not `MS810`, but `C2960` is `Cat 2960`.
+                let differ = |(a, b): (&str, &str)| !a.contains(b) && !b.contains(a);
+                if score > 0.0
+                    && !self.own_prefix(at).zip(other.own_prefix(there)).is_some_and(differ)
+                {
+                    self.raise(at, score);
+                    other.raise(there, score);
+                }
+            }
+        }
+    }
+
+    /// The letters before a number, if the other name lacks them.
+    fn own_prefix(&self, number: usize) -> Option<&'a str> {
+        let at = number.checked_sub(1).filter(|at| self.scores[*at] == 0.0)?;
+        let term = &self.name.terms[at];
+        (!term.is_number() && term.text.len() <= 3 && term.weight > 0.0).then_some(&term.text)
+    }
+
+    fn share(&self) -> f32 {
+        let weights = || self.name.terms.iter().map(|term| term.weight);
+        let found: f32 = weights().zip(self.scores).map(|(weight, score)| weight * score).sum();
+        found / weights().sum::<f32>().max(f32::EPSILON)
+    }
+
+    fn lacks(&self, is_wanted: fn(&Term) -> bool) -> bool {
+        self.name.terms.iter().zip(self.scores).any(|(term, score)| score == 0.0 && is_wanted(term))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn another_spelling_is_strong_and_another_model_is_not() {
+        let cases = [
+            ("iLO 5", "integrated lights-out 5", true),
+            ("iLO 5", "integrated lights-out 4", false),
+            ("CP-7841-K9", "ip phone 7841", true),
+            ("CP-7841-K9", "ip phone 7821", false),
+            ("ZZ-1234-K9", "isr4431-k9", false),
+            ("MX810", "mx81x", true),
+            ("MX810", "ms810", false),
+            ("MX810", "mx71x", false),
+            ("WS-C2960X-48FPD-L", "catalyst 2960x-48fpd-l", true),
+            ("Laser Jet M607", "laserjet enterprise m607", true),
+            ("Perfusor Space", "infusomat space", false),
+            ("Patient Monitor", "patient monitor", false),
+        ];
+        let is_strong = |model, product| {
+            Terms::read("Example", model).resemblance(&Terms::read("example", product)) >= STRONG
+        };
+        let wrong =
+            cases.iter().filter(|(model, product, strong)| is_strong(model, product) != *strong);
+        assert_eq!(wrong.collect::<Vec<_>>(), [] as [&(&str, &str, bool); 0]);
+    }
+}

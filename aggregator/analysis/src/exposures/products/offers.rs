@@ -1,0 +1,205 @@
+//! The products that a person chooses from for one model.
+
+use std::cmp::Reverse;
+
+use wardmesh_domain::documents::ProductLink;
+
+use super::links::Relation;
+use super::ranking::{Candidate, Ground, Query, best};
+use crate::advisories::identifier::split_product;
+use crate::advisories::resemblance::STRONG;
+use crate::advisories::words::fold;
+use crate::exposures::coverage::Gap;
+use crate::exposures::{Assessed, Catalogue, Kind, Software};
+
+/// Undecided candidates that are offered at once.
+const OFFERS_MAX: usize = 10;
+
+/// A model that no source names is a question only if a candidate has this score.
+const ASKED_FROM: f32 = 0.4;
+
+/// One product for one model.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Offer {
+    /// `vendor:name`.
+    pub product: String,
+    pub relation: Relation,
+    /// The proper names in a description of the product.
+    pub words: String,
+    /// It keeps the model from being `checked` if it may open a flaw.
+    pub is_strong: bool,
+    /// Until the next update, a link to it finds only some of its flaws.
+    pub lacks_records: bool,
+}
+
+/// A flaw that a link would open.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Opened {
+    pub advisory: String,
+    pub is_exploited: bool,
+}
+
+/// One model of a piece of equipment.
+pub struct Identity<'a> {
+    assessed: &'a Assessed<'a>,
+    catalogue: &'a Catalogue,
+    model: &'a Software,
+    link: Option<&'a ProductLink>,
+}
+
+impl Assessed<'_> {
+    /// Its models. Most equipment has one, or none.
+    pub fn identities(&self) -> impl Iterator<Item = Identity<'_>> {
+        let catalogue = self.catalogue;
+        self.assessment.own().filter(|one| one.kind == Kind::Firmware).map(move |model| Identity {
+            assessed: self,
+            catalogue,
+            model,
+            link: catalogue.products.links.of_model(&catalogue.knowledge, model),
+        })
+    }
+}
+
+impl Catalogue {
+    /// Whether a source names a product, in any spelling.
+    #[doc(hidden)]
+    pub fn has_product(&self, product: &str) -> bool {
+        self.product_lists().iter().any(|list| {
+            list.namesakes(product).any(|at| fold(&list.entries[at].product.name) == fold(product))
+        })
+    }
+}
+
+impl Identity<'_> {
+    pub fn vendor(&self) -> &str {
+        self.link.map(|link| &link.vendor).or(self.model.vendors.first()).map_or("", String::as_str)
+    }
+
+    pub fn name(&self) -> &str {
+        &self.model.installed.name
+    }
+
+    pub const fn link(&self) -> Option<&ProductLink> {
+        self.link
+    }
+
+    /// The products that match the model's own name exactly.
+    pub fn exact_names(&self) -> Vec<String> {
+        let exact = self.catalogue.matched(self.model).into_iter().filter(|one| one.is_exact);
+        let mut all = Vec::from_iter(exact.map(|one| one.product));
+        all.sort();
+        all.dedup();
+        all
+    }
+
+    fn offer(&self, candidate: Candidate) -> Offer {
+        Offer {
+            relation: Relation::of(self.link, &candidate.product),
+            is_strong: candidate.ground > Ground::Weak,
+            lacks_records: !self.catalogue.has_records_of(&candidate.product, candidate.ground),
+            product: candidate.product,
+            words: candidate.words,
+        }
+    }
+
+    /// The undecided candidates, the closest first: imported ones, those that a heuristic matched, and the ranking's.
+    fn undecided(&self, description: &str) -> Vec<Candidate> {
+        let linked =
+            self.link.iter().flat_map(|link| &link.is).map(|product| split_product(product).1);
+        let other_names = [description].into_iter().chain(linked).filter(|name| !name.is_empty());
+        let by_name = self
+            .catalogue
+            .resembling(&Query::of(self.model, other_names.map(str::to_owned).collect()));
+        let matched = self.catalogue.matched(self.model);
+        let given = |product: &String, score| Candidate {
+            product: product.clone(),
+            words: String::new(),
+            score,
+            ground: Ground::Weak,
+        };
+        let mut all = self.catalogue.candidates(self.model, &matched, &by_name);
+        all.extend(
+            matched.iter().filter(|one| !one.is_exact).map(|one| given(&one.product, STRONG)),
+        );
+        all.extend(
+            self.link.iter().flat_map(|link| &link.imported).map(|product| given(product, 2.0)),
+        );
+        let mut all = best(all);
+        let is_exact =
+            |one: &Candidate| matched.iter().any(|own| own.is_exact && own.product == one.product);
+        all.retain(|one| Relation::of(self.link, &one.product) > Relation::IsNot && !is_exact(one));
+        // A system is offered even behind many spellings of the hardware.
+        let mut others = OFFERS_MAX
+            .saturating_sub(all.iter().filter(|one| one.ground == Ground::System).count().min(3));
+        all.retain(|one| {
+            one.ground == Ground::System
+                || others.checked_sub(1).map(|left| others = left).is_some()
+        });
+        all.truncate(OFFERS_MAX);
+        all
+    }
+
+    /// The linked products, and then the undecided candidates. `description` is that of the register.
+    pub fn offers(&self, description: &str) -> Vec<Offer> {
+        let by_name = self.catalogue.resembling(&Query::of(self.model, Vec::new()));
+        let linked = self.link.iter().flat_map(|link| &link.is).map(|product| {
+            let known = by_name.iter().find(|one| one.product == *product).cloned();
+            known.unwrap_or_else(|| Candidate {
+                product: product.clone(),
+                words: String::new(),
+                score: 0.0,
+                ground: Ground::Weak,
+            })
+        });
+        linked.chain(self.undecided(description)).map(|one| self.offer(one)).collect()
+    }
+
+    /// The products of any vendor that resemble a text, whatever was decided about them.
+    pub fn search(&self, text: &str) -> Vec<Offer> {
+        let found = self.catalogue.resembling(&Query::search(self.model, text));
+        found.iter().take(2 * OFFERS_MAX).map(|one| self.offer(one.clone())).collect()
+    }
+
+    /// The stored flaws that a link to a product would add, the most severe first.
+    pub fn opened_by(&self, product: &str) -> Vec<Opened> {
+        let mut hits = self.catalogue.further_hits(
+            &self.assessed.assessment,
+            self.model,
+            &[product.to_owned()],
+        );
+        hits.sort_by_key(|hit| Reverse((hit.is_exploited, hit.cvss)));
+        let each = hits.iter().map(|hit| Opened {
+            advisory: self.assessed.advisory_id(hit.advisory).to_owned(),
+            is_exploited: hit.is_exploited,
+        });
+        each.collect()
+    }
+
+    /// The candidates to ask about. Empty if the model is settled, or nothing resembles it.
+    pub(crate) fn asked(&self, description: &str) -> Vec<Offer> {
+        let assessment = &self.assessed.assessment;
+        let Some((check, doubt)) = assessment.doubt_about(self.model) else { return Vec::new() };
+        let is_decided = self.link.is_some_and(|link| link.imported.is_empty());
+        let is_imported = self.link.is_some() && !is_decided;
+        let is_settled = check.has_source() && doubt.gap != Some(Gap::SimilarProduct)
+            || self.model.appliance_of.is_some();
+        if !doubt.is_pending && !is_imported && (is_decided || is_settled) {
+            return Vec::new();
+        }
+        let all = self.undecided(description);
+        let is_plausible =
+            doubt.is_pending || all.first().is_some_and(|one| one.score >= ASKED_FROM);
+        all.into_iter().filter(|_| is_plausible).map(|one| self.offer(one)).collect()
+    }
+
+    /// The known exploited flaws that its strong candidates would open.
+    pub(crate) fn exploited_in_doubt(&self) -> u32 {
+        let doubts = self.assessed.assessment.doubt_about(self.model).into_iter();
+        let advisories = doubts.flat_map(|(_, doubt)| &doubt.advisories);
+        advisories
+            .filter(|at| !self.catalogue.advisories[**at as usize].exploited.is_empty())
+            .count() as u32
+    }
+}

@@ -1,0 +1,308 @@
+//! Ranks the sources' products for a model: its maker's, those that mention its maker or its number, and its maker's systems.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use wardmesh_common::advisory::Maker;
+
+use super::list::{Entry, List, whole_words};
+use crate::advisories::records::products::release;
+use crate::advisories::resemblance::{STRONG, Terms};
+use crate::advisories::vocabulary::{GENERIC, WEAK};
+use crate::advisories::words::{fold, has_digit, is_among, texts};
+use crate::exposures::recorded::subject::Subject;
+use crate::exposures::{Catalogue, Software};
+
+/// A lower score is chance.
+const SCORE_MIN: f32 = 0.2;
+
+/// Candidates that are kept for one query.
+const CANDIDATES_MAX: usize = 40;
+
+/// A word that more products have leads to none of them.
+const SHARERS_MAX: usize = 500;
+
+/// A vendor sells under a maker's brand if this many of its products mention the brand.
+const BRANDED_MIN: usize = 5;
+
+/// The factor for a match with the description or a linked name, and for a weak one under a brand's owner.
+const BY_OTHER_NAME: f32 = 0.85;
+
+/// A product of an unrelated vendor needs nearly the model's name, and ranks below the maker's own.
+const UNRELATED_FROM: f32 = 0.75;
+const UNRELATED: f32 = 0.45;
+
+/// The share of the way to a full score that a strong name gains, and a product whose description has the model's number.
+const BONUS: f32 = 0.3;
+
+/// The score of a system that the model may run, and the number of a vendor's that are offered without any sign.
+const SYSTEM: f32 = 0.35;
+const SYSTEMS_OFFERED: usize = 2;
+
+/// A vendor with more systems has one for each of its businesses, and some list any release by chance.
+const FEW_SYSTEMS: usize = 8;
+
+/// The releases of a system that may be any model's, although no record lists the unit's own.
+const RELEASES_MIN: usize = 3;
+
+/// The reason to think that a candidate is the model, the weakest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Ground {
+    Weak,
+    /// Records list it on the model's hardware, or it is the maker's usual system.
+    System,
+    /// Its name is strong, and its vendor sells under the maker's brand.
+    Brand,
+    /// Its name is strong, and it is of the maker. Imports keep its records.
+    Name,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Candidate {
+    pub(super) product: String,
+    pub(super) words: String,
+    pub(super) score: f32,
+    pub(super) ground: Ground,
+}
+
+impl Candidate {
+    fn of(entry: &Entry, score: f32, ground: Ground) -> Self {
+        Self {
+            product: entry.product.name.clone(),
+            words: entry.product.words.clone(),
+            score,
+            ground,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Query {
+    vendors: Vec<String>,
+    name: String,
+    /// The register's description and the linked names. They rank, and make no candidate strong.
+    other_names: Vec<String>,
+    /// A person typed the name, so a product of any vendor may be meant.
+    is_search: bool,
+}
+
+impl Query {
+    pub(super) fn of(model: &Software, other_names: Vec<String>) -> Self {
+        Self {
+            vendors: model.vendors.clone(),
+            name: model.installed.name.clone(),
+            other_names,
+            is_search: false,
+        }
+    }
+
+    pub(super) fn search(model: &Software, text: &str) -> Self {
+        Self { name: text.to_owned(), is_search: true, ..Self::of(model, Vec::new()) }
+    }
+}
+
+fn distinctive_words(text: &str) -> Vec<String> {
+    let lower = text.to_lowercase();
+    let words =
+        whole_words(&lower).filter(|word| !is_among(word, GENERIC) && !is_among(word, WEAK));
+    words.map(str::to_owned).collect()
+}
+
+/// A model's maker, as vendors' names and descriptions may have it.
+struct Manufacturer {
+    makers: Vec<Maker>,
+    /// The first word of each spelling, and the initials of a long one.
+    brands: BTreeSet<String>,
+}
+
+impl Manufacturer {
+    fn new(catalogue: &Catalogue, vendors: &[String], model: &str) -> Self {
+        let mut brands = BTreeSet::new();
+        for words in vendors.iter().map(|vendor| distinctive_words(vendor)) {
+            brands.extend(words.into_iter().next());
+        }
+        for words in vendors.iter().map(|vendor| texts(vendor)).filter(|words| words.len() > 2) {
+            brands.insert(words.iter().take(3).filter_map(|word| word.chars().next()).collect());
+        }
+        let vendors = vendors.iter().map(String::as_str).chain(vendors.is_empty().then_some(""));
+        let makers = vendors
+            .flat_map(|vendor| Subject::of_model(&catalogue.knowledge, vendor, model).makers);
+        Self { makers: makers.collect(), brands }
+    }
+
+    /// Its vendors by position: those that matching takes for it, and those such as `arubanetworks` for Aruba.
+    fn vendors(&self, list: &List) -> BTreeMap<usize, Ground> {
+        let longer = self
+            .brands
+            .iter()
+            .filter(|brand| brand.len() > 3)
+            .flat_map(|brand| list.vendors_named(brand));
+        let own = list.vendors_of(&self.makers).map(|at| (at, Ground::Name));
+        longer.map(|at| (at, Ground::Brand)).chain(own).collect()
+    }
+}
+
+/// A query, prepared for comparison.
+struct Scorer<'a> {
+    query: &'a Query,
+    manufacturer: Manufacturer,
+    name: Terms,
+    other_names: Vec<Terms>,
+}
+
+impl<'a> Scorer<'a> {
+    fn new(catalogue: &Catalogue, query: &'a Query) -> Self {
+        let vendor = query.vendors.join(" ");
+        let both = query.other_names.first().map(|other| format!("{} {other}", query.name));
+        Self {
+            query,
+            manufacturer: Manufacturer::new(catalogue, &query.vendors, &query.name),
+            name: Terms::read(&vendor, &query.name),
+            other_names: query
+                .other_names
+                .iter()
+                .chain(&both)
+                .map(|one| Terms::read(&vendor, one))
+                .collect(),
+        }
+    }
+
+    fn rank(&self, list: &List, found: &mut Vec<Candidate>) {
+        let mut vendors = self.manufacturer.vendors(list);
+        let mut others = BTreeMap::new();
+        let mut numbered = BTreeSet::new();
+        for word in distinctive_words(&self.query.name).iter().filter(|word| word.len() > 2) {
+            let sharers = Some(list.with_word(word)).filter(|all| all.len() <= SHARERS_MAX);
+            for at in sharers.into_iter().flatten() {
+                others.insert(at, Ground::Weak);
+                numbered.extend((has_digit(word) && word.len() > 3).then_some(at));
+            }
+        }
+        for brand in &self.manufacturer.brands {
+            let branded = Vec::from_iter(list.with_word(brand));
+            for some in branded.chunk_by(|a, b| list.entries[*a].vendor == list.entries[*b].vendor)
+            {
+                match some.len() >= BRANDED_MIN {
+                    true => {
+                        _ = vendors.entry(list.entries[some[0]].vendor).or_insert(Ground::Brand)
+                    }
+                    false => others.extend(some.iter().map(|at| (*at, Ground::Brand))),
+                }
+            }
+        }
+        others.retain(|at, _| !vendors.contains_key(&list.entries[*at].vendor));
+        let own = vendors
+            .iter()
+            .flat_map(|(at, ground)| list.vendors[*at].products.clone().map(|at| (at, *ground)));
+        for (at, ground) in own.chain(others) {
+            found.extend(self.candidate(&list.entries[at], ground, numbered.contains(&at)));
+        }
+    }
+
+    /// `ground` is the one that a strong name would give.
+    fn candidate(&self, entry: &Entry, ground: Ground, has_number: bool) -> Option<Candidate> {
+        let by_name = self.name.resemblance(entry.terms());
+        if ground == Ground::Weak && !self.query.is_search {
+            return (by_name >= UNRELATED_FROM)
+                .then(|| Candidate::of(entry, by_name * UNRELATED, ground));
+        }
+        let others =
+            self.other_names.iter().map(|other| other.resemblance(entry.terms()) * BY_OTHER_NAME);
+        let mut score = others.fold(by_name, f32::max);
+        for _ in [has_number, by_name >= STRONG].into_iter().filter(|applies| *applies) {
+            score += BONUS * (1.0 - score);
+        }
+        if ground == Ground::Brand && by_name < STRONG {
+            score *= BY_OTHER_NAME;
+        }
+        let ground = if by_name >= STRONG && !self.query.is_search { ground } else { Ground::Weak };
+        (score >= SCORE_MIN).then(|| Candidate::of(entry, score, ground))
+    }
+}
+
+/// Sorts candidates, and keeps one of each spelling with its best ground.
+pub(super) fn best(mut all: Vec<Candidate>) -> Vec<Candidate> {
+    all.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.product.cmp(&b.product)));
+    let mut kept = Vec::<Candidate>::new();
+    let mut places = BTreeMap::<String, usize>::new();
+    for candidate in all {
+        let place = *places.entry(fold(&candidate.product)).or_insert(kept.len());
+        match kept.get_mut(place) {
+            Some(first) => first.ground = first.ground.max(candidate.ground),
+            None => kept.push(candidate),
+        }
+    }
+    kept
+}
+
+impl Catalogue {
+    /// The stored products, and those that were left out.
+    pub(super) fn product_lists(&self) -> [&List; 2] {
+        let stored =
+            self.products.stored.get_or_init(|| List::of_stored(&self.knowledge, &self.advisories));
+        [stored, self.products.left_out.list(&self.knowledge)]
+    }
+
+    /// The products that resemble a name, the closest first. No strong one is left out.
+    pub(super) fn resembling(&self, query: &Query) -> Arc<[Candidate]> {
+        self.products.ranked.get(query, || {
+            let scorer = Scorer::new(self, query);
+            let mut found = Vec::new();
+            self.product_lists().iter().for_each(|list| scorer.rank(list, &mut found));
+            let all = best(found).into_iter().enumerate();
+            let kept =
+                all.filter(|(place, one)| *place < CANDIDATES_MAX || one.ground > Ground::Weak);
+            kept.map(|(_, one)| one).collect()
+        })
+    }
+
+    /// The systems of a model's maker, such as a NAS's. Their names seldom resemble the model's.
+    pub(super) fn systems_of_maker(&self, model: &Software) -> Vec<Candidate> {
+        let manufacturer = Manufacturer::new(self, &model.vendors, &model.installed.name);
+        let mut systems = Vec::new();
+        for list in self.product_lists() {
+            let vendors = manufacturer.vendors(list).into_keys().map(|at| &list.vendors[at]);
+            let own = vendors.flat_map(|vendor| vendor.systems.iter().enumerate());
+            systems.extend(own.map(|(place, at)| (place, &list.entries[*at])));
+        }
+        let names: BTreeSet<_> = systems.iter().map(|(_, entry)| &entry.product.name).collect();
+        let is_few = names.len() <= FEW_SYSTEMS;
+        let versions = &model.installed.versions;
+        let each = systems.iter().filter_map(|(place, entry)| {
+            let is_listed = |version: &&String| {
+                release(version)
+                    .is_some_and(|own| entry.product.releases.iter().any(|one| one == own))
+            };
+            let listed = versions.iter().find(is_listed);
+            // Any application has had a version `2.0`, and NVD calls some of them systems.
+            let is_usual = match listed {
+                Some(version) => entry.product.is_system || version.split('.').count() > 2,
+                None => entry.product.is_system && entry.product.releases.len() >= RELEASES_MIN,
+            };
+            let is_strong = is_usual && (is_few || *place == 0 && listed.is_some());
+            let score = if is_strong && listed.is_some() { STRONG } else { SYSTEM };
+            let ground = if is_strong { Ground::System } else { Ground::Weak };
+            (is_strong || listed.is_some() || *place < SYSTEMS_OFFERED)
+                .then(|| Candidate::of(entry, score, ground))
+        });
+        each.collect()
+    }
+
+    /// The shared firmware that records list on some hardware.
+    pub(super) fn systems_on(&self, hardware: &str, score: f32, ground: Ground) -> Vec<Candidate> {
+        let entries = self
+            .product_lists()
+            .into_iter()
+            .flat_map(|list| list.namesakes(hardware).map(|at| &list.entries[at].product));
+        let systems =
+            entries.filter(|one| fold(&one.name) == fold(hardware)).flat_map(|one| &one.systems);
+        systems
+            .map(|product| Candidate {
+                product: product.clone(),
+                words: String::new(),
+                score,
+                ground,
+            })
+            .collect()
+    }
+}

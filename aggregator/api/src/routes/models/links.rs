@@ -1,0 +1,180 @@
+//! `/models/products` and `/models/links`: the sources' products that a model is, or may be.
+
+use wardmesh_analysis::exposures::{Decision, Relation, read_links, read_product};
+use wardmesh_domain::documents::ProductLink;
+use wardmesh_domain::state::documents::CHANGES_MAX;
+
+use super::{ModelParameters, named};
+use crate::http::body::Table;
+use crate::query::equipment_import::commit as commit_all;
+use crate::query::products::ModelProducts;
+use crate::query::propose::label;
+use crate::routes::exposures::read_model;
+use crate::routes::prelude::*;
+
+operations! {
+    GET "/api/v1/models/products" => products: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/models/links" => list: SEE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/models/links" => decide: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/models/links/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
+}
+
+/// Products in one request.
+const PRODUCTS_MAX: usize = 200;
+
+/// List a model's products and candidates
+///
+/// Candidates come from the imported advisories and CVE records, also from those that the record filter left out.
+#[describe(tag = "advisories", operation_id = "list_model_products",
+    params(ModelParameters, ("q" = Option<String>, Query, description = "Search for products with this name instead."), ReadParameters),
+    responses((status = 200, body = ModelProducts)))]
+async fn products(api: Api, asked: Asked) -> Reply {
+    let parameters = asked.parameters();
+    let named = named(&parameters)?;
+    let search = label("q", parameters.one("q")?)?;
+    let fresh = api.freshen(&asked, Consistency::Leader).await?;
+    let products = api.model_products(&asked, named, search).await?;
+    Ok(fresh.one(api.view(&asked).applied(), products))
+}
+
+/// One decision about a model and a product.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+struct LinkView {
+    /// Manufacturer; empty if the units have none.
+    vendor: String,
+    /// Model name.
+    model: String,
+    /// `is`, `is_not`, or `imported` until somebody confirms it.
+    relation: &'static str,
+    /// `vendor:name`, as a source has it.
+    product: String,
+}
+
+/// List the links from models to products
+#[describe(tag = "advisories", operation_id = "list_model_links",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<LinkView>)))]
+async fn list(api: Api, request: ListRequest) -> Reply {
+    let view = api.view(&request.asked);
+    let mut rows = Vec::new();
+    for typed in view.documents::<ProductLink>() {
+        let link = typed?.value;
+        rows.extend(Relation::all(&link).map(|(relation, product)| LinkView {
+            vendor: link.vendor.clone(),
+            model: link.model.clone(),
+            relation: relation.as_str(),
+            product: product.clone(),
+        }));
+    }
+    let key = |one: &LinkView| {
+        [&*one.vendor, &one.model, one.relation, &one.product].join("\0").into_bytes()
+    };
+    rows.sort_by_cached_key(key);
+    request.answer(&view, rows.into_iter(), key, Clone::clone)
+}
+
+/// Decisions about one model. Products that are not named keep their relation.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct LinkRequest {
+    /// Manufacturer. Omit it only if the units have none.
+    vendor: Option<String>,
+    /// Model name.
+    model: String,
+    /// The products that are this model or its firmware. They win over the other two lists.
+    #[serde(default)]
+    is: Vec<String>,
+    /// The candidates that are not. This removes no automatic match.
+    #[serde(default)]
+    is_not: Vec<String>,
+    /// The products whose decision is withdrawn.
+    #[serde(default)]
+    undecided: Vec<String>,
+}
+
+/// Link a model to products, or reject candidates
+///
+/// The decision holds for all present and future units of the model, at every site. Returns 409 before apply version 4.
+#[describe(tag = "advisories", operation_id = "link_model",
+    request_body = LinkRequest, responses((status = 204, description = "The decisions were stored.")))]
+async fn decide(api: Api, asked: Asked, Body(request): Body<LinkRequest>) -> Reply {
+    let model = read_model(request.vendor.as_deref(), &request.model, None);
+    let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
+    let lists = [
+        (Relation::Undecided, request.undecided),
+        (Relation::IsNot, request.is_not),
+        (Relation::Is, request.is),
+    ];
+    if !(1..=PRODUCTS_MAX).contains(&lists.iter().map(|(_, list)| list.len()).sum()) {
+        return Err(Problem::field("/is", format!("name 1 to {PRODUCTS_MAX} products")));
+    }
+    let mut decisions = Vec::new();
+    for (relation, list) in lists {
+        for (at, text) in list.iter().enumerate() {
+            let product = read_product(text)
+                .map_err(|cause| Problem::field(&format!("/{}/{at}", relation.as_str()), cause))?;
+            decisions.push(Decision { model: model.clone(), product, relation });
+        }
+    }
+    let (index, _) = write(&api, &asked, decisions, true).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
+
+/// Returns a log index that includes the decisions, and the number of models that they changed.
+/// A file's decisions give way to the stored ones, and may name products that this cluster's feeds lack.
+async fn write(
+    api: &Api,
+    asked: &Asked,
+    decisions: Vec<Decision>,
+    is_by_hand: bool,
+) -> Result<(u64, usize), Problem> {
+    api.freshen(asked, Consistency::Leader).await?;
+    let catalogue = api.catalogue(asked).await?;
+    let by = asked.principal.name.clone();
+    let now = api.view(asked).at();
+    let changes = aside(move || {
+        let mut linked = decisions.iter().filter(|one| is_by_hand && one.relation == Relation::Is);
+        match linked.find(|one| !catalogue.has_product(&one.product)) {
+            Some(unknown) => Err(format!(
+                "no imported source names '{}': search for the product, and copy its name",
+                unknown.product
+            )),
+            None => catalogue.decide(&decisions, is_by_hand, &by, now),
+        }
+    });
+    let changes = changes.await?.map_err(|cause| Problem::field("/is", cause))?;
+    let intents =
+        changes.chunks(CHANGES_MAX).map(|some| asked.principal.write_documents(some.to_vec()));
+    Ok((commit_all(api, asked, intents.collect()).await?, changes.len()))
+}
+
+/// The result of importing links.
+#[derive(Debug, Serialize, ToSchema)]
+struct ImportedLinks {
+    /// Number of links and rejections that were read. Without `confirm`, rejections are left out.
+    rows: usize,
+    /// Number of models whose links changed. A product that people here have decided keeps its relation.
+    models_changed: usize,
+}
+
+/// Import links from models to products
+///
+/// Reads a table with the columns `vendor`, `model`, `relation` and `product`. Its links become the
+/// first candidates of their models. Returns 409 before apply version 4.
+#[describe(tag = "advisories", operation_id = "import_model_links",
+    request_body(content = String, content_type = "text/csv", description = "The table, with at most 50,000 rows."),
+    params(("confirm" = Option<bool>, Query, description = "Apply the links and rejections without asking.")),
+    responses((status = 200, body = ImportedLinks)))]
+async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
+    let is_confirmed = asked.parameters().read("confirm")?.unwrap_or(false);
+    let model = |vendor: &str, name: &str| {
+        read_model(Some(vendor).filter(|vendor| !vendor.is_empty()), name, None)
+            .map_err(|(_, cause)| cause)
+    };
+    let decisions = aside(move || read_links(&bytes, is_confirmed, &model)).await?;
+    let decisions =
+        decisions.map_err(|faults| Problem::new(&kinds::INVALID_BODY, faults.to_string()))?;
+    let rows = decisions.len();
+    let (index, models_changed) = write(&api, &asked, decisions, false).await?;
+    Ok(applied_at(index, Json(ImportedLinks { rows, models_changed }).into_response()))
+}
