@@ -143,6 +143,18 @@ fn a_host_with_other_mac_addresses_does_not_join_the_holder_of_its_address() {
 }
 
 #[test]
+fn other_mac_addresses_also_stop_a_join_by_name() {
+    let hospital = Hospital::new(None);
+    hospital.list_equipment("Asset Tag,Hostname,MAC Address\nPC-1,reception,00:11:22:33:44:55\n");
+    for (mac, matched) in [("", 1), ("00:11:22:33:44:66", 0)] {
+        let tags =
+            format!(r#"<tag name="hostname">reception</tag><tag name="mac-address">{mac}</tag>"#);
+        let answer = hospital.call("POST", "scans/import", nessus(0, true, true, &tags).into());
+        assert_eq!(answer["matched"], matched, "{answer}");
+    }
+}
+
+#[test]
 fn results_follow_a_device_into_a_merge() {
     let hospital = systems();
     hospital.scan("", &[row("10.30.0.4", "QAGENT", "New", "CVE-2099-0001")]);

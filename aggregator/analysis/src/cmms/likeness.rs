@@ -1,6 +1,7 @@
 //! Compares the identifiers and manufacturer of a row with those of a device.
 
 use wardmesh_common::advisory::Maker;
+use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::assets::Listed;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::{Evidence, Field};
@@ -26,17 +27,25 @@ pub(super) fn loose(serial: &str) -> String {
     }
 }
 
+/// Whether both sides have MAC addresses and share none. That stops every join by a name or an IP address, of lists and of scans.
+pub(crate) fn are_other_macs(
+    own: &[MacAddress],
+    others: impl IntoIterator<Item = MacAddress>,
+) -> bool {
+    let mut others = others.into_iter().peekable();
+    !own.is_empty() && others.peek().is_some() && others.all(|other| !own.contains(&other))
+}
+
 /// Whether a row and a device both have an identifier, a manufacturer or an assigned model, and those differ.
 pub(super) fn contradicts(device: &Device, listed: &Listed) -> bool {
     let differs = |field, value: &str| {
         !value.is_empty() && device.value(field).is_some_and(|own| loose(own) != loose(value))
     };
-    let has_other_mac = listed.mac.is_some() && device.mac().is_some();
     differs(Field::Serial, &listed.serial)
         || differs(Field::AssetTag, &listed.asset_tag)
         || (device.label_of(Field::Model).is_some()
             && differs(Field::Model, listed.value(Field::Model).unwrap_or_default()))
-        || has_other_mac
+        || are_other_macs(listed.mac.as_slice(), device.mac())
         || is_other_maker(device, listed)
 }
 

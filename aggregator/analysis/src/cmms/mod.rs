@@ -11,7 +11,7 @@ mod device_types;
 pub mod differences;
 pub mod import;
 pub mod join;
-mod likeness;
+pub(crate) mod likeness;
 pub mod list;
 pub mod matching;
 mod precedence;

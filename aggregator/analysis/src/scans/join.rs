@@ -11,6 +11,7 @@ use wardmesh_domain::state::devices::Device;
 use super::Report;
 use super::listed::Candidates;
 use super::report::{Host, Scan};
+use crate::cmms::likeness::are_other_macs;
 use crate::cmms::matching::Known;
 use crate::cmms::units::Units;
 
@@ -59,7 +60,7 @@ impl Inventory<'_> {
             .filter_map(|site| Some((Some(site.clone()), (self.holder)(site, host.ip?, host.at)?)));
         let mut holders: Vec<_> = holders.collect();
         let by_mac = self.places(macs.iter().flat_map(|mac| self.known.with_mac(*mac)));
-        let by_name = self.places(self.known.with_host_name(&host.name));
+        let mut by_name = self.places(self.known.with_host_name(&host.name));
         let is_among = |all: &[Place], id: DeviceId| all.iter().any(|place| place.1 == id);
         // Sites may use the same addresses, and a lease may have passed on before a sensor saw it.
         for named in [&by_mac, &by_name].into_iter().filter(|named| !named.is_empty()) {
@@ -68,17 +69,17 @@ impl Inventory<'_> {
             }
         }
         let is_contradicted = |id| {
-            let has_other = !macs.is_empty() && !(self.macs)(id).is_empty();
-            !is_among(&by_mac, id) && (has_other || !by_mac.is_empty())
+            !is_among(&by_mac, id) && (!by_mac.is_empty() || are_other_macs(macs, (self.macs)(id)))
         };
-        let was_held = !holders.is_empty();
+        let was_held = !holders.is_empty() || !by_name.is_empty();
         holders.retain(|place| !is_contradicted(place.1));
+        by_name.retain(|place| !is_contradicted(place.1));
         let unseen =
             listed.matching(host, macs).iter().map(|unit| (unit.site.clone(), unit.id)).collect();
         let found =
             [holders, by_mac, by_name, unseen].into_iter().find(|places| !places.is_empty());
         let places = found.ok_or(match was_held {
-            true => "the device that held its address has another MAC address",
+            true => "the device with its address or name has another MAC address",
             false => "no device held its address then, or has its name",
         })?;
         match places.iter().all(|place| place.1 == places[0].1) {

@@ -7,6 +7,7 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::net::MacAddress;
 
 use super::report::Host;
+use crate::cmms::likeness::are_other_macs;
 use crate::cmms::units::{ListedUnit, Units, is_same_host};
 
 #[derive(PartialEq, Eq, Hash)]
@@ -42,7 +43,7 @@ impl<'a> Candidates<'a> {
         Self(by_key)
     }
 
-    /// The units with a host's strongest identifier. A lease passes on, so an address counts only if nothing else differs.
+    /// The units with a host's strongest identifier. A lease or a name passes on, so it counts only if nothing else differs.
     pub(super) fn matching(&self, host: &Host, macs: &[MacAddress]) -> Vec<&'a ListedUnit> {
         let name = Some(host.name.to_lowercase())
             .filter(|name| !name.is_empty() && name.parse::<IpAddr>().is_err());
@@ -53,9 +54,8 @@ impl<'a> Candidates<'a> {
             let sharers = self.0.get(&key).into_iter().flatten().copied();
             Vec::from_iter(sharers.filter(|unit| match key {
                 Key::Mac(_) => true,
-                Key::Name(_) => !has_other_name(unit),
-                Key::Ip(_) => {
-                    !has_other_name(unit) && (macs.is_empty() || unit.macs().next().is_none())
+                Key::Name(_) | Key::Ip(_) => {
+                    !has_other_name(unit) && !are_other_macs(macs, unit.macs())
                 }
             }))
         });

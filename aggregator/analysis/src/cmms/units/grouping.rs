@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use wardmesh_domain::state::evidence::Field;
 
 use super::{Entry, is_same_host};
-use crate::cmms::likeness::{are_alike, loose};
+use crate::cmms::likeness::{are_alike, are_other_macs, loose};
 use crate::cmms::matching::SHORT;
 use crate::files::plain;
 
@@ -72,8 +72,7 @@ fn differ<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
 }
 
 fn have_other_macs(one: &Entry, other: &Entry) -> bool {
-    differ(one.listed().mac, other.listed().mac)
-        && one.macs().all(|mac| other.macs().all(|own| own != mac))
+    are_other_macs(&Vec::from_iter(one.macs()), other.macs())
 }
 
 /// `Alaris 8015` and `Alaris PC Unit 8015` are one model.
