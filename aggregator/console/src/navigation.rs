@@ -43,7 +43,7 @@ const PAGES: [(&str, &str, &str); 25] = [
 
 /// Paths under `/console`, each with the file under `docs/` that explains it and the pages below it.
 #[rustfmt::skip]
-pub(crate) const HELP: [(&str, &str); 40] = [
+pub(crate) const HELP: [(&str, &str); 41] = [
     ("", "reference/console.md#overview"), ("/account", "administer/access.md#local-accounts"), ("/addresses", "reference/traffic.md"),
     ("/admin", "reference/networks.md"), ("/admin/audit", "administer/access.md#audit-log"), ("/admin/cluster", "administer/cluster.md"),
     ("/admin/connectors", "administer/connectors.md"), ("/admin/feeds", "reference/vulnerabilities.md"),
@@ -54,7 +54,8 @@ pub(crate) const HELP: [(&str, &str); 40] = [
     ("/devices/switches", "reference/switch-ports.md"), ("/devices/utilisation", "reference/utilisation.md"),
     ("/drills", "reference/training.md"), ("/findings", "guides/analyst.md"), ("/findings/exceptions", "reference/tuning.md"),
     ("/findings/suppressions", "reference/tuning.md"), ("/guides", "reference/training.md"), ("/help", "README.md"),
-    ("/hunts", "reference/findings.md"), ("/models", "guides/biomedical-engineer.md"), ("/policies", "guides/segmentation.md"),
+    ("/hunts", "reference/findings.md"), ("/models", "guides/biomedical-engineer.md"),
+    ("/models/products", "reference/product-links.md"), ("/policies", "guides/segmentation.md"),
     ("/recalls", "guides/biomedical-engineer.md"), ("/report", "reference/report.md"), ("/search", "reference/console.md"),
     ("/segmentation", "guides/segmentation.md"), ("/segmentation/hosts", "reference/traffic.md"),
     ("/segmentation/remote-access", "reference/remote-access.md"), ("/segmentation/traffic", "reference/traffic.md"),

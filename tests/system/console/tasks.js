@@ -167,6 +167,25 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
     assert.equal(await page.locator(`a[href*="${question.id}"]`).count(), 0);
   });
 
+  task("a model is linked to a source's product, and another is found by search", async (page) => {
+    for (const [number, product] of ["acme:ventis_81x_firmware", "acme:ventis_920_firmware", "buyer:nightingale"].entries()) {
+      const cpeMatch = [{ vulnerable: true, criteria: `cpe:2.3:o:${product}:1.0:*:*:*:*:*:*:*` }];
+      const cve = { id: `CVE-2099-900${number}`, lastModified: "2026-01-01T00:00:00.000", configurations: [{ nodes: [{ cpeMatch }] }] };
+      await demo.api("POST", "/advisories/import", { cve });
+    }
+    await page.goto("/console/models/review?vendor=Acme&model=Ventis+810");
+    await follow(page, "link", "Products in the sources");
+    await inspect(page);
+    await page.getByLabel("acme: ventis 81x").check();
+    await follow(page, "button", "Confirm");
+    await page.getByLabel("Search all products").fill("Nightingale");
+    await page.getByLabel("Search all products").press("Enter");
+    await page.getByLabel("buyer: nightingale").check();
+    await follow(page, "button", "Confirm");
+    const links = (await demo.list("/models/links")).map((one) => `${one.relation} ${one.product}`);
+    assert.deepEqual(links, ["is acme:ventis 81x", "is buyer:nightingale", "is_not acme:ventis 920"]);
+  });
+
   task("on a phone, a finding, a device and a unit's location are on the first screen", async (page) => {
     await page.setViewportSize(PHONE);
     const [device] = await demo.list("/devices?class=ventilator");
