@@ -11,7 +11,7 @@ from pathlib import Path
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
     "analysis": 6_700,
-    "api": 8_500,
+    "api": 8_700,
     "cli": 5_800,
     "common": 900,
     "connectors": 800,

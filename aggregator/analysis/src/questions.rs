@@ -54,6 +54,8 @@ pub struct Topic {
 pub struct Dependents {
     /// The known exploited flaws that it may open.
     pub exploited: u32,
+    /// It may show something new. Otherwise it only confirms exposures that are shown already.
+    pub is_revealing: bool,
     pub medical: u32,
     pub all: u32,
 }
@@ -62,6 +64,7 @@ impl std::iter::Sum for Dependents {
     fn sum<I: Iterator<Item = Self>>(parts: I) -> Self {
         parts.fold(Self::default(), |sum, one| Self {
             exploited: sum.exploited.max(one.exploited),
+            is_revealing: sum.is_revealing || one.is_revealing,
             medical: sum.medical + one.medical,
             all: sum.all + one.all,
         })

@@ -17,6 +17,9 @@ const MODEL_SHARE: f32 = 0.6;
 /// A word from this weight on tells one product from another.
 const DISTINCTIVE: f32 = 0.6;
 
+/// The weight of a word of two letters.
+const SHORT_WORD: f32 = 0.35;
+
 #[derive(Debug)]
 struct Term {
     text: String,
@@ -74,7 +77,7 @@ fn weight(word: &Word, of_vendor: &[String]) -> f32 {
         _ if of_vendor.contains(&word.text) => 0.0,
         _ if is_among(&word.text, GENERIC) || is_among(&word.text, WEAK) => 0.15,
         1 => 0.2,
-        2 => 0.35,
+        2 => SHORT_WORD,
         3 => DISTINCTIVE,
         _ => 0.8,
     }
@@ -112,15 +115,17 @@ impl Terms {
         let mut stems = Vec::from_iter(initials.filter(|letters| !letters.contains(&b'#')));
         for (at, term) in self.terms.iter().enumerate() {
             match *term.text.as_bytes() {
-                [digit] if term.is_number() => {
-                    let before = self.terms[..at].last().and_then(|one| one.text.bytes().last());
-                    stems.push([before.unwrap_or(b'#'), digit, b'#']);
-                }
                 [first, ..] if term.is_number() => {
-                    stems.push([b'#', first, term.text.len() as u8]);
-                    stems.push([b'#', first, term.pattern.len() as u8]);
+                    let before = self.terms[..at].last().and_then(|one| one.text.bytes().last());
+                    stems.push([before.unwrap_or(b'#'), first, b'#']);
+                    let lengths = [&term.text, &term.pattern].map(String::len).into_iter();
+                    stems.extend(
+                        lengths
+                            .filter(|length| *length > 1)
+                            .map(|length| [b'#', first, length as u8]),
+                    );
                 }
-                [a, b, c, ..] if term.weight >= DISTINCTIVE => stems.push([a, b, c]),
+                [a, b, c, ..] if term.weight > 0.0 => stems.push([a, b, c]),
                 _ => {}
             }
         }
@@ -138,12 +143,15 @@ impl Terms {
         own.find_words(&mut named);
         named.find_words(&mut own);
         own.find_numbers(&mut named);
-        let score = MODEL_SHARE * own.share() + (1.0 - MODEL_SHARE) * named.share();
+        let share = MODEL_SHARE * own.share() + (1.0 - MODEL_SHARE) * named.share();
+        // Two names that share only words such as `monitor` say little.
+        let score = share * (own.weight_found() / DISTINCTIVE).min(1.0);
         let both_lack =
             |is_wanted: fn(&Term) -> bool| own.lacks(is_wanted) && named.lacks(is_wanted);
         match () {
             // Another model of the series.
             () if both_lack(Term::is_number) => score * 0.5,
+            () if !own.has_number() && both_lack(|term| term.weight >= SHORT_WORD) => score * 0.7,
             () if both_lack(|term| term.weight >= DISTINCTIVE) => score * 0.8,
             () => score,
         }
@@ -193,7 +201,15 @@ impl<'a> Found<'a> {
     fn find_numbers(&mut self, other: &mut Self) {
         for (at, term) in self.name.terms.iter().enumerate().filter(|(_, one)| one.is_number()) {
             for (there, named) in other.name.terms.iter().enumerate() {
-                let score = term.likeness(named);
+                // An order number may begin with its model: `ZT41042` is a `ZT410`.
+                let is_extended =
+                    term.text.strip_prefix(&named.text).is_some_and(|rest| rest.len() > 1)
+                        && named.is_number()
+                        && named.text.len() > 1
+                        && self
+                            .word_before(at)
+                            .is_some_and(|word| other.word_before(there) == Some(word));
+                let score = if is_extended { 0.8 } else { term.likeness(named) };
                 // `MX810` is not `MS810`, but `C2960` is `Cat 2960`.
                 let differ = |(a, b): (&str, &str)| !a.contains(b) && !b.contains(a);
                 if score > 0.0
@@ -206,6 +222,10 @@ impl<'a> Found<'a> {
         }
     }
 
+    fn word_before(&self, at: usize) -> Option<&'a str> {
+        self.name.terms[..at].last().filter(|term| !term.is_number()).map(|term| term.text.as_str())
+    }
+
     /// The letters before a number, if the other name lacks them.
     fn own_prefix(&self, number: usize) -> Option<&'a str> {
         let at = number.checked_sub(1).filter(|at| self.scores[*at] == 0.0)?;
@@ -213,10 +233,17 @@ impl<'a> Found<'a> {
         (!term.is_number() && term.text.len() <= 3 && term.weight > 0.0).then_some(&term.text)
     }
 
+    fn weight_found(&self) -> f32 {
+        self.name.terms.iter().zip(self.scores).map(|(term, score)| term.weight * score).sum()
+    }
+
     fn share(&self) -> f32 {
-        let weights = || self.name.terms.iter().map(|term| term.weight);
-        let found: f32 = weights().zip(self.scores).map(|(weight, score)| weight * score).sum();
-        found / weights().sum::<f32>().max(f32::EPSILON)
+        let whole: f32 = self.name.terms.iter().map(|term| term.weight).sum();
+        self.weight_found() / whole.max(f32::EPSILON)
+    }
+
+    fn has_number(&self) -> bool {
+        self.name.terms.iter().zip(self.scores).any(|(term, score)| score > 0.0 && term.is_number())
     }
 
     fn lacks(&self, is_wanted: fn(&Term) -> bool) -> bool {
@@ -241,6 +268,10 @@ mod tests {
             ("MX810", "mx71x", false),
             ("WS-C2960X-48FPD-L", "catalyst 2960x-48fpd-l", true),
             ("Laser Jet M607", "laserjet enterprise m607", true),
+            ("ZT41042", "zt410", true),
+            ("MX400", "mx40", false),
+            ("Alaris GH Plus", "alaris gh", true),
+            ("Alaris GH Plus", "alaris cc", false),
             ("Perfusor Space", "infusomat space", false),
             ("Patient Monitor", "patient monitor", false),
         ];

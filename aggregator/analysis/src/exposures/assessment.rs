@@ -7,7 +7,7 @@ use wardmesh_domain::state::sboms::Model;
 
 use super::advice::{self, Update};
 use super::advised::SCANNED;
-use super::coverage::{Check, Knows};
+use super::coverage::{Check, Feeds, Gap, Knows};
 use super::flaws::{self, Link};
 use super::memo::Memo;
 use super::part::{Hit, Part};
@@ -71,7 +71,11 @@ impl Assessment {
         let Stated { mut matches, sboms, recalls, covered } = Stated::of(catalogue, &own);
         sboms.iter().for_each(|described| recorded.extend(components(catalogue, described)));
         let named: BTreeSet<_> = matches.iter().map(|(one, _)| &one.installed.name).collect();
-        let stated: Vec<_> = matches.iter().map(|(_, one)| one.advisory as u32).collect();
+        // A link may give a model the other name of its system.
+        let linked = recorded.iter().filter(|part| !part.software.linked.is_empty());
+        let linked = linked.flat_map(|part| catalogue.index().advisories(&part.names));
+        let stated: Vec<_> =
+            matches.iter().map(|(_, one)| one.advisory as u32).chain(linked).collect();
         let software: Vec<_> = recorded
             .iter()
             .map(|own| {
@@ -138,14 +142,9 @@ impl Assessment {
     /// The device class that the product catalogue gives the first model.
     pub(super) fn class(&self, catalogue: &Catalogue) -> Option<&str> {
         let class = self.class.get_or_init(|| {
-            let own = &self
-                .own()
-                .next()
-                .filter(|one| {
-                    one.kind == Kind::Firmware && (one.doubt.is_none() || one.is_proposed)
-                })?
-                .installed;
-            Lexicon::new(&catalogue.knowledge, Company(own.makers.clone()), "").class(&own.name)
+            let is_certain = |one: &&Software| one.doubt.is_none() || one.is_proposed;
+            let first = self.own().next().filter(|one| one.kind == Kind::Firmware);
+            catalogue.class_of_model(first.filter(is_certain)?)
         });
         class.as_deref()
     }
@@ -170,6 +169,15 @@ impl Assessment {
         let all =
             self.parts.iter().flat_map(|part| part.hits.iter().map(move |hit| (&**part, hit)));
         all.filter(|(_, hit)| hit.standing.is_open())
+    }
+
+    /// Whether a source may name an appliance's system differently.
+    pub(super) fn has_renamed_system(&self, model: &Software) -> bool {
+        let mut systems = self
+            .software
+            .iter()
+            .filter(|(one, _)| one.known.is_some() && one.known == model.appliance_of);
+        systems.any(|(_, check)| check.gap(Feeds::default()) == Some(Gap::SimilarProduct))
     }
 
     pub(super) fn doubt_about(&self, model: &Software) -> Option<(Check, &Doubt)> {

@@ -339,6 +339,12 @@ impl Catalogue {
             .unwrap_or_else(|| installed.name.clone())
     }
 
+    /// The device class that the product catalogue gives a model.
+    pub(super) fn class_of_model(&self, model: &Software) -> Option<String> {
+        let company = Company(model.installed.makers.clone());
+        Lexicon::new(&self.knowledge, company, "").class(&model.installed.name)
+    }
+
     /// The watch-list keys of the catalogued software, of linked products and of every SBOM's components.
     pub(super) fn standing_keys(&self) -> impl Iterator<Item = String> {
         let components = (0..self.sboms.len()).flat_map(|at| self.components_of(at));

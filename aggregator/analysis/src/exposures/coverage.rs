@@ -16,9 +16,7 @@ use super::recorded::index::{Names, exact_keys, watch_keys};
 use super::recorded::similar::Candidates;
 use super::software::{Kind, Software, known, windows};
 use super::{Advised, Catalogue};
-use crate::advisories::company::Company;
 use crate::advisories::identifier::{Identifier, split_key};
-use crate::advisories::name::Lexicon;
 use crate::advisories::records::osv;
 
 /// The reason that something was not checked. Of several, the first is reported.
@@ -159,11 +157,7 @@ impl Check {
             None => progress.nvd,
         };
         let is_catalogued = || match software.kind {
-            Kind::Firmware => {
-                Lexicon::new(&catalogue.knowledge, Company(software.installed.makers.clone()), "")
-                    .class(&software.installed.name)
-                    .is_some()
-            }
+            Kind::Firmware => catalogue.class_of_model(software).is_some(),
             _ => software.known.is_some_and(|one| {
                 let is_filtered_in = imports
                     .generation_of(&format!("known:{}", one.name))

@@ -47,7 +47,7 @@ pub(super) fn at(site: &Site, scope: Option<&[SiteId]>) -> Vec<Doubt> {
 
 fn weight(device: &Device) -> Dependents {
     let medical = u32::from(device.category() == Some(Category::Medical));
-    Dependents { exploited: 0, medical, all: 1 }
+    Dependents { exploited: 0, is_revealing: true, medical, all: 1 }
 }
 
 fn subject(device: &Device, evidence: String) -> Subject {

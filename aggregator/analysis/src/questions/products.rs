@@ -55,7 +55,12 @@ impl ModelQuestions {
                 };
                 Question { site: None, topic, subjects: vec![subject], dependents: Dependents::default() }
             });
-            let own = Dependents { exploited: identity.exploited_in_doubt(), medical, all: units };
+            let own = Dependents {
+                exploited: identity.exploited_in_doubt(),
+                is_revealing: identity.may_hide_flaws(),
+                medical,
+                all: units,
+            };
             question.dependents = [question.dependents, own].into_iter().sum();
         }
     }

@@ -123,8 +123,8 @@ fn id(Question { site, topic, subjects, .. }: &Question) -> String {
 }
 
 fn key(question: &Question) -> Vec<u8> {
-    let counts =
-        [question.dependents.exploited, question.dependents.medical, question.dependents.all];
+    let of = question.dependents;
+    let counts = [of.exploited, of.is_revealing.into(), of.medical, of.all];
     counts
         .into_iter()
         .flat_map(|count| (!count).to_be_bytes())

@@ -80,7 +80,7 @@ fn measure(products: u64, models: u64) -> anyhow::Result<Measured> {
         let records = Vec::from_iter(some.iter().copied().map(record));
         client.post_csv(
             "/api/v1/advisories/import",
-            json!({"vulnerabilities": records}).to_string(),
+            json!({"format": "NVD_CVE", "version": "2.0", "vulnerabilities": records}).to_string(),
         )?;
     }
     let mut register = "Asset Tag,Manufacturer,Model,Description,Software Version\n".to_owned();

@@ -109,7 +109,12 @@ impl Catalogue {
         let hardware = Vec::from_iter(exact.chain(linked));
         let mut all = by_name.to_vec();
         if model.appliance_of.is_none() {
-            all.extend(self.systems_of_maker(model));
+            let mut systems = self.systems_of_maker(model);
+            // A maker of medical devices has other businesses, whose systems they do not run.
+            if !systems.is_empty() && self.class_of_model(model).is_some() {
+                systems.clear();
+            }
+            all.append(&mut systems);
             all.extend(
                 hardware.iter().flat_map(|name| self.systems_on(name, STRONG, Ground::System)),
             );

@@ -86,7 +86,7 @@ pub(super) fn whole_words(lower_case: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The letters and digits with which a text begins.
-fn whole_word(text: &str) -> &str {
+pub(super) fn whole_word(text: &str) -> &str {
     text.split(|one: char| !one.is_alphanumeric()).next().unwrap_or_default()
 }
 

@@ -16,7 +16,7 @@ use crate::exposures::{Assessed, Catalogue, Kind, Software};
 const OFFERS_MAX: usize = 10;
 
 /// A model that no source names is a question only if a candidate has this score.
-const ASKED_FROM: f32 = 0.4;
+const ASKED_FROM: f32 = 0.35;
 
 /// One product for one model.
 #[derive(Clone, Debug)]
@@ -108,7 +108,13 @@ impl Identity<'_> {
     fn undecided(&self, description: &str) -> Vec<Candidate> {
         let linked =
             self.link.iter().flat_map(|link| &link.is).map(|product| split_product(product).1);
-        let other_names = [description].into_iter().chain(linked).filter(|name| !name.is_empty());
+        let system = self
+            .model
+            .appliance_of
+            .filter(|_| self.assessed.assessment.has_renamed_system(self.model));
+        let system = system.iter().flat_map(|known| known.names()).map(String::as_str);
+        let other_names =
+            [description].into_iter().chain(linked).chain(system).filter(|name| !name.is_empty());
         let by_name = self
             .catalogue
             .resembling(&Query::of(self.model, other_names.map(str::to_owned).collect()));
@@ -183,8 +189,10 @@ impl Identity<'_> {
         let Some((check, doubt)) = assessment.doubt_about(self.model) else { return Vec::new() };
         let is_decided = self.link.is_some_and(|link| link.imported.is_empty());
         let is_imported = self.link.is_some() && !is_decided;
-        let is_settled = check.has_source() && doubt.gap != Some(Gap::SimilarProduct)
-            || self.model.appliance_of.is_some();
+        let is_settled = match self.model.appliance_of {
+            Some(_) => !assessment.has_renamed_system(self.model),
+            None => check.has_source() && doubt.gap != Some(Gap::SimilarProduct),
+        };
         if !doubt.is_pending && !is_imported && (is_decided || is_settled) {
             return Vec::new();
         }
@@ -192,6 +200,14 @@ impl Identity<'_> {
         let is_plausible =
             doubt.is_pending || all.first().is_some_and(|one| one.score >= ASKED_FROM);
         all.into_iter().filter(|_| is_plausible).map(|one| self.offer(one)).collect()
+    }
+
+    /// Whether a link may open flaws that no exposure shows yet.
+    pub(crate) fn may_hide_flaws(&self) -> bool {
+        let assessment = &self.assessed.assessment;
+        let Some((check, doubt)) = assessment.doubt_about(self.model) else { return false };
+        let is_blind = !check.has_source() && !assessment.has_hits();
+        is_blind || doubt.advisories.iter().any(|at| assessment.find(*at).is_none())
     }
 
     /// The known exploited flaws that its strong candidates would open.

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use wardmesh_common::advisory::Maker;
 
-use super::list::{Entry, List, whole_words};
+use super::list::{Entry, List, whole_word, whole_words};
 use crate::advisories::records::products::release;
 use crate::advisories::resemblance::{STRONG, Terms};
 use crate::advisories::vocabulary::{GENERIC, WEAK};
 use crate::advisories::words::{fold, has_digit, is_among, texts};
-use crate::exposures::recorded::subject::Subject;
+use crate::exposures::recorded::subject::{Subject, readings};
 use crate::exposures::{Catalogue, Software};
 
 /// A lower score is chance.
@@ -36,7 +36,7 @@ const UNRELATED: f32 = 0.45;
 const BONUS: f32 = 0.3;
 
 /// The score of a system that the model may run, and the number of a vendor's that are offered without any sign.
-const SYSTEM: f32 = 0.35;
+const SYSTEM: f32 = 0.3;
 const SYSTEMS_OFFERED: usize = 2;
 
 /// A vendor with more systems has one for each of its businesses, and some list any release by chance.
@@ -101,6 +101,11 @@ impl Query {
     }
 }
 
+/// Whether a word is a model's code, such as `ap9630`.
+fn is_code(word: &str) -> bool {
+    word.len() > 3 && has_digit(word) && word.contains(char::is_alphabetic)
+}
+
 fn distinctive_words(text: &str) -> Vec<String> {
     let lower = text.to_lowercase();
     let words =
@@ -108,44 +113,37 @@ fn distinctive_words(text: &str) -> Vec<String> {
     words.map(str::to_owned).collect()
 }
 
-/// A model's maker, as vendors' names and descriptions may have it.
-struct Manufacturer {
-    makers: Vec<Maker>,
-    /// The first word of each spelling, and the initials of a long one.
-    brands: BTreeSet<String>,
+/// The first word of each spelling of a maker, and the initials of a long one.
+fn brands(vendors: &[String]) -> BTreeSet<String> {
+    let first = vendors.iter().filter_map(|vendor| distinctive_words(vendor).into_iter().next());
+    let long = vendors.iter().map(|vendor| texts(vendor)).filter(|words| words.len() > 2);
+    let initials =
+        long.map(|words| words.iter().take(3).filter_map(|word| word.chars().next()).collect());
+    first.chain(initials).collect()
 }
 
-impl Manufacturer {
-    fn new(catalogue: &Catalogue, vendors: &[String], model: &str) -> Self {
-        let mut brands = BTreeSet::new();
-        for words in vendors.iter().map(|vendor| distinctive_words(vendor)) {
-            brands.extend(words.into_iter().next());
-        }
-        for words in vendors.iter().map(|vendor| texts(vendor)).filter(|words| words.len() > 2) {
-            brands.insert(words.iter().take(3).filter_map(|word| word.chars().next()).collect());
-        }
-        let vendors = vendors.iter().map(String::as_str).chain(vendors.is_empty().then_some(""));
-        let makers = vendors
-            .flat_map(|vendor| Subject::of_model(&catalogue.knowledge, vendor, model).makers);
-        Self { makers: makers.collect(), brands }
-    }
+/// The products that mention a brand, by vendor.
+fn branded(list: &List, brand: &str) -> Vec<Vec<usize>> {
+    let all = Vec::from_iter(list.with_word(brand));
+    all.chunk_by(|a, b| list.entries[*a].vendor == list.entries[*b].vendor)
+        .map(<[_]>::to_vec)
+        .collect()
+}
 
-    /// Its vendors by position: those that matching takes for it, and those such as `arubanetworks` for Aruba.
-    fn vendors(&self, list: &List) -> BTreeMap<usize, Ground> {
-        let longer = self
-            .brands
-            .iter()
-            .filter(|brand| brand.len() > 3)
-            .flat_map(|brand| list.vendors_named(brand));
-        let own = list.vendors_of(&self.makers).map(|at| (at, Ground::Name));
-        longer.map(|at| (at, Ground::Brand)).chain(own).collect()
-    }
+/// A maker's vendors by position: those of `makers`, and those such as `arubanetworks` for the brand `aruba`.
+fn vendors(list: &List, makers: &[Maker], brands: &BTreeSet<String>) -> BTreeMap<usize, Ground> {
+    let named =
+        brands.iter().flat_map(|brand| list.vendors_named(brand)).map(|at| (at, Ground::Brand));
+    named.chain(list.vendors_of(makers).map(|at| (at, Ground::Name))).collect()
 }
 
 /// A query, prepared for comparison.
 struct Scorer<'a> {
     query: &'a Query,
-    manufacturer: Manufacturer,
+    makers: Vec<Maker>,
+    brands: BTreeSet<String>,
+    /// The brands, and the first word of each vendor that sells under one of them.
+    sellers: BTreeSet<String>,
     name: Terms,
     other_names: Vec<Terms>,
 }
@@ -154,9 +152,26 @@ impl<'a> Scorer<'a> {
     fn new(catalogue: &Catalogue, query: &'a Query) -> Self {
         let vendor = query.vendors.join(" ");
         let both = query.other_names.first().map(|other| format!("{} {other}", query.name));
+        let spellings =
+            query.vendors.iter().map(String::as_str).chain(query.vendors.is_empty().then_some(""));
+        let makers = spellings
+            .flat_map(|vendor| Subject::of_model(&catalogue.knowledge, vendor, &query.name).makers);
+        let brands = brands(&query.vendors);
+        let mut sellers = brands.clone();
+        for list in catalogue.product_lists() {
+            let owners = brands
+                .iter()
+                .flat_map(|brand| branded(list, brand))
+                .filter(|some| some.len() >= BRANDED_MIN);
+            sellers.extend(
+                owners.map(|some| whole_word(&list.entries[some[0]].product.name).to_owned()),
+            );
+        }
         Self {
             query,
-            manufacturer: Manufacturer::new(catalogue, &query.vendors, &query.name),
+            makers: makers.collect(),
+            brands,
+            sellers,
             name: Terms::read(&vendor, &query.name),
             other_names: query
                 .other_names
@@ -168,28 +183,20 @@ impl<'a> Scorer<'a> {
     }
 
     fn rank(&self, list: &List, found: &mut Vec<Candidate>) {
-        let mut vendors = self.manufacturer.vendors(list);
-        let mut others = BTreeMap::new();
+        let vendors = vendors(list, &self.makers, &self.sellers);
+        let mut others = BTreeMap::from_iter(
+            list.namesakes(&format!(":{}", self.query.name)).map(|at| (at, Ground::Weak)),
+        );
         let mut numbered = BTreeSet::new();
         for word in distinctive_words(&self.query.name).iter().filter(|word| word.len() > 2) {
             let sharers = Some(list.with_word(word)).filter(|all| all.len() <= SHARERS_MAX);
             for at in sharers.into_iter().flatten() {
                 others.insert(at, Ground::Weak);
-                numbered.extend((has_digit(word) && word.len() > 3).then_some(at));
+                numbered.extend(is_code(word).then_some(at));
             }
         }
-        for brand in &self.manufacturer.brands {
-            let branded = Vec::from_iter(list.with_word(brand));
-            for some in branded.chunk_by(|a, b| list.entries[*a].vendor == list.entries[*b].vendor)
-            {
-                match some.len() >= BRANDED_MIN {
-                    true => {
-                        _ = vendors.entry(list.entries[some[0]].vendor).or_insert(Ground::Brand)
-                    }
-                    false => others.extend(some.iter().map(|at| (*at, Ground::Brand))),
-                }
-            }
-        }
+        let mentioning = self.brands.iter().flat_map(|brand| list.with_word(brand));
+        others.extend(mentioning.map(|at| (at, Ground::Brand)));
         others.retain(|at, _| !vendors.contains_key(&list.entries[*at].vendor));
         let own = vendors
             .iter()
@@ -203,8 +210,14 @@ impl<'a> Scorer<'a> {
     fn candidate(&self, entry: &Entry, ground: Ground, has_number: bool) -> Option<Candidate> {
         let by_name = self.name.resemblance(entry.terms());
         if ground == Ground::Weak && !self.query.is_search {
+            // A maker may have been bought, and few models of others have the same code.
+            let factor = if by_name > 0.99 && is_code(&fold(&self.query.name)) {
+                BY_OTHER_NAME
+            } else {
+                UNRELATED
+            };
             return (by_name >= UNRELATED_FROM)
-                .then(|| Candidate::of(entry, by_name * UNRELATED, ground));
+                .then(|| Candidate::of(entry, by_name * factor, ground));
         }
         let others =
             self.other_names.iter().map(|other| other.resemblance(entry.terms()) * BY_OTHER_NAME);
@@ -258,10 +271,14 @@ impl Catalogue {
 
     /// The systems of a model's maker, such as a NAS's. Their names seldom resemble the model's.
     pub(super) fn systems_of_maker(&self, model: &Software) -> Vec<Candidate> {
-        let manufacturer = Manufacturer::new(self, &model.vendors, &model.installed.name);
+        // Unlike the ranking, this leaves out initials and owners: nothing else tells their systems from the maker's.
+        let makers = Vec::from_iter(
+            model.vendors.iter().flat_map(|vendor| readings(&self.knowledge, vendor)),
+        );
+        let brands = brands(&model.vendors);
         let mut systems = Vec::new();
         for list in self.product_lists() {
-            let vendors = manufacturer.vendors(list).into_keys().map(|at| &list.vendors[at]);
+            let vendors = vendors(list, &makers, &brands).into_keys().map(|at| &list.vendors[at]);
             let own = vendors.flat_map(|vendor| vendor.systems.iter().enumerate());
             systems.extend(own.map(|(place, at)| (place, &list.entries[*at])));
         }

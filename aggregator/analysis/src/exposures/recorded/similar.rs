@@ -88,7 +88,7 @@ pub(in crate::exposures) struct Candidates<'a> {
 }
 
 /// Whether an advisory that does not name a software has a product of its maker with a similar name, or a namesake.
-/// `stated` has the CSAF advisories that name it.
+/// `stated` has the other advisories that name its device.
 pub(in crate::exposures) fn has_other_name(
     catalogue: &Catalogue,
     Part { software, names, .. }: &Part,
