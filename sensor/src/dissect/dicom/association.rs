@@ -74,30 +74,32 @@ impl Association {
 
     fn read_user(&mut self, item: &[u8]) -> Option<()> {
         let mut reader = Reader::new(item);
+        let mut received = Vec::new();
         while !reader.is_empty() {
             let (kind, value) = next_item(&mut reader)?;
             match kind {
                 IMPLEMENTATION_CLASS_UID => self.class_uid = uid(value).unwrap_or_default(),
                 IMPLEMENTATION_VERSION_NAME => self.version_name = title(value),
-                ROLE_SELECTION => {
-                    if let Some(class) = only_received(value) {
-                        self.abstract_syntaxes.retain(|proposed| *proposed != class);
-                    }
-                }
+                ROLE_SELECTION => received.extend(only_received(value)),
                 USER_IDENTITY => self.credentials = credentials(value),
                 _ => {}
             }
         }
+        // A C-GET names over a hundred classes.
+        received.sort_unstable();
+        self.abstract_syntaxes.retain(|class| {
+            !is_storage(class) || received.binary_search(&class.as_bytes()).is_err()
+        });
         Some(())
     }
 }
 
-/// The storage class of a role selection in which the requestor is SCP and not SCU (PS3.7 table D.3-9).
-fn only_received(selection: &[u8]) -> Option<String> {
+/// The class of a role selection in which the requestor is SCP and not SCU (PS3.7 table D.3-9).
+fn only_received(selection: &[u8]) -> Option<&[u8]> {
     let mut reader = Reader::new(selection);
     let class = reader.prefixed_u16()?;
     let [0, 1] = reader.array()? else { return None };
-    uid(class).filter(|class| is_storage(class))
+    Some(class.strip_suffix(b"\0").unwrap_or(class).trim_ascii())
 }
 
 pub(super) fn is_storage(class: &str) -> bool {
