@@ -182,7 +182,9 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
         return Err(Problem::parameter("kind", not_among(unknown, &questions::KINDS)));
     }
     let mut all = api.questions(&request.asked, site.as_ref()).await?;
-    all.extend(api.product_questions(&request.asked, site).await?);
+    if kind.as_ref().is_none_or(|kind| kind == "product") {
+        all.extend(api.product_questions(&request.asked, site).await?);
+    }
     all.retain(|question| kind.as_ref().is_none_or(|kind| kind == question.topic.kind));
     all.sort_by_cached_key(key);
     request.answer(&api.view(&request.asked), all.into_iter(), key, QuestionView::of)

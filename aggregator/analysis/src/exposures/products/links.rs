@@ -143,6 +143,12 @@ impl Links {
             .map(|one| &one.link)
     }
 
+    pub(super) fn has(&self, product: &str) -> bool {
+        let mut all =
+            self.0.values().flatten().flat_map(|one| one.link.is.iter().chain(&one.link.imported));
+        all.any(|own| own == product)
+    }
+
     /// The watch-list keys of all linked products.
     pub(in crate::exposures) fn watch_keys(&self) -> impl Iterator<Item = String> {
         self.0.values().flatten().flat_map(|one| &one.link.is).map(|product| watch_key(product))

@@ -63,12 +63,14 @@ impl Assessed<'_> {
 }
 
 impl Catalogue {
-    /// Whether a source names a product, in any spelling.
+    /// Whether a source names a product in any spelling, or a link has it already.
     #[doc(hidden)]
     pub fn has_product(&self, product: &str) -> bool {
-        self.product_lists().iter().any(|list| {
-            list.namesakes(product).any(|at| fold(&list.entries[at].product.name) == fold(product))
-        })
+        self.products.links.has(product)
+            || self.product_lists().iter().any(|list| {
+                list.namesakes(product)
+                    .any(|at| fold(&list.entries[at].product.name) == fold(product))
+            })
     }
 }
 
