@@ -82,6 +82,7 @@ pub(crate) fn routes(world: &World) -> Vec<String> {
             .replace("{name}/review", "{name}/review?site=a")
             .replace("/impact", &format!("/impact?of={}&at=2026-01-05T08:00:00Z", ids[0].1))
             .replace("/models/review", "/models/review?model=Helix+64")
+            .replace("/models/products", "/models/products?model=Helix+64")
             .replace("/models/traffic", "/models/traffic?model=Helix+64&since=2026-01-01");
         let Some((_, id)) = id else { return path };
         ["{id}", "{rule}", "{name}"].iter().fold(path, |path, hole| path.replace(hole, id))

@@ -92,6 +92,11 @@ impl Variants {
             || own.line.is_some() && !own.codes.is_empty() && self.names.iter().any(has_number)
     }
 
+    /// Whether it leaves out that very model.
+    pub(crate) fn excepts(&self, own: &Name) -> bool {
+        self.exceptions.iter().any(|name| own.is_model(name))
+    }
+
     /// Whether one of the names is a product line of the catalogue and nothing more.
     pub(crate) fn is_line(&self) -> bool {
         self.names.iter().any(|Name { line, terms, codes, .. }| {

@@ -144,7 +144,7 @@ fn linked_entries(catalogue: &Catalogue, software: &Software) -> Vec<(Position, 
         let (vendor, name) = split_product(product);
         let company = Company::read(&catalogue.knowledge, vendor);
         let vendors = catalogue.vendors.iter().filter(move |vendor| vendor.company.is(&company));
-        vendors.flat_map(move |vendor| vendor.linked(catalogue, name))
+        vendors.flat_map(move |vendor| vendor.linked(catalogue, software, name))
     });
     each.collect()
 }

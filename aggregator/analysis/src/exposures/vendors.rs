@@ -8,7 +8,7 @@ use wardmesh_domain::state::recalls::StoredRecall;
 use wardmesh_domain::state::sboms::StoredSbom;
 
 use super::memo::Memo;
-use super::{Advised, Catalogue};
+use super::{Advised, Catalogue, Software};
 use crate::advisories::company::Company;
 use crate::advisories::entry::Entry;
 use crate::advisories::identifier::spelled;
@@ -130,10 +130,12 @@ impl Vendor {
     pub(super) fn linked(
         &self,
         catalogue: &Catalogue,
+        model: &Software,
         name: &str,
     ) -> Vec<(Position, Arc<Entry>, Role)> {
         let wanted = fold(name);
-        let products = self.parsed.get_or_init(|| self.parse(catalogue)).products.iter();
+        let parsed = self.parsed.get_or_init(|| self.parse(catalogue));
+        let products = parsed.products.iter();
         let equal = products.filter(|(at, _)| {
             fold(&spelled(&catalogue.advisories[at.0].product(at.1).0.name)) == wanted
         });
@@ -153,6 +155,11 @@ impl Vendor {
                 mentions.entries.iter().filter(|(at, ..)| mentions.exact.contains(at)).cloned(),
             );
         }
+        // A guess does not overrule an advisory's list of models, and no link overrules its exceptions.
+        let own = parsed.lexicon.name(&model.installed.name);
+        all.retain(|(_, entry, _)| {
+            !(entry.products.excepts(&own) || model.is_proposed && entry.models.is_some())
+        });
         all
     }
 

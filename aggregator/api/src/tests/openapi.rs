@@ -90,7 +90,7 @@ async fn a_parameter_has_an_enum_exactly_when_the_parser_has_one() {
         {
             let required = match path.rsplit('/').next() {
                 Some("resolve") => "name=10.0.0.1&",
-                Some("review" | "traffic") => "model=Pump&",
+                Some("review" | "traffic" | "products") => "model=Pump&",
                 Some("impact") => "of=10.0.0.1&",
                 _ => "",
             };

@@ -39,7 +39,7 @@ pub(in crate::exposures) struct Doubt {
 }
 
 impl Catalogue {
-    /// Gives each model its linked names. One that no source names takes its first strong candidate, with a doubt.
+    /// Gives each model its linked names. One that no source names takes its maker's first strong name, with a doubt.
     pub(in crate::exposures) fn identified(&self, software: &[Software]) -> Vec<Software> {
         let mut all = software.to_vec();
         for (at, model) in software.iter().enumerate() {
@@ -61,13 +61,17 @@ impl Catalogue {
     }
 
     fn proposed(&self, model: &Software) -> Option<String> {
-        if model.appliance_of.is_some() || model.doubt.is_some() || !self.matched(model).is_empty()
-        {
+        let company = Company(model.installed.makers.clone());
+        let mut vendors = self.vendors.iter().filter(|vendor| vendor.company.is(&company));
+        let is_named = !self.part(model).names.keys.is_empty()
+            || vendors
+                .any(|vendor| !vendor.mentions(self, &model.installed.name).entries.is_empty());
+        if is_named || model.appliance_of.is_some() || model.doubt.is_some() {
             return None;
         }
         let link = self.products.links.of_model(&self.knowledge, model);
         let all = self.resembling(&Query::of(model, Vec::new()));
-        let mut strong = all.iter().filter(|one| one.ground >= Ground::Brand);
+        let mut strong = all.iter().filter(|one| one.ground == Ground::Name);
         let first = strong.find(|one| Relation::of(link, &one.product) != Relation::IsNot)?;
         Some(first.product.clone())
     }
