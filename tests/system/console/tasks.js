@@ -173,6 +173,9 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
       const cve = { id: `CVE-2099-900${number}`, lastModified: "2026-01-01T00:00:00.000", configurations: [{ nodes: [{ cpeMatch }] }] };
       await demo.api("POST", "/advisories/import", { cve });
     }
+    // A page may use the catalogue from before the imports until a request has waited for the new one.
+    const { products } = await demo.api("GET", "/models/products?vendor=Acme&model=Ventis+810");
+    assert.deepEqual(products.map((one) => one.product), ["acme:ventis 81x", "acme:ventis 920"]);
     await page.goto("/console/models/review?vendor=Acme&model=Ventis+810");
     await follow(page, "link", "Products in the sources");
     await inspect(page);
