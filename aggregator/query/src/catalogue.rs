@@ -55,7 +55,7 @@ impl Recipe for Documents {
     }
 
     fn version(&self, _: &QueryApi, state: &State) -> Version {
-        let kinds = [ScanImport::NAME, ModelSupport::NAME, ProductLink::NAME, ProductList::NAME];
+        let kinds = [ScanImport::NAME, ModelSupport::NAME, ProductList::NAME];
         let documents = kinds.map(|kind| state.documents_print(&self.0, kind));
         Version::of((state.matching_print(), documents))
     }
@@ -75,7 +75,7 @@ impl Recipe for Documents {
     }
 }
 
-/// The same documents with the progress of imports, which decides how far a software is covered.
+/// The same documents with the product links and the progress of imports, which decide how far a software is covered.
 struct Covered(TenantId, Dated<Catalogue>);
 
 impl Recipe for Covered {
@@ -91,7 +91,8 @@ impl Recipe for Covered {
     }
 
     fn version(&self, _: &QueryApi, state: &State) -> Version {
-        Version::of((self.1.serial, coverage_print(&state.imports(&self.0))))
+        let links = state.documents_print(&self.0, ProductLink::NAME);
+        Version::of((self.1.serial, links, coverage_print(&state.imports(&self.0))))
     }
 
     fn build(
@@ -100,7 +101,7 @@ impl Recipe for Covered {
         pin: Pin<'_>,
         _: Option<Arc<Catalogue>>,
     ) -> Result<Arc<Catalogue>, Error> {
-        Ok(Arc::new(self.1.value.with_imports(pin().imports(&self.0))))
+        Ok(Arc::new(self.1.value.relinked(&pin().published(), &self.0)))
     }
 }
 

@@ -3,22 +3,26 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use wardmesh_analysis::exposures::{Assessed, Equipment, Identity, Matcher, Offer, Relation};
+use wardmesh_analysis::exposures::{
+    Assessed, Decision, Equipment, Identity, Matcher, Offer, Relation,
+};
 use wardmesh_analysis::questions::Question;
 use wardmesh_analysis::questions::products::{ModelQuestions, description};
 use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::documents::CHANGES_MAX;
 
 use super::models::Named;
 use super::requester::Requester;
+use crate::equipment_import::commit;
 use crate::format::time;
-use crate::{Error, QueryApi, ToSchema};
+use crate::{Error, QueryApi, ToSchema, aside};
 
 /// The flaws that a candidate names.
 const FLAWS_MAX: usize = 5;
 
 /// The firmware versions of one model that candidates are tried with.
-const VERSIONS_MAX: usize = 20;
+const VERSIONS_MAX: usize = 100;
 
 /// The attributes that decide a unit's candidates.
 const ALIKE: [Attribute; 3] = [Attribute::Vendor, Attribute::Model, Attribute::Firmware];
@@ -34,6 +38,8 @@ pub struct ModelProducts {
     matched: BTreeSet<String>,
     /// The linked products and the candidates, the closest first; with `q`, the products that resemble it.
     products: Vec<ModelProduct>,
+    /// The firmware versions beyond the first 100. A link may open further flaws in them.
+    versions_untried: usize,
     /// The rejected products.
     rejected: Vec<String>,
     /// The author of the latest decision.
@@ -124,6 +130,7 @@ impl QueryApi {
             let mut products =
                 ModelProducts { model: named.model.clone(), ..ModelProducts::default() };
             let mut samples = found.index.select(&named.filter(true)).samples(&ALIKE, 1);
+            products.versions_untried = samples.len().saturating_sub(VERSIONS_MAX);
             samples.truncate(VERSIONS_MAX);
             found.show(&samples, |_, device, risk| {
                 products.add(risk.assessed, description(device), &search)
@@ -140,6 +147,34 @@ impl QueryApi {
             products
         })
         .await
+    }
+
+    /// Returns a log index that includes the decisions, and the number of models that they changed.
+    /// A file's decisions give way to the stored ones, and may name products that this cluster's feeds lack.
+    pub async fn decide_products(
+        &self,
+        asked: &Requester,
+        decisions: Vec<Decision>,
+        is_by_hand: bool,
+    ) -> Result<(u64, usize), Error> {
+        let catalogue = self.catalogue(asked).await?;
+        let by = asked.principal.name.clone();
+        let now = self.view(asked).at();
+        let changes = aside(move || {
+            let mut linked =
+                decisions.iter().filter(|one| is_by_hand && one.relation == Relation::Is);
+            match linked.find(|one| !catalogue.has_product(&one.product)) {
+                Some(unknown) => Err(format!(
+                    "no imported source names '{}': search for the product, and copy its name",
+                    unknown.product
+                )),
+                None => catalogue.decide(&decisions, is_by_hand, &by, now),
+            }
+        });
+        let changes = changes.await?.map_err(|cause| Error::field("/is", cause))?;
+        let intents =
+            changes.chunks(CHANGES_MAX).map(|some| asked.principal.write_documents(some.to_vec()));
+        Ok((commit(self, asked, intents.collect()).await?, changes.len()))
     }
 
     /// The questions about the models of the caller's units, at one site or at all.

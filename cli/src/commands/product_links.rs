@@ -52,7 +52,7 @@ pub(crate) struct Args {
 enum Verb {
     /// Show a model's candidates, and confirm or reject them for all of its units
     #[command(after_help = "Examples:\n  wardmesh models link 'iLO 5' --vendor HPE\n  \
-        wardmesh models link 'iLO 5' --vendor HPE --is 'hp:integrated lights-out 5' --reject-others")]
+        wardmesh models link 'iLO 5' --vendor HPE --is 'hp:integrated lights-out 5'")]
     Link(Link),
     /// List, export or import the links of all models
     #[command(after_help = "Example:\n  wardmesh models links")]
@@ -78,9 +78,7 @@ struct Link {
     /// Reject this candidate (repeatable)
     #[arg(long, value_name = "PRODUCT")]
     is_not: Vec<String>,
-    /// Reject every offered candidate that is not confirmed
-    #[arg(long)]
-    reject_others: bool,
+
     /// Withdraw the decision about this product (repeatable)
     #[arg(long, value_name = "PRODUCT")]
     undo: Vec<String>,
@@ -126,17 +124,11 @@ impl Link {
     fn run(&self, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
         let model = Some(self.model.clone());
         let query = list::query([("model", &model), ("vendor", &self.vendor), ("q", &self.search)]);
-        if self.reject_others
-            || [&self.is, &self.is_not, &self.undo].iter().any(|one| !one.is_empty())
-        {
+        if [&self.is, &self.is_not, &self.undo].iter().any(|one| !one.is_empty()) {
             let client = access.client();
             let offered = client.get("/api/v1/models/products", &query)?;
-            let others = items(&offered["products"])
-                .iter()
-                .filter(|one| self.reject_others && one["relation"] != "is");
-            let is_not =
-                Vec::from_iter(others.map(|one| at(one, "/product")).chain(self.is_not.clone()));
-            let body = json!({"vendor": offered["vendor"], "model": offered["model"], "is": self.is, "is_not": is_not, "undecided": self.undo});
+
+            let body = json!({"vendor": offered["vendor"], "model": offered["model"], "is": self.is, "is_not": self.is_not, "undecided": self.undo});
             client.post(PATH, &body)?;
         }
         print_candidates(access, &query, out)
@@ -155,6 +147,11 @@ pub(super) fn print_candidates(
     let mut lister = Lister::new(access.output, CANDIDATES, out);
     lister.page(items(&model["products"]).to_vec())?;
     lister.finish()?;
+    if let Some(count @ 1..) = model["versions_untried"].as_u64() {
+        note(&format!(
+            "note: a link may open further flaws: {count} firmware versions were not tried"
+        ));
+    }
     for (member, label) in [("matched", "matched without a link"), ("rejected", "rejected")] {
         if !items(&model[member]).is_empty() {
             note(&format!("{label}: {}", visible(&output::text(&model[member]))));

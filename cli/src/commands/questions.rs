@@ -99,7 +99,14 @@ fn show(question: &Value, access: &Access, out: &mut dyn Write) -> Result<(), Fa
         let vendor = question["write"]["body"]["vendor"].as_str().map(str::to_owned);
         let query =
             list::query([("vendor", &vendor), ("model", &Some(at(question, "/subjects/0/key")))]);
-        return super::product_links::print_candidates(access, &query, out);
+        super::product_links::print_candidates(access, &query, out)?;
+        let offered =
+            Vec::from_iter(items(&question["write"]["body"]["is_not"]).iter().map(output::text));
+        return Ok(writeln!(
+            out,
+            "\nAn answer rejects those of these that it does not name:\n  {}",
+            visible(&offered.join("; "))
+        )?);
     }
     for (label, member) in [
         ("Question", "/question"),

@@ -250,3 +250,114 @@ fn a_cisco_fix_is_advised_within_its_train() {
         assert!(text(&title).starts_with(expected), "{title}");
     }
 }
+
+#[test]
+fn a_model_that_came_after_the_import_lacks_its_candidates_records() {
+    let records = [record(1, "o:example:ventis_81x_firmware", "2.0")];
+    let hospital = fleet("V,Other,Box,1.0", &records);
+    hospital.list_equipment(format!("{HEAD}U,Example,Ventis 810,1.0\n"));
+    let is_missing = || {
+        hospital.get("models/products?vendor=Example&model=Ventis+810")["products"][0]["records_missing"].clone()
+    };
+    assert_eq!(is_missing(), true);
+    update(&hospital, &records);
+    assert_eq!(is_missing(), false);
+}
+
+#[test]
+fn a_weak_candidate_clears_no_unit_of_its_advisory() {
+    let records = [record(1, "o:example:ventis_920_firmware", "2.0")];
+    let hospital = fleet("U,Example,Ventis 810,1.0\nV,Example,Ventis 920,1.0", &records);
+    let partly = || {
+        hospital.get("exposures?advisory=CVE-2099-0001")["meta"]["coverage"]["partly_checked"]
+            .clone()
+    };
+    assert_eq!(partly(), 1);
+    let rejection =
+        json!({"vendor": "Example", "model": "Ventis 810", "is_not": ["example:ventis 920"]});
+    hospital.write("POST", "models/links", &rejection);
+    assert_eq!(partly(), 0);
+}
+
+#[test]
+fn a_further_candidate_makes_another_question() {
+    let mut records = vec![record(1, "o:example:ventis_81x_firmware", "2.0")];
+    let hospital = fleet("U,Example,Ventis 810,1.0", &records);
+    let first = question(&hospital, "Ventis 810").unwrap();
+    records.push(record(2, "o:example:ventis_920_firmware", "2.0"));
+    update(&hospital, &records);
+    let second = question(&hospital, "Ventis 810").unwrap();
+    assert_eq!(first["proposed"], second["proposed"]);
+    assert_ne!(first["id"], second["id"]);
+}
+
+#[test]
+fn untried_versions_are_counted() {
+    let rows = Vec::from_iter((0..103).map(|at| format!("U{at},Example,Ventis 810,1.{at}")));
+    let hospital = fleet(&rows.join("\n"), &[record(1, "o:example:ventis_81x_firmware", "2.0")]);
+    assert_eq!(
+        hospital.get("models/products?vendor=Example&model=Ventis+810")["versions_untried"],
+        3
+    );
+}
+
+/// The first record has the unit's flaw. Each question is answered with the right products among the offered ones.
+#[test]
+fn answers_settle_each_kind_of_other_name() {
+    let cases: [(&str, &[&str], &[&str]); 7] = [
+        // The list states the system: with the firmware's version, instead of it, and with another.
+        ("Example,NX-872,,4.3.1,ZOS 4.3.1", &["o:example:zos"], &[]),
+        ("Example,NX-872,,,ZOS 4.3.1", &["o:example:zos", "o:example:nx-87x_firmware"], &[]),
+        ("Example,NX-872,,4.3.9,ZOS 4.3.1", &["o:example:zos"], &[]),
+        // A catalogued system has a second name, and a relative.
+        (
+            "Cisco,ASA 5516-X,,4.3.1,",
+            &["a:cisco:adaptive_security_platform", "a:cisco:adaptive_security_appliance_software"],
+            &["a:cisco:adaptive_security_device_manager"],
+        ),
+        // A former maker and an order number.
+        ("Oldco,20679-04,Nightingale 3,4.3.1,", &["o:buyer:nightingale_3_firmware"], &[]),
+        // A confirmed name has a second spelling, which the register's does not resemble.
+        (
+            "Example,AIR-CT5508,Wireless LAN controller,4.3.1,",
+            &[
+                "o:example:5508_wireless_controller_firmware",
+                "o:example:5508_wireless_lan_controller_firmware",
+            ],
+            &[],
+        ),
+        // One record has only the order number.
+        (
+            "Example,Ventis M404dn,,4.3.1,",
+            &["o:example:w1a52a_firmware", "o:example:ventis_m404_w1a52a_firmware"],
+            &[],
+        ),
+    ];
+    for (row, right, wrong) in cases {
+        let records = Vec::from_iter(
+            (1..).zip(right.iter().chain(wrong)).map(|(at, cpe)| record(at, cpe, "4.3.6")),
+        );
+        let names = Vec::from_iter(
+            right.iter().map(|cpe| cpe[2..].trim_end_matches("_firmware").replace('_', " ")),
+        );
+        let hospital = Hospital::new(None);
+        hospital.list_equipment(format!(
+            "Asset Tag,Manufacturer,Model,Description,Software Version,Operating System\nU,{row}\n"
+        ));
+        update(&hospital, &records);
+        if !wrong.is_empty() {
+            let feed = json!({"format": "NVD_CVE", "version": "2.0", "vulnerabilities": records});
+            hospital.write("POST", "advisories/import?filter=none", &feed);
+        }
+        while let Some(asked) = hospital.rows("questions?kind=product").first() {
+            assert_ne!(status(&hospital, "U"), "checked", "{row}");
+            let mut chosen = offered(asked);
+            chosen.retain(|one| names.iter().any(|name| name == one));
+            answer(&hospital, asked, &chosen);
+            update(&hospital, &records);
+        }
+        let states = hospital.states("CVE-2099-0001");
+        assert!(states == ["U affected"] || states == ["U likely"], "{row}: {states:?}");
+        assert_eq!(status(&hospital, "U"), "checked", "{row}");
+    }
+}

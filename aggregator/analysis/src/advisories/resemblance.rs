@@ -149,6 +149,13 @@ impl Terms {
         let both_lack =
             |is_wanted: fn(&Term) -> bool| own.lacks(is_wanted) && named.lacks(is_wanted);
         match () {
+            // A register may add a part to its model: `DL380 Gen9 iLO4`.
+            () if named.has_number()
+                && named.weight_found() > 1.0
+                && !named.lacks(|term| term.weight > 0.0) =>
+            {
+                score.max(STRONG)
+            }
             // Another model of the series.
             () if both_lack(Term::is_number) => score * 0.5,
             () if !own.has_number() && both_lack(|term| term.weight >= SHORT_WORD) => score * 0.7,
@@ -260,6 +267,8 @@ mod tests {
         let cases = [
             ("iLO 5", "integrated lights-out 5", true),
             ("iLO 5", "integrated lights-out 4", false),
+            ("ProLiant DL380 Gen9 iLO4", "integrated lights-out 4", true),
+            ("Smart-UPS 3000 w/ AP9631", "ap9631", true),
             ("CP-7841-K9", "ip phone 7841", true),
             ("CP-7841-K9", "ip phone 7821", false),
             ("ZZ-1234-K9", "isr4431-k9", false),

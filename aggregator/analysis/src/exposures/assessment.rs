@@ -7,7 +7,7 @@ use wardmesh_domain::state::sboms::Model;
 
 use super::advice::{self, Update};
 use super::advised::SCANNED;
-use super::coverage::{Check, Feeds, Gap, Knows};
+use super::coverage::{Check, Knows};
 use super::flaws::{self, Link};
 use super::memo::Memo;
 use super::part::{Hit, Part};
@@ -56,6 +56,11 @@ impl Assessment {
             let check = assessment.software[at].1;
             let doubt = catalogue.doubt(&assessment, model, check.has_source());
             assessment.software[at].1 = check.with_identity(model, doubt.gap);
+            for (system, check) in &mut assessment.software {
+                if system.known.is_some() && system.known == model.appliance_of {
+                    *check = check.with_doubt(|| doubt.is_about_system);
+                }
+            }
             assessment.doubts.push((at, doubt));
         }
         assessment.checks = assessment.software.iter().map(|(_, check)| *check).collect();
@@ -71,11 +76,8 @@ impl Assessment {
         let Stated { mut matches, sboms, recalls, covered } = Stated::of(catalogue, &own);
         sboms.iter().for_each(|described| recorded.extend(components(catalogue, described)));
         let named: BTreeSet<_> = matches.iter().map(|(one, _)| &one.installed.name).collect();
-        // A link may give a model the other name of its system.
-        let linked = recorded.iter().filter(|part| !part.software.linked.is_empty());
-        let linked = linked.flat_map(|part| catalogue.index().advisories(&part.names));
-        let stated: Vec<_> =
-            matches.iter().map(|(_, one)| one.advisory as u32).chain(linked).collect();
+        let stated: Vec<_> = matches.iter().map(|(_, one)| one.advisory as u32).collect();
+        let appliances = Vec::from_iter(own.iter().filter_map(|one| one.appliance_of));
         let software: Vec<_> = recorded
             .iter()
             .map(|own| {
@@ -88,11 +90,15 @@ impl Assessment {
                 let check = catalogue.check(part).with_csaf(&part.software, is_covered, is_named);
                 let check = match system {
                     Some(_) => check.with_hardware(catalogue.check(own)),
+                    // Its other names are candidates of its model.
+                    None if own.software.known.is_some_and(|known| appliances.contains(&known)) => {
+                        check
+                    }
                     None => check.with_doubt(|| {
                         let is_guessed = !is_named
                             && own.software.kind != Kind::Firmware
                             && own.names.are_heuristic();
-                        is_guessed || similar::has_other_name(catalogue, own, &stated)
+                        is_guessed || !similar::other_names(catalogue, own, &stated).is_empty()
                     }),
                 };
                 (Arc::clone(&own.software), check)
@@ -169,15 +175,6 @@ impl Assessment {
         let all =
             self.parts.iter().flat_map(|part| part.hits.iter().map(move |hit| (&**part, hit)));
         all.filter(|(_, hit)| hit.standing.is_open())
-    }
-
-    /// Whether a source may name an appliance's system differently.
-    pub(super) fn has_renamed_system(&self, model: &Software) -> bool {
-        let mut systems = self
-            .software
-            .iter()
-            .filter(|(one, _)| one.known.is_some() && one.known == model.appliance_of);
-        systems.any(|(_, check)| check.gap(Feeds::default()) == Some(Gap::SimilarProduct))
     }
 
     pub(super) fn doubt_about(&self, model: &Software) -> Option<(Check, &Doubt)> {

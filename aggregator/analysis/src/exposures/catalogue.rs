@@ -23,6 +23,7 @@ use super::components::ComponentIndex;
 use super::coverage::{Check, Feeds, Gap};
 use super::memo::Memo;
 use super::products::Products;
+use super::products::links::Links;
 use super::recorded::index::{Index, watch_keys};
 use super::recorded::{derived, filter};
 use super::scanned::{Finding, Scans, Target};
@@ -63,6 +64,7 @@ pub struct Catalogue {
     pub(super) carried: Arc<Carried>,
     pub(super) support: Arc<Vec<Support>>,
     pub(super) products: Arc<Products>,
+    pub(super) links: Arc<Links>,
     pub(super) scans: Arc<Scans>,
     scan_parts: Arc<Memo<Arc<Part>, Finding>>,
     /// By a device's software and its scanners' results.
@@ -117,7 +119,8 @@ impl Catalogue {
             listed: sboms.iter().map(|_| OnceLock::new()).collect(),
             lexicon: Lexicon::of(&knowledge, "").into(),
             imports: published.imports(tenant),
-            products: Products::of(published, tenant, &knowledge).into(),
+            products: Products::of(published, tenant).into(),
+            links: Links::of(published, tenant, &knowledge).into(),
             advisories: advisories.into(),
             sboms,
             recalls,
@@ -185,10 +188,19 @@ impl Catalogue {
             carried: Arc::clone(&self.carried),
             support: Arc::clone(&self.support),
             products: Arc::clone(&self.products),
+            links: Arc::clone(&self.links),
             scans: Arc::clone(&self.scans),
             scan_parts: Arc::clone(&self.scan_parts),
             scanned: Memo::default(),
         }
+    }
+
+    /// The same documents and matches with the present product links and progress of imports.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn relinked(&self, published: &Published, tenant: &TenantId) -> Self {
+        let links = Links::of(published, tenant, &self.knowledge).into();
+        Self { links, ..self.with_imports(published.imports(tenant)) }
     }
 
     /// An advisory and its position, by ID.
@@ -349,7 +361,7 @@ impl Catalogue {
     pub(super) fn standing_keys(&self) -> impl Iterator<Item = String> {
         let components = (0..self.sboms.len()).flat_map(|at| self.components_of(at));
         filter::built_in_keys()
-            .chain(self.products.links.watch_keys())
+            .chain(self.links.watch_keys())
             .chain(components.flat_map(|one| watch_keys(one)))
     }
 

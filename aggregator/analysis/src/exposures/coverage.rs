@@ -10,6 +10,7 @@ use wardmesh_domain::state::imports::Imports;
 use wardmesh_domain::state::records::{CveRecord, Product, ProductKind};
 
 use super::assessment::Assessment;
+use super::products::list::folded_names;
 use super::reach::Service;
 use super::recorded::evaluate::{release_of, title};
 use super::recorded::index::{Names, exact_keys, watch_keys};
@@ -350,6 +351,8 @@ pub struct Question<'a> {
     advisories: Vec<(u32, &'a Advised)>,
     needed: Knows,
     candidates: Candidates<'a>,
+    /// The folded names of its products.
+    names: BTreeSet<String>,
     /// It asks for a CVE of which no record lists any product, so other products may have it too.
     lacks_record: bool,
 }
@@ -379,6 +382,7 @@ impl<'a> Question<'a> {
         let has_software =
             advisories.iter().any(|(_, one)| Knows::needed(one).0 & Knows::MODEL == 0);
         Self {
+            names: folded_names(advisories.iter().map(|(_, one)| *one)),
             candidates: Candidates::new(
                 &catalogue.knowledge,
                 advisories.iter().map(|(_, one)| *one),
@@ -452,7 +456,15 @@ impl Assessment {
             self.doubts.iter().any(|(_, doubt)| doubt.advisories.binary_search(at).is_ok())
         };
         question.advisories.iter().any(|(at, _)| is_doubted(at))
-            || self.software.iter().any(|(one, _)| question.candidates.may_include(one))
+            || self
+                .software
+                .iter()
+                .any(|(one, _)| question.candidates.including(one).next().is_some())
+            || self
+                .doubts
+                .iter()
+                .flat_map(|(_, doubt)| &doubt.weak)
+                .any(|name| question.names.contains(name))
     }
 
     /// Whether it was checked for the advisories of a question.

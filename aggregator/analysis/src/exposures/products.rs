@@ -9,7 +9,6 @@
 use std::sync::{Arc, OnceLock};
 
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::advisories::Published;
 
 use super::memo::Memo;
@@ -20,26 +19,20 @@ pub(super) mod list;
 pub(super) mod offers;
 mod ranking;
 
-use links::Links;
 use list::{LeftOut, List};
 use ranking::{Candidate, Query};
 
-/// A catalogue's products and links.
+/// A catalogue's products.
 #[derive(Debug, Default)]
 pub(super) struct Products {
-    pub(super) links: Links,
     left_out: Arc<LeftOut>,
     stored: OnceLock<List>,
     ranked: Memo<Arc<[Candidate]>, Query>,
 }
 
 impl Products {
-    pub(super) fn of(published: &Published, tenant: &TenantId, knowledge: &Knowledge) -> Self {
-        Self {
-            links: Links::of(published, tenant, knowledge),
-            left_out: Arc::new(LeftOut::of(published, tenant)),
-            ..Self::default()
-        }
+    pub(super) fn of(published: &Published, tenant: &TenantId) -> Self {
+        Self { left_out: Arc::new(LeftOut::of(published, tenant)), ..Self::default() }
     }
 
     /// Keeps the previous catalogue's list of left-out products, which is slow to prepare, if it is unchanged.

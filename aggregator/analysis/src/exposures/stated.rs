@@ -75,7 +75,7 @@ impl Stated {
             let company = Company(software.installed.makers.clone());
             let mut entries = linked_entries(catalogue, software);
             let linked = entries.len();
-            for vendor in catalogue.vendors.iter().filter(|vendor| vendor.company.is(&company)) {
+            for vendor in catalogue.vendors_of(company) {
                 stated.covered.extend(vendor.has_advisories().then(|| Arc::clone(software)));
                 let mentions = vendor.mentions(catalogue, &software.installed.name);
                 for mention @ (position, _, role) in &mentions.entries {
@@ -143,7 +143,7 @@ fn linked_entries(catalogue: &Catalogue, software: &Software) -> Vec<(Position, 
     let each = software.linked.iter().flat_map(|product| {
         let (vendor, name) = split_product(product);
         let company = Company::read(&catalogue.knowledge, vendor);
-        let vendors = catalogue.vendors.iter().filter(move |vendor| vendor.company.is(&company));
+        let vendors = catalogue.vendors_of(company);
         vendors.flat_map(move |vendor| vendor.linked(catalogue, software, name))
     });
     each.collect()

@@ -109,6 +109,13 @@ pub(super) fn group(
     named.collect()
 }
 
+impl Catalogue {
+    /// The spellings of a company in advisories, SBOMs and recalls.
+    pub(super) fn vendors_of(&self, company: Company) -> impl Iterator<Item = &Vendor> {
+        self.vendors.iter().filter(move |vendor| vendor.company.is(&company))
+    }
+}
+
 impl Vendor {
     pub(super) const fn has_advisories(&self) -> bool {
         !self.products.is_empty()

@@ -114,11 +114,12 @@ impl QuestionWrite {
     }
 }
 
-/// Covers the proposal and the subjects, so that an answer by ID confirms only those that its author saw.
+/// Covers the offered answers and the subjects, so that an answer by ID decides only those that its author saw.
 fn id(Question { site, topic, subjects, .. }: &Question) -> String {
     let keys = Vec::from_iter(subjects.iter().map(|one| one.key.as_str())).join(" ");
     let site = site.as_ref().map_or("", SiteId::as_str);
-    let digest = hash(&format!("{site} {} {} {keys}", topic.text, topic.proposed));
+    let digest =
+        hash(&format!("{site} {} {} {:?} {keys}", topic.text, topic.proposed, topic.alternatives));
     format!("q_{}", HEXLOWER.encode(&digest[..6]))
 }
 

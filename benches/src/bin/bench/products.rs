@@ -50,8 +50,8 @@ fn word(number: u64) -> String {
 
 /// The vendor, line and number of a product. Each third one is of a large maker.
 fn product(at: u64) -> (String, String, u64) {
-    let (rank, is_large) = (at / 3, at.is_multiple_of(3));
-    match is_large {
+    let rank = at / 3;
+    match at.is_multiple_of(3) {
         true => (
             word(rank % LARGE_MAKERS),
             word(100 + rank / LARGE_MAKERS % 40),

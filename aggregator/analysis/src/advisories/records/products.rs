@@ -84,8 +84,8 @@ impl Collected {
         })
     }
 
-    pub(crate) fn add_name(&mut self, name: String, description: &str) -> &mut FeedProduct {
-        self.entry(name, || proper_words(description))
+    pub(crate) fn add_name(&mut self, name: String, description: &str) {
+        self.entry(name, || proper_words(description));
     }
 
     pub fn add_record(&mut self, record: &CveRecord) {

@@ -19,6 +19,8 @@ use crate::advisories::words::fold;
 use crate::exposures::assessment::Assessment;
 use crate::exposures::coverage::Gap;
 use crate::exposures::recorded::index::Naming;
+use crate::exposures::recorded::similar;
+use crate::exposures::recorded::subject::Subject;
 use crate::exposures::vendors::Role;
 use crate::exposures::{Catalogue, Hit, Kind, Software, Standing};
 
@@ -34,8 +36,12 @@ pub(in crate::exposures) struct Doubt {
     pub(in crate::exposures) gap: Option<Gap>,
     /// A strong candidate waits for a decision.
     pub(in crate::exposures) is_pending: bool,
+    /// One of them may be another name of its system.
+    pub(in crate::exposures) is_about_system: bool,
     /// The advisories that the strong candidates would open, sorted.
     pub(in crate::exposures) advisories: Vec<u32>,
+    /// The folded names of its weak, undecided candidates, until it has a name of its own.
+    pub(in crate::exposures) weak: Vec<String>,
 }
 
 impl Catalogue {
@@ -46,7 +52,7 @@ impl Catalogue {
             if model.kind != Kind::Firmware || !model.linked.is_empty() {
                 continue;
             }
-            let link = self.products.links.of_model(&self.knowledge, model);
+            let link = self.links.of_model(&self.knowledge, model);
             if let Some(link) = link.filter(|link| !link.is.is_empty()) {
                 add_names(&mut all, at, &link.is);
             } else if let Some(product) = self.proposed(model) {
@@ -61,15 +67,14 @@ impl Catalogue {
     }
 
     fn proposed(&self, model: &Software) -> Option<String> {
-        let company = Company(model.installed.makers.clone());
-        let mut vendors = self.vendors.iter().filter(|vendor| vendor.company.is(&company));
+        let mut vendors = self.vendors_of(Company(model.installed.makers.clone()));
         let is_named = !self.part(model).names.keys.is_empty()
             || vendors
                 .any(|vendor| !vendor.mentions(self, &model.installed.name).entries.is_empty());
         if is_named || model.appliance_of.is_some() || model.doubt.is_some() {
             return None;
         }
-        let link = self.products.links.of_model(&self.knowledge, model);
+        let link = self.links.of_model(&self.knowledge, model);
         let all = self.resembling(&Query::of(model, Vec::new()));
         let mut strong = all.iter().filter(|one| one.ground == Ground::Name);
         let first = strong.find(|one| Relation::of(link, &one.product) != Relation::IsNot)?;
@@ -86,8 +91,7 @@ impl Catalogue {
             Some(Matched { product: product_name(vendor, name)?, is_exact })
         });
         let mut all = Vec::from_iter(recorded);
-        let company = Company(model.installed.makers.clone());
-        for vendor in self.vendors.iter().filter(|vendor| vendor.company.is(&company)) {
+        for vendor in self.vendors_of(Company(model.installed.makers.clone())) {
             let mentions = vendor.mentions(self, &model.installed.name);
             for (position, _, role) in &mentions.entries {
                 let is_exact = mentions.exact.contains(position);
@@ -104,6 +108,7 @@ impl Catalogue {
     /// The candidates by a model's own name, and its possible systems.
     pub(super) fn candidates(
         &self,
+        present: &Assessment,
         model: &Software,
         matched: &[Matched],
         by_name: &[Candidate],
@@ -112,7 +117,23 @@ impl Catalogue {
         let linked = model.linked.iter().filter(|_| !model.is_proposed).cloned();
         let hardware = Vec::from_iter(exact.chain(linked));
         let mut all = by_name.to_vec();
-        if model.appliance_of.is_none() {
+        all.extend(hardware.iter().flat_map(|name| self.codes_of(name)));
+        all.extend(
+            model
+                .linked
+                .iter()
+                .filter(|_| !model.is_proposed)
+                .flat_map(|name| self.spellings_of(model, name)),
+        );
+        if model.appliance_of.is_some() {
+            for system in present.own().filter(|one| one.known == model.appliance_of) {
+                let keys = similar::other_names(self, &self.part(system), &[]);
+                let names = keys.iter().filter_map(|key| {
+                    split_key(key).and_then(|(vendor, name)| product_name(vendor, name))
+                });
+                all.extend(names.map(|name| Candidate::named(&name, STRONG, Ground::System)));
+            }
+        } else {
             let mut systems = self.systems_of_maker(model);
             // A maker of medical devices has other businesses, whose systems they do not run.
             if !systems.is_empty() && self.class_of_model(model).is_some() {
@@ -134,9 +155,15 @@ impl Catalogue {
     }
 
     /// Whether no import has left out a record of a candidate.
-    pub(super) fn has_records_of(&self, product: &str, ground: Ground) -> bool {
+    pub(super) fn has_records_of(&self, model: &Software, product: &str, ground: Ground) -> bool {
         let [_, left_out] = self.product_lists();
-        ground == Ground::Name || left_out.namesakes(product).next().is_none()
+        // An import keeps the strong names of only those models that it knew.
+        let was_kept = || {
+            ground == Ground::Name && Subject::keys(model).iter().all(|key| self.was_watched(key))
+        };
+        self.was_watched(&watch_key(product))
+            || self.was_watched(PRODUCT_LIST_KEY)
+                && (left_out.namesakes(product).next().is_none() || was_kept())
     }
 
     /// The open hits that a model's units would gain with further names.
@@ -183,13 +210,13 @@ impl Catalogue {
         model: &Software,
         has_source: bool,
     ) -> Doubt {
-        let link = self.products.links.of_model(&self.knowledge, model);
+        let link = self.links.of_model(&self.knowledge, model);
         let matched = self.matched(model);
         let by_name = self.resembling(&Query::of(model, Vec::new()));
-        let mut strong = self.candidates(model, &matched, &by_name);
-        strong.retain(|one| {
-            one.ground > Ground::Weak && Relation::of(link, &one.product) > Relation::IsNot
-        });
+        let mut undecided = self.candidates(present, model, &matched, &by_name);
+        undecided.retain(|one| Relation::of(link, &one.product) > Relation::IsNot);
+        let (strong, weak): (Vec<_>, Vec<_>) =
+            undecided.into_iter().partition(|one| one.ground > Ground::Weak);
         let products = Vec::from_iter(strong.iter().map(|one| one.product.clone()));
         let hits = if strong.is_empty() {
             Vec::new()
@@ -203,7 +230,9 @@ impl Catalogue {
         let is_pending = match is_exact {
             true => {
                 !hits.is_empty()
-                    || strong.iter().any(|one| !self.has_records_of(&one.product, one.ground))
+                    || strong
+                        .iter()
+                        .any(|one| !self.has_records_of(model, &one.product, one.ground))
             }
             false => !strong.is_empty(),
         };
@@ -212,14 +241,20 @@ impl Catalogue {
                 .iter()
                 .find(|one| one.product == *product)
                 .map_or(Ground::Weak, |one| one.ground);
-            let is_complete =
-                self.was_watched(PRODUCT_LIST_KEY) && self.has_records_of(product, ground);
-            !is_complete && !self.was_watched(&watch_key(product))
+            !self.has_records_of(model, product, ground)
         };
         let gap = match () {
             () if is_linked && model.linked.iter().any(awaits_records) => Some(Gap::NotYetAssessed),
             () => (is_pending || has_source && !is_exact).then_some(Gap::SimilarProduct),
         };
-        Doubt { gap, is_pending, advisories: hits.iter().map(|hit| hit.advisory).collect() }
+        let weak = weak.iter().filter(|_| !is_exact).map(|one| fold(&one.product)).collect();
+        let is_about_system = is_pending && strong.iter().any(|one| one.ground == Ground::System);
+        Doubt {
+            gap,
+            is_pending,
+            is_about_system,
+            weak,
+            advisories: hits.iter().map(|hit| hit.advisory).collect(),
+        }
     }
 }

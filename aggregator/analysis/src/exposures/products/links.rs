@@ -116,7 +116,11 @@ impl Stored {
 }
 
 impl Links {
-    pub(super) fn of(published: &Published, tenant: &TenantId, knowledge: &Knowledge) -> Self {
+    pub(in crate::exposures) fn of(
+        published: &Published,
+        tenant: &TenantId,
+        knowledge: &Knowledge,
+    ) -> Self {
         let mut links = Self::default();
         for typed in published.documents(tenant, ProductLink::NAME).flat_map(decode::<ProductLink>)
         {
@@ -207,7 +211,7 @@ impl Catalogue {
         by: &str,
         at: Timestamp,
     ) -> Result<Vec<Change>, String> {
-        self.products.links.clone().decide(&self.knowledge, decisions, overrules, by, at)
+        Links::clone(&self.links).decide(&self.knowledge, decisions, overrules, by, at)
     }
 }
 
@@ -226,7 +230,7 @@ pub(in crate::exposures) fn watch_key(product: &str) -> String {
 
 /// Gives the model at a position further names. A catalogued system becomes software of its own, with all of its names.
 pub(super) fn add_names(all: &mut Vec<Software>, model: usize, products: &[String]) {
-    let count = all.len();
+    let mut has_new_system = false;
     for product in products {
         let (vendor, name) = split_product(product);
         let system = known::of_key(&format!("cpe:{vendor}:{name}").replace(' ', "_"));
@@ -235,11 +239,34 @@ pub(super) fn add_names(all: &mut Vec<Software>, model: usize, products: &[Strin
         {
             let source = all[model].installed.source;
             all.push(Software::named(Some(system), Kind::OperatingSystem, "", None, source));
+            has_new_system = true;
         }
         all[model].linked.push(product.clone());
+        link_stated_system(all, model, product);
     }
-    if all.len() > count {
+    if has_new_system {
         *all = device::finish(std::mem::take(all));
+    }
+}
+
+/// A list may state a linked product as the unit's system, such as `QTS 4.3.6`. With one version, the two are one software.
+fn link_stated_system(all: &mut Vec<Software>, model: usize, product: &str) {
+    let names = [fold(product), fold(split_product(product).1)];
+    let is_stated = |one: &Software| {
+        one.kind == Kind::OperatingSystem
+            && one.known.is_none()
+            && one.windows.is_none()
+            && names.contains(&fold(&one.installed.name))
+    };
+    let Some(system) = (model..all.len()).find(|at| is_stated(&all[*at])) else { return };
+    let stated = &all[system].installed.versions;
+    let own = &all[model].installed.versions;
+    if own.is_empty() {
+        all[model].installed.versions = all.remove(system).installed.versions;
+    } else if stated.iter().all(|version| own.contains(version)) {
+        all.remove(system);
+    } else {
+        all[system].linked.push(product.to_owned());
     }
 }
 

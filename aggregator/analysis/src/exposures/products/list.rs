@@ -1,7 +1,7 @@
 //! The products that sources name, indexed by maker and by word.
 
 use std::cmp::Reverse;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::hash::BuildHasher;
 use std::ops::Range;
 use std::sync::OnceLock;
@@ -95,6 +95,24 @@ fn spelling(product: &str) -> String {
     format!("={}", fold(split_product(product).1))
 }
 
+fn products_of<'a>(advisories: impl Iterator<Item = &'a Advised>) -> Collected {
+    let mut collected = Collected::default();
+    for advised in advisories.filter(|one| one.statements.is_empty()) {
+        advised.records().for_each(|record| collected.add_record(record));
+        for name in advised.products().filter_map(|(one, _)| product_name(&one.vendor, &one.name)) {
+            collected.add_name(name, &advised.notice.title);
+        }
+    }
+    collected
+}
+
+/// The products of some advisories, in one spelling.
+pub(in crate::exposures) fn folded_names<'a>(
+    advisories: impl Iterator<Item = &'a Advised>,
+) -> BTreeSet<String> {
+    products_of(advisories).into_products().iter().map(|one| fold(&one.name)).collect()
+}
+
 impl List {
     pub(super) fn new(knowledge: &Knowledge, collected: Collected) -> Self {
         let entries = collected.into_products().into_iter();
@@ -129,16 +147,7 @@ impl List {
 
     /// The products of a catalogue's records and advisories.
     pub(super) fn of_stored(knowledge: &Knowledge, advisories: &[Advised]) -> Self {
-        let mut collected = Collected::default();
-        for advised in advisories.iter().filter(|one| one.statements.is_empty()) {
-            advised.records().for_each(|record| collected.add_record(record));
-            for name in
-                advised.products().filter_map(|(one, _)| product_name(&one.vendor, &one.name))
-            {
-                collected.add_name(name, &advised.notice.title);
-            }
-        }
-        Self::new(knowledge, collected)
+        Self::new(knowledge, products_of(advisories.iter()))
     }
 
     fn systems_among(&self, products: Range<usize>) -> Vec<usize> {

@@ -8,7 +8,7 @@ use super::links::Relation;
 use super::ranking::{Candidate, Ground, Query, best};
 use crate::advisories::identifier::split_product;
 use crate::advisories::resemblance::STRONG;
-use crate::advisories::words::fold;
+
 use crate::exposures::coverage::Gap;
 use crate::exposures::{Assessed, Catalogue, Kind, Software};
 
@@ -57,7 +57,7 @@ impl Assessed<'_> {
             assessed: self,
             catalogue,
             model,
-            link: catalogue.products.links.of_model(&catalogue.knowledge, model),
+            link: catalogue.links.of_model(&catalogue.knowledge, model),
         })
     }
 }
@@ -66,11 +66,7 @@ impl Catalogue {
     /// Whether a source names a product in any spelling, or a link has it already.
     #[doc(hidden)]
     pub fn has_product(&self, product: &str) -> bool {
-        self.products.links.has(product)
-            || self.product_lists().iter().any(|list| {
-                list.namesakes(product)
-                    .any(|at| fold(&list.entries[at].product.name) == fold(product))
-            })
+        self.links.has(product) || self.entries_of(product).next().is_some()
     }
 }
 
@@ -100,7 +96,11 @@ impl Identity<'_> {
         Offer {
             relation: Relation::of(self.link, &candidate.product),
             is_strong: candidate.ground > Ground::Weak,
-            lacks_records: !self.catalogue.has_records_of(&candidate.product, candidate.ground),
+            lacks_records: !self.catalogue.has_records_of(
+                self.model,
+                &candidate.product,
+                candidate.ground,
+            ),
             product: candidate.product,
             words: candidate.words,
         }
@@ -110,24 +110,15 @@ impl Identity<'_> {
     fn undecided(&self, description: &str) -> Vec<Candidate> {
         let linked =
             self.link.iter().flat_map(|link| &link.is).map(|product| split_product(product).1);
-        let system = self
-            .model
-            .appliance_of
-            .filter(|_| self.assessed.assessment.has_renamed_system(self.model));
-        let system = system.iter().flat_map(|known| known.names()).map(String::as_str);
-        let other_names =
-            [description].into_iter().chain(linked).chain(system).filter(|name| !name.is_empty());
+
+        let other_names = [description].into_iter().chain(linked).filter(|name| !name.is_empty());
         let by_name = self
             .catalogue
             .resembling(&Query::of(self.model, other_names.map(str::to_owned).collect()));
         let matched = self.catalogue.matched(self.model);
-        let given = |product: &String, score| Candidate {
-            product: product.clone(),
-            words: String::new(),
-            score,
-            ground: Ground::Weak,
-        };
-        let mut all = self.catalogue.candidates(self.model, &matched, &by_name);
+        let given = |product: &String, score| Candidate::named(product, score, Ground::Weak);
+        let mut all =
+            self.catalogue.candidates(&self.assessed.assessment, self.model, &matched, &by_name);
         all.extend(
             matched.iter().filter(|one| !one.is_exact).map(|one| given(&one.product, STRONG)),
         );
@@ -154,12 +145,7 @@ impl Identity<'_> {
         let by_name = self.catalogue.resembling(&Query::of(self.model, Vec::new()));
         let linked = self.link.iter().flat_map(|link| &link.is).map(|product| {
             let known = by_name.iter().find(|one| one.product == *product).cloned();
-            known.unwrap_or_else(|| Candidate {
-                product: product.clone(),
-                words: String::new(),
-                score: 0.0,
-                ground: Ground::Weak,
-            })
+            known.unwrap_or_else(|| Candidate::named(product, 0.0, Ground::Weak))
         });
         linked.chain(self.undecided(description)).map(|one| self.offer(one)).collect()
     }
@@ -191,10 +177,8 @@ impl Identity<'_> {
         let Some((check, doubt)) = assessment.doubt_about(self.model) else { return Vec::new() };
         let is_decided = self.link.is_some_and(|link| link.imported.is_empty());
         let is_imported = self.link.is_some() && !is_decided;
-        let is_settled = match self.model.appliance_of {
-            Some(_) => !assessment.has_renamed_system(self.model),
-            None => check.has_source() && doubt.gap != Some(Gap::SimilarProduct),
-        };
+        let is_settled = self.model.appliance_of.is_some()
+            || check.has_source() && doubt.gap != Some(Gap::SimilarProduct);
         if !doubt.is_pending && !is_imported && (is_decided || is_settled) {
             return Vec::new();
         }

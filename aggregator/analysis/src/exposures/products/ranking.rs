@@ -6,6 +6,7 @@ use std::sync::Arc;
 use wardmesh_common::advisory::Maker;
 
 use super::list::{Entry, List, whole_word, whole_words};
+use crate::advisories::identifier::split_product;
 use crate::advisories::records::products::release;
 use crate::advisories::resemblance::{STRONG, Terms};
 use crate::advisories::vocabulary::{GENERIC, WEAK};
@@ -32,6 +33,9 @@ const BY_OTHER_NAME: f32 = 0.85;
 const UNRELATED_FROM: f32 = 0.75;
 const UNRELATED: f32 = 0.45;
 
+/// The score of a name that has every word of another, however many it adds.
+const SPELLING_FROM: f32 = 0.72;
+
 /// The share of the way to a full score that a strong name gains, and a product whose description has the model's number.
 const BONUS: f32 = 0.3;
 
@@ -51,7 +55,7 @@ pub(super) enum Ground {
     Weak,
     /// Records list it on the model's hardware, or it is the maker's usual system.
     System,
-    /// Its name is strong, and its vendor sells under the maker's brand.
+    /// Its name is strong under a vendor that sells the maker's brand, or follows from a settled name.
     Brand,
     /// Its name is strong, and it is of the maker. Imports keep its records.
     Name,
@@ -66,12 +70,14 @@ pub(super) struct Candidate {
 }
 
 impl Candidate {
+    pub(super) fn named(product: &str, score: f32, ground: Ground) -> Self {
+        Self { product: product.to_owned(), words: String::new(), score, ground }
+    }
+
     fn of(entry: &Entry, score: f32, ground: Ground) -> Self {
         Self {
-            product: entry.product.name.clone(),
             words: entry.product.words.clone(),
-            score,
-            ground,
+            ..Self::named(&entry.product.name, score, ground)
         }
     }
 }
@@ -94,6 +100,12 @@ impl Query {
             other_names,
             is_search: false,
         }
+    }
+
+    /// The description, if the name is only an order number.
+    fn telling_description(&self) -> Option<&String> {
+        let has_word = texts(&self.name).iter().any(|word| word.len() > 3 && !has_digit(word));
+        self.other_names.first().filter(|_| !has_word)
     }
 
     pub(super) fn search(model: &Software, text: &str) -> Self {
@@ -122,6 +134,11 @@ fn brands(vendors: &[String]) -> BTreeSet<String> {
     first.chain(initials).collect()
 }
 
+/// The products that have a word, unless it is too common.
+fn sharers<'a>(list: &'a List, word: &str) -> impl Iterator<Item = usize> + use<'a> {
+    Some(list.with_word(word)).filter(|all| all.len() <= SHARERS_MAX).into_iter().flatten()
+}
+
 /// The products that mention a brand, by vendor.
 fn branded(list: &List, brand: &str) -> Vec<Vec<usize>> {
     let all = Vec::from_iter(list.with_word(brand));
@@ -146,6 +163,7 @@ struct Scorer<'a> {
     sellers: BTreeSet<String>,
     name: Terms,
     other_names: Vec<Terms>,
+    is_order_number: bool,
 }
 
 impl<'a> Scorer<'a> {
@@ -170,6 +188,7 @@ impl<'a> Scorer<'a> {
         Self {
             query,
             makers: makers.collect(),
+            is_order_number: query.telling_description().is_some(),
             brands,
             sellers,
             name: Terms::read(&vendor, &query.name),
@@ -189,11 +208,15 @@ impl<'a> Scorer<'a> {
         );
         let mut numbered = BTreeSet::new();
         for word in distinctive_words(&self.query.name).iter().filter(|word| word.len() > 2) {
-            let sharers = Some(list.with_word(word)).filter(|all| all.len() <= SHARERS_MAX);
-            for at in sharers.into_iter().flatten() {
+            for at in sharers(list, word) {
                 others.insert(at, Ground::Weak);
                 numbered.extend(is_code(word).then_some(at));
             }
+        }
+        for word in
+            self.query.telling_description().into_iter().flat_map(|text| distinctive_words(text))
+        {
+            others.extend(sharers(list, &word).map(|at| (at, Ground::Weak)));
         }
         let mentioning = self.brands.iter().flat_map(|brand| list.with_word(brand));
         others.extend(mentioning.map(|at| (at, Ground::Brand)));
@@ -216,8 +239,10 @@ impl<'a> Scorer<'a> {
             } else {
                 UNRELATED
             };
-            return (by_name >= UNRELATED_FROM)
-                .then(|| Candidate::of(entry, by_name * factor, ground));
+            let described = self.other_names.first().filter(|_| self.is_order_number);
+            let score =
+                described.map_or(0.0, |terms| terms.resemblance(entry.terms())).max(by_name);
+            return (score >= UNRELATED_FROM).then(|| Candidate::of(entry, score * factor, ground));
         }
         let others =
             self.other_names.iter().map(|other| other.resemblance(entry.terms()) * BY_OTHER_NAME);
@@ -305,21 +330,46 @@ impl Catalogue {
         each.collect()
     }
 
-    /// The shared firmware that records list on some hardware.
-    pub(super) fn systems_on(&self, hardware: &str, score: f32, ground: Ground) -> Vec<Candidate> {
-        let entries = self
-            .product_lists()
-            .into_iter()
-            .flat_map(|list| list.namesakes(hardware).map(|at| &list.entries[at].product));
-        let systems =
-            entries.filter(|one| fold(&one.name) == fold(hardware)).flat_map(|one| &one.systems);
-        systems
-            .map(|product| Candidate {
-                product: product.clone(),
-                words: String::new(),
-                score,
-                ground,
+    /// The other spellings of a linked name, and the lists of models that include it. A name without a number has too many relatives.
+    pub(super) fn spellings_of(&self, model: &Software, product: &str) -> Vec<Candidate> {
+        let (vendor, name) = split_product(product);
+        if !has_digit(name) {
+            return Vec::new();
+        }
+        let mut query = Query { name: name.to_owned(), ..Query::of(model, Vec::new()) };
+        query.vendors.push(vendor.to_owned());
+        let all = self.resembling(&query);
+        let close =
+            all.iter().filter(|one| one.ground > Ground::Weak && one.score >= SPELLING_FROM);
+        close
+            .map(|one| Candidate {
+                score: one.score * BY_OTHER_NAME,
+                ground: Ground::Brand,
+                ..one.clone()
             })
             .collect()
+    }
+
+    /// A vendor's products that are named by one code of a longer name: `w1a52a` beside `laserjet pro m404 w1a52a`.
+    pub(super) fn codes_of(&self, product: &str) -> Vec<Candidate> {
+        let (vendor, name) = split_product(product);
+        let codes =
+            whole_words(name).filter(|word| is_code(word)).map(|code| format!("{vendor}:{code}"));
+        let entries = codes.filter_map(|code| self.entries_of(&code).next());
+        entries.map(|entry| Candidate::of(entry, STRONG, Ground::Brand)).collect()
+    }
+
+    /// The entries of one product, in any spelling.
+    pub(super) fn entries_of(&self, product: &str) -> impl Iterator<Item = &Entry> + use<'_> {
+        let wanted = fold(product);
+        let namesakes =
+            self.product_lists().map(|list| list.namesakes(product).map(|at| &list.entries[at]));
+        namesakes.into_iter().flatten().filter(move |entry| fold(&entry.product.name) == wanted)
+    }
+
+    /// The shared firmware that records list on some hardware.
+    pub(super) fn systems_on(&self, hardware: &str, score: f32, ground: Ground) -> Vec<Candidate> {
+        let systems = self.entries_of(hardware).flat_map(|entry| &entry.product.systems);
+        systems.map(|product| Candidate::named(product, score, ground)).collect()
     }
 }

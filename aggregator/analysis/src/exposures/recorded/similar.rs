@@ -87,15 +87,15 @@ pub(in crate::exposures) struct Candidates<'a> {
     products: Vec<(Identity, Cow<'a, Product>)>,
 }
 
-/// Whether an advisory that does not name a software has a product of its maker with a similar name, or a namesake.
+/// The products that may be a software, in advisories that do not name it: similar names of its maker, and namesakes.
 /// `stated` has the other advisories that name its device.
-pub(in crate::exposures) fn has_other_name(
+pub(in crate::exposures) fn other_names(
     catalogue: &Catalogue,
     Part { software, names, .. }: &Part,
     stated: &[u32],
-) -> bool {
+) -> BTreeSet<Box<str>> {
     let (knowledge, index) = (&catalogue.knowledge, catalogue.index());
-    let Some(own) = Identity::of(knowledge, software) else { return false };
+    let Some(own) = Identity::of(knowledge, software) else { return BTreeSet::new() };
     let numbers =
         |name: &str| Vec::from_iter(texts(name).into_iter().filter(|word| has_digit(word)));
     let own_numbers = numbers(&software.installed.name);
@@ -106,7 +106,7 @@ pub(in crate::exposures) fn has_other_name(
             && (own_numbers.is_empty() || other().is_empty() || other() == own_numbers)
     };
     let company = Company(software.installed.makers.clone());
-    let vendors = catalogue.vendors.iter().filter(|vendor| vendor.company.is(&company));
+    let vendors = catalogue.vendors_of(company);
     let all: BTreeSet<_> = index
         .of_makers(&own.makers, is_similar)
         .chain(vendors.flat_map(Vendor::advisories))
@@ -116,7 +116,9 @@ pub(in crate::exposures) fn has_other_name(
     let others =
         all.into_iter().filter(|at| naming.binary_search(at).is_err() && !stated.contains(at));
     Candidates::new(knowledge, others.map(|at| &catalogue.advisories[at as usize]), is_similar)
-        .may_include(software)
+        .including(software)
+        .map(|product| product.key.clone())
+        .collect()
 }
 
 impl<'a> Candidates<'a> {
@@ -150,18 +152,22 @@ impl<'a> Candidates<'a> {
         Self { knowledge, products: products.collect() }
     }
 
-    /// Whether one of them has a similar name and may include the version, or is of the same maker and lists the version.
-    pub(in crate::exposures) fn may_include(&self, software: &Software) -> bool {
-        let own = (!self.products.is_empty()).then(|| Identity::of(self.knowledge, software));
-        let Some(own) = own.flatten() else { return false };
-        self.products.iter().any(|(other, product)| {
+    /// Those that have a similar name and may include the version, or are of the same maker and list the version.
+    pub(in crate::exposures) fn including(
+        &self,
+        software: &Software,
+    ) -> impl Iterator<Item = &Product> {
+        let own =
+            (!self.products.is_empty()).then(|| Identity::of(self.knowledge, software)).flatten();
+        let found = self.products.iter().filter(move |(other, product)| {
+            let Some(own) = &own else { return false };
             let is_makers = own.makers.iter().any(|maker| other.makers.contains(maker));
             let is_similar = match is_makers {
                 true => {
                     let shared = own.words.iter().filter(|word| other.words.contains(word));
                     shared.count() > usize::from(own.is_system)
                 }
-                false => own.is_within(other) && other.is_within(&own),
+                false => own.is_within(other) && other.is_within(own),
             };
             if own.is_system && !(is_makers && is_similar) {
                 return false;
@@ -174,6 +180,7 @@ impl<'a> Candidates<'a> {
                 Some(Some((Membership::Inside, Some(span)))) => !is_unbounded(span),
                 Some(_) => false,
             }
-        })
+        });
+        found.map(|(_, product)| &**product)
     }
 }

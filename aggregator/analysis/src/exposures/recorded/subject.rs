@@ -97,7 +97,7 @@ pub(in crate::exposures) struct Subject {
 
 impl Subject {
     /// The watch-list keys of a software's subjects. A package has none: its name says nothing about its maker.
-    pub(super) fn keys(software: &Software) -> Vec<String> {
+    pub(in crate::exposures) fn keys(software: &Software) -> Vec<String> {
         let is_package = |one: &Identifier| {
             one.is_language_package() || Identifier::is_distributed(&one.package)
         };

@@ -2,11 +2,10 @@
 
 use wardmesh_analysis::exposures::{Decision, Relation, read_links, read_product};
 use wardmesh_domain::documents::ProductLink;
-use wardmesh_domain::state::documents::CHANGES_MAX;
 
 use super::{ModelParameters, named};
 use crate::http::body::Table;
-use crate::query::equipment_import::commit as commit_all;
+
 use crate::query::products::ModelProducts;
 use crate::query::propose::label;
 use crate::routes::exposures::read_model;
@@ -116,36 +115,9 @@ async fn decide(api: Api, asked: Asked, Body(request): Body<LinkRequest>) -> Rep
             decisions.push(Decision { model: model.clone(), product, relation });
         }
     }
-    let (index, _) = write(&api, &asked, decisions, true).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
+    let (index, _) = api.decide_products(&asked, decisions, true).await?;
     Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
-}
-
-/// Returns a log index that includes the decisions, and the number of models that they changed.
-/// A file's decisions give way to the stored ones, and may name products that this cluster's feeds lack.
-async fn write(
-    api: &Api,
-    asked: &Asked,
-    decisions: Vec<Decision>,
-    is_by_hand: bool,
-) -> Result<(u64, usize), Problem> {
-    api.freshen(asked, Consistency::Leader).await?;
-    let catalogue = api.catalogue(asked).await?;
-    let by = asked.principal.name.clone();
-    let now = api.view(asked).at();
-    let changes = aside(move || {
-        let mut linked = decisions.iter().filter(|one| is_by_hand && one.relation == Relation::Is);
-        match linked.find(|one| !catalogue.has_product(&one.product)) {
-            Some(unknown) => Err(format!(
-                "no imported source names '{}': search for the product, and copy its name",
-                unknown.product
-            )),
-            None => catalogue.decide(&decisions, is_by_hand, &by, now),
-        }
-    });
-    let changes = changes.await?.map_err(|cause| Problem::field("/is", cause))?;
-    let intents =
-        changes.chunks(CHANGES_MAX).map(|some| asked.principal.write_documents(some.to_vec()));
-    Ok((commit_all(api, asked, intents.collect()).await?, changes.len()))
 }
 
 /// The result of importing links.
@@ -175,6 +147,7 @@ async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
     let decisions =
         decisions.map_err(|faults| Problem::new(&kinds::INVALID_BODY, faults.to_string()))?;
     let rows = decisions.len();
-    let (index, models_changed) = write(&api, &asked, decisions, false).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
+    let (index, models_changed) = api.decide_products(&asked, decisions, false).await?;
     Ok(applied_at(index, Json(ImportedLinks { rows, models_changed }).into_response()))
 }

@@ -73,6 +73,9 @@ pub(super) async fn show(page: Page) -> Reply {
             (named) (Field::new("q", "Search all products").value(page.query("q")).input("search")) button { "Search" }
         }
         (ui::card(if page.query("q").is_empty() { "Candidates" } else { "Search results" }, products))
+        @if let untried @ 1.. = model["versions_untried"].number() {
+            p.muted { "A link may open further flaws: " (ui::number(untried)) " firmware versions were not tried." }
+        }
         (ui::card("Settled names", html! { dl.facts {
             (ui::fact("Matched without a link", names(&model["matched"])))
             (ui::fact("Rejected", names(&model["rejected"])))
