@@ -28,6 +28,9 @@ struct Term {
     weight: f32,
 }
 
+/// The first three letters of a word, three initials, or `#` with the first two digits of a number.
+pub(crate) type Stem = [u8; 3];
+
 /// A name, prepared for comparison.
 #[derive(Debug, Default)]
 pub(crate) struct Terms {
@@ -36,7 +39,7 @@ pub(crate) struct Terms {
     /// One letter for each term.
     initials: String,
     /// Two names that share none of these are not compared.
-    stems: Vec<[u8; 3]>,
+    pub(crate) stems: Vec<Stem>,
 }
 
 impl Term {
@@ -45,7 +48,9 @@ impl Term {
     }
 
     fn likeness(&self, other: &Self) -> f32 {
-        if self.text == other.text {
+        if self.text.as_bytes().first() != other.text.as_bytes().first() {
+            return 0.0;
+        } else if self.text == other.text {
             return 1.0;
         }
         let shortens = |short: &Self, long: &Self| {
@@ -110,19 +115,20 @@ impl Terms {
         read
     }
 
-    fn find_stems(&self) -> Vec<[u8; 3]> {
+    fn find_stems(&self) -> Vec<Stem> {
         let initials = self.initials.as_bytes().array_windows().copied();
         let mut stems = Vec::from_iter(initials.filter(|letters| !letters.contains(&b'#')));
         for (at, term) in self.terms.iter().enumerate() {
             match *term.text.as_bytes() {
                 [first, ..] if term.is_number() => {
                     let before = self.terms[..at].last().and_then(|one| one.text.bytes().last());
-                    stems.push([before.unwrap_or(b'#'), first, b'#']);
-                    let lengths = [&term.text, &term.pattern].map(String::len).into_iter();
+                    stems.extend((term.text.len() == 1).then_some([
+                        before.unwrap_or(b'#'),
+                        first,
+                        b'#',
+                    ]));
                     stems.extend(
-                        lengths
-                            .filter(|length| *length > 1)
-                            .map(|length| [b'#', first, length as u8]),
+                        term.pattern.as_bytes().get(1).map(|&second| [b'#', first, second]),
                     );
                 }
                 [a, b, c, ..] if term.weight > 0.0 => stems.push([a, b, c]),
@@ -133,9 +139,15 @@ impl Terms {
         stems
     }
 
+    /// The stems of which a product needs one to resemble this model: its own, and `8x` for its `81`.
+    pub(crate) fn wanted_stems(&self) -> impl Iterator<Item = Stem> {
+        let numbers = self.stems.iter().filter(|stem| stem[0] == b'#');
+        self.stems.iter().copied().chain(numbers.map(|stem| [b'#', stem[1], b'x']))
+    }
+
     /// The score of a source's product for this model.
     pub(crate) fn resemblance(&self, product: &Self) -> f32 {
-        if !self.stems.iter().any(|stem| product.stems.contains(stem)) {
+        if !self.wanted_stems().any(|stem| product.stems.contains(&stem)) {
             return 0.0;
         }
         let mut own = Found::new(self);
@@ -163,6 +175,11 @@ impl Terms {
             () => score,
         }
     }
+}
+
+/// For texts this short, `str::find` takes longer to prepare than to search.
+fn position(text: &str, word: &str) -> Option<usize> {
+    text.as_bytes().windows(word.len()).position(|part| part.iter().eq(word.as_bytes()))
 }
 
 /// Whether a word belongs to the number before it, as in `81x` and `7x00`.
@@ -196,9 +213,9 @@ impl<'a> Found<'a> {
                 continue;
             }
             // `LaserJet` is `Laser Jet`, and `iLO` is `Integrated Lights-Out`.
-            if term.text.len() > 3 && other.name.folded.contains(&term.text) {
+            if term.text.len() > 3 && position(&other.name.folded, &term.text).is_some() {
                 self.raise(at, 0.9);
-            } else if let Some(start) = other.name.initials.find(&term.text) {
+            } else if let Some(start) = position(&other.name.initials, &term.text) {
                 self.raise(at, 0.85);
                 (start..start + term.text.len()).for_each(|spelt| other.raise(spelt, 0.85));
             }

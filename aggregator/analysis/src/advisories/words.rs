@@ -18,7 +18,8 @@ impl Word {
 
 pub(super) fn split(text: &str) -> Vec<Word> {
     let (mut words, mut gap) = (Vec::<Word>::new(), Some(' '));
-    for letter in text.chars().flat_map(char::to_lowercase).map(without_accent) {
+    for letter in text.chars().flat_map(char::to_lowercase) {
+        let letter = if letter.is_ascii() { letter } else { without_accent(letter) };
         if !letter.is_alphanumeric() {
             gap = gap.filter(|gap| "/-".contains(*gap)).or(Some(letter));
             continue;
@@ -42,6 +43,12 @@ pub(super) fn spell(words: &[Word]) -> String {
 
 /// The words of a text without the gaps between them.
 pub(crate) fn fold(text: &str) -> String {
+    // Only a dot within a number needs the words.
+    if text.is_ascii() && !text.contains('.') {
+        let mut folded = text.to_ascii_lowercase();
+        folded.retain(|letter| letter.is_ascii_alphanumeric());
+        return folded;
+    }
     split(text).into_iter().map(|word| word.text).collect()
 }
 
@@ -71,7 +78,20 @@ pub(crate) fn is_spelt_in(folded: &str, text: &str) -> bool {
 
 /// Whether a word is in a space-separated list, ignoring case.
 pub(crate) fn is_among(word: &str, list: &str) -> bool {
-    list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
+    let Some(first) = word.bytes().next() else { return list.split(' ').any(str::is_empty) };
+    let list = list.as_bytes();
+    let is_gap = |at: usize| list.get(at).is_none_or(|byte| *byte == b' ');
+    !word.contains(' ')
+        && memchr::memchr2_iter(first.to_ascii_lowercase(), first.to_ascii_uppercase(), list).any(
+            |start| {
+                let end = start + word.len();
+                is_gap(start.wrapping_sub(1))
+                    && is_gap(end)
+                    && list
+                        .get(start..end)
+                        .is_some_and(|listed| listed.eq_ignore_ascii_case(word.as_bytes()))
+            },
+        )
 }
 
 /// Whether a text has a word of a space-separated list.

@@ -1,5 +1,6 @@
 //! Collects the products that CVE records name, so that a person can link a model to one whose records are not stored.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_domain::documents::FeedProduct;
@@ -126,6 +127,14 @@ impl Collected {
         other.releases.iter().for_each(|one| is_new |= add_hint(&mut own.releases, one));
         other.systems.iter().for_each(|one| is_new |= add_hint(&mut own.systems, one));
         is_new
+    }
+
+    /// The same for a stored product, which needs no copy.
+    pub(crate) fn take(&mut self, other: FeedProduct) {
+        match self.0.entry(other.name.clone()) {
+            Entry::Vacant(free) if other.words.len() <= WORDS_BYTES_MAX => _ = free.insert(other),
+            _ => _ = self.add(&other),
+        }
     }
 
     /// Sorted by name.

@@ -20,7 +20,7 @@ use wardmesh_domain::state::size_of_record;
 
 use crate::advisories::identifier::{product_name, split_product};
 use crate::advisories::records::products::Collected;
-use crate::advisories::resemblance::Terms;
+use crate::advisories::resemblance::{Stem, Terms};
 use crate::advisories::words::{fold, is_among};
 use crate::exposures::Advised;
 use crate::exposures::recorded::subject::readings;
@@ -64,6 +64,8 @@ pub(super) struct Vendor {
     pub(super) products: Range<usize>,
     /// The products that several of its models may run, the most versioned first.
     pub(super) systems: Vec<usize>,
+    /// Sorted, each with a product that has it.
+    stems: OnceLock<Vec<(Stem, u32)>>,
 }
 
 #[derive(Debug, Default)]
@@ -131,7 +133,11 @@ impl List {
             list.entries[products.clone()]
                 .iter_mut()
                 .for_each(|entry| entry.vendor = list.vendors.len());
-            list.vendors.push(Vendor { systems: list.systems_among(products.clone()), products });
+            list.vendors.push(Vendor {
+                systems: list.systems_among(products.clone()),
+                products,
+                stems: OnceLock::new(),
+            });
             start += count;
         }
         for (at, Entry { product, .. }) in (0..).zip(&list.entries) {
@@ -176,11 +182,45 @@ impl List {
         (first..).zip(rests).filter(move |(_, rest)| is_own(rest)).map(|(at, _)| at)
     }
 
+    /// The positions of a vendor's products that have a stem.
+    pub(super) fn with_stem(&self, vendor: usize, wanted: Stem) -> impl Iterator<Item = usize> {
+        let Vendor { products, stems, .. } = &self.vendors[vendor];
+        let all = stems.get_or_init(|| {
+            let each = products.clone().flat_map(|at| {
+                self.entries[at].terms().stems.iter().map(move |stem| (*stem, at as u32))
+            });
+            let mut all = Vec::from_iter(each);
+            all.sort_unstable();
+            all
+        });
+        let from = &all[all.partition_point(|(own, _)| *own < wanted)..];
+        from.iter().take_while(move |(own, _)| *own == wanted).map(|(_, at)| *at as usize)
+    }
+
+    /// The vendors that have a word, each with the positions of those products.
+    pub(super) fn vendors_with_word(
+        &self,
+        word: &str,
+    ) -> impl Iterator<Item = (usize, impl ExactSizeIterator<Item = usize> + use<'_>)> + use<'_>
+    {
+        let mut rest = self.postings(word);
+        std::iter::from_fn(move || {
+            let vendor = self.entries[rest.first()?.1 as usize].vendor;
+            let count =
+                rest.partition_point(|(_, at)| (*at as usize) < self.vendors[vendor].products.end);
+            Some((vendor, rest.split_off(..count)?.iter().map(|(_, at)| *at as usize)))
+        })
+    }
+
     /// The positions of the products that may have a word, ascending.
     pub(super) fn with_word(&self, word: &str) -> impl ExactSizeIterator<Item = usize> + use<'_> {
+        self.postings(word).iter().map(|(_, at)| *at as usize)
+    }
+
+    fn postings(&self, word: &str) -> &[(u32, u32)] {
         let wanted = hash(word);
         let from = &self.words[self.words.partition_point(|(own, _)| *own < wanted)..];
-        from[..from.partition_point(|(own, _)| *own == wanted)].iter().map(|(_, at)| *at as usize)
+        &from[..from.partition_point(|(own, _)| *own == wanted)]
     }
 
     /// The positions of the products with a name in any spelling, and of any vendor.
@@ -204,7 +244,7 @@ pub(super) struct LeftOut {
 fn collected<'a>(rows: impl Iterator<Item = &'a Document>) -> Collected {
     let mut all = Collected::default();
     for row in rows.flat_map(decode::<ProductList>) {
-        row.value.products.iter().for_each(|product| _ = all.add(product));
+        row.value.products.into_iter().for_each(|product| all.take(product));
     }
     all
 }

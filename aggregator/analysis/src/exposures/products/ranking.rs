@@ -139,19 +139,18 @@ fn sharers<'a>(list: &'a List, word: &str) -> impl Iterator<Item = usize> + use<
     Some(list.with_word(word)).filter(|all| all.len() <= SHARERS_MAX).into_iter().flatten()
 }
 
-/// The products that mention a brand, by vendor.
-fn branded(list: &List, brand: &str) -> Vec<Vec<usize>> {
-    let all = Vec::from_iter(list.with_word(brand));
-    all.chunk_by(|a, b| list.entries[*a].vendor == list.entries[*b].vendor)
-        .map(<[_]>::to_vec)
-        .collect()
-}
-
 /// A maker's vendors by position: those of `makers`, and those such as `arubanetworks` for the brand `aruba`.
 fn vendors(list: &List, makers: &[Maker], brands: &BTreeSet<String>) -> BTreeMap<usize, Ground> {
     let named =
         brands.iter().flat_map(|brand| list.vendors_named(brand)).map(|at| (at, Ground::Brand));
     named.chain(list.vendors_of(makers).map(|at| (at, Ground::Name))).collect()
+}
+
+/// A candidate that may not be kept.
+struct Scored<'a> {
+    entry: &'a Entry,
+    score: f32,
+    ground: Ground,
 }
 
 /// A query, prepared for comparison.
@@ -179,11 +178,11 @@ impl<'a> Scorer<'a> {
         for list in catalogue.product_lists() {
             let owners = brands
                 .iter()
-                .flat_map(|brand| branded(list, brand))
-                .filter(|some| some.len() >= BRANDED_MIN);
-            sellers.extend(
-                owners.map(|some| whole_word(&list.entries[some[0]].product.name).to_owned()),
-            );
+                .flat_map(|brand| list.vendors_with_word(brand))
+                .filter(|(_, some)| some.len() >= BRANDED_MIN);
+            sellers.extend(owners.map(|(at, _)| {
+                whole_word(&list.entries[list.vendors[at].products.start].product.name).to_owned()
+            }));
         }
         Self {
             query,
@@ -201,7 +200,7 @@ impl<'a> Scorer<'a> {
         }
     }
 
-    fn rank(&self, list: &List, found: &mut Vec<Candidate>) {
+    fn rank<'l>(&self, list: &'l List, found: &mut Vec<Scored<'l>>) {
         let vendors = vendors(list, &self.makers, &self.sellers);
         let mut others = BTreeMap::from_iter(
             list.namesakes(&format!(":{}", self.query.name)).map(|at| (at, Ground::Weak)),
@@ -218,19 +217,41 @@ impl<'a> Scorer<'a> {
         {
             others.extend(sharers(list, &word).map(|at| (at, Ground::Weak)));
         }
-        let mentioning = self.brands.iter().flat_map(|brand| list.with_word(brand));
+        let mentioning = self
+            .brands
+            .iter()
+            .flat_map(|brand| list.vendors_with_word(brand))
+            .filter(|(at, _)| !vendors.contains_key(at))
+            .flat_map(|(_, some)| some);
         others.extend(mentioning.map(|at| (at, Ground::Brand)));
         others.retain(|at, _| !vendors.contains_key(&list.entries[*at].vendor));
-        let own = vendors
-            .iter()
-            .flat_map(|(at, ground)| list.vendors[*at].products.clone().map(|at| (at, *ground)));
-        for (at, ground) in own.chain(others) {
+        let stems: BTreeSet<_> =
+            self.other_names.iter().chain([&self.name]).flat_map(Terms::wanted_stems).collect();
+        let mut own = Vec::from_iter(
+            numbered.iter().filter_map(|at| Some((*at, *vendors.get(&list.entries[*at].vendor)?))),
+        );
+        for (vendor, ground) in &vendors {
+            own.extend(
+                stems
+                    .iter()
+                    .flat_map(|stem| list.with_stem(*vendor, *stem))
+                    .map(|at| (at, *ground)),
+            );
+        }
+        own.sort_unstable();
+        own.dedup();
+        for (at, ground) in own.into_iter().chain(others) {
             found.extend(self.candidate(&list.entries[at], ground, numbered.contains(&at)));
         }
     }
 
     /// `ground` is the one that a strong name would give.
-    fn candidate(&self, entry: &Entry, ground: Ground, has_number: bool) -> Option<Candidate> {
+    fn candidate<'l>(
+        &self,
+        entry: &'l Entry,
+        ground: Ground,
+        has_number: bool,
+    ) -> Option<Scored<'l>> {
         let by_name = self.name.resemblance(entry.terms());
         if ground == Ground::Weak && !self.query.is_search {
             // A maker may have been bought, and few models of others have the same code.
@@ -242,7 +263,11 @@ impl<'a> Scorer<'a> {
             let described = self.other_names.first().filter(|_| self.is_order_number);
             let score =
                 described.map_or(0.0, |terms| terms.resemblance(entry.terms())).max(by_name);
-            return (score >= UNRELATED_FROM).then(|| Candidate::of(entry, score * factor, ground));
+            return (score >= UNRELATED_FROM).then_some(Scored {
+                entry,
+                score: score * factor,
+                ground,
+            });
         }
         let others =
             self.other_names.iter().map(|other| other.resemblance(entry.terms()) * BY_OTHER_NAME);
@@ -254,7 +279,7 @@ impl<'a> Scorer<'a> {
             score *= BY_OTHER_NAME;
         }
         let ground = if by_name >= STRONG && !self.query.is_search { ground } else { Ground::Weak };
-        (score >= SCORE_MIN).then(|| Candidate::of(entry, score, ground))
+        (score >= SCORE_MIN).then_some(Scored { entry, score, ground })
     }
 }
 
@@ -287,10 +312,12 @@ impl Catalogue {
             let scorer = Scorer::new(self, query);
             let mut found = Vec::new();
             self.product_lists().iter().for_each(|list| scorer.rank(list, &mut found));
-            let all = best(found).into_iter().enumerate();
+            found.sort_by(|a, b| b.score.total_cmp(&a.score));
+            let all = found.into_iter().enumerate();
             let kept =
                 all.filter(|(place, one)| *place < CANDIDATES_MAX || one.ground > Ground::Weak);
-            kept.map(|(_, one)| one).collect()
+            best(kept.map(|(_, one)| Candidate::of(one.entry, one.score, one.ground)).collect())
+                .into()
         })
     }
 
