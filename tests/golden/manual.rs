@@ -163,3 +163,32 @@ fn the_permissions_are_current() {
     }
     check("permissions", &page);
 }
+
+#[test]
+fn the_fields_are_current() {
+    let mut page = "# Fields\n\nEach field of a list is a [filter](filters.md), a column, a sort key and a grouping. Its type decides which [values](filters.md#values) it takes. \
+        A field of the type `device` also has every field of devices, as in `server.class`. This page is generated from `GET /lists`.\n".to_owned();
+    for kind in crate::network::lists() {
+        let rows = kind["fields"].as_array().unwrap().iter().map(|field| {
+            vec![
+                format!("`{}`", text(&field["name"])),
+                text(&field["label"]),
+                text(&field["type"]),
+                text(&field["choices"]).replace(' ', ", "),
+            ]
+        });
+        let defaults = ["filter", "sort", "columns"]
+            .into_iter()
+            .filter(|name| kind[name] != "")
+            .map(|name| format!("{name} `{}`", text(&kind[name])));
+        let fields = table(&["Field", "Heading", "Type", "Values"], rows);
+        write!(
+            page,
+            "\n## {}\n\nDefaults: {}.\n{fields}",
+            label(&text(&kind["name"])),
+            Vec::from_iter(defaults).join(", ")
+        )
+        .unwrap();
+    }
+    check("fields", &page);
+}

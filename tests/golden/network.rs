@@ -41,3 +41,8 @@ pub(crate) fn guides() -> Vec<serde_json::Value> {
     };
     cluster.list("guides?limit=1000").iter().map(full).collect()
 }
+
+/// Each kind of row with its fields.
+pub(crate) fn lists() -> Vec<serde_json::Value> {
+    cluster::Cluster::new().list("lists")
+}

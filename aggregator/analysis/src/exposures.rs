@@ -82,7 +82,7 @@ pub use {
     scanned::ScannedDevices,
     software::{Kind, Software},
     stated::Match,
-    survey::{Cursor, Lead, Selection, Tally},
+    survey::{Cohort, Cursor, Lead, Selection, SharedExposure, Tally},
     unseen::Unseen,
     urgency::Urgency,
 };

@@ -1,12 +1,16 @@
 //! Selection and order of findings.
 
-use wardmesh_common::id::{DeviceId, SiteId};
+use std::collections::BTreeSet;
+
+use wardmesh_common::id::{DeviceId, FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::findings::Finding;
 
 /// An empty list accepts any value.
 #[derive(Debug, Default)]
 pub struct FindingQuery<'a> {
+    /// The findings that passed a filter; `None` without one.
+    pub among: Option<BTreeSet<FindingId>>,
     pub sites: Vec<SiteId>,
     pub devices: Vec<DeviceId>,
     pub rules: Vec<&'a str>,
@@ -33,6 +37,7 @@ impl FindingQuery<'_> {
             && (self.severities.is_empty() || self.severities.contains(&finding.severity.as_str()))
             && (self.assignees.is_empty()
                 || self.assignees.iter().any(|name| name.eq_ignore_ascii_case(&finding.assignee)))
+            && self.among.as_ref().is_none_or(|ids| ids.contains(&finding.id))
             && self.since.is_none_or(|since| finding.last_seen.max(finding.raised_at) >= since)
     }
 

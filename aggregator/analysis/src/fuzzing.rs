@@ -12,9 +12,10 @@ use super::advisories::resemblance::Terms;
 use super::advisories::scheme::Scheme;
 use super::files::{self, Choices};
 use super::indicators::IndicatorList;
+use super::lists::{Cell, Context};
 use super::networks::addresses::Addresses;
 use super::remote_access::window::Window;
-use super::search::Order;
+use super::search::{DEVICES, Order};
 use super::{advisories, cmms, feeds, networks, oui_registry, recalls, sbom, segmentation};
 
 /// CSV and workbooks, as equipment, subnet, lease, port, link and MAC registry lists.
@@ -97,4 +98,22 @@ pub fn phrases(bytes: &[u8]) -> bool {
         | text.parse::<Peer>().is_ok()
         | text.parse::<Ports>().is_ok()
         | text.parse::<Protocol>().is_ok()
+}
+
+/// The filter language. The terms must read the same when they are written again, and test any text.
+pub fn filters(bytes: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(bytes);
+    let Ok(context) =
+        Context::new(Timestamp::from_parts(1_798_761_600, 0), Some("America/Santiago"))
+    else {
+        return false;
+    };
+    let Ok(terms) = DEVICES.terms(&text, &context) else { return false };
+    for term in &terms {
+        std::hint::black_box(term.accepts(&Cell::from(&*text)));
+        assert!(
+            matches!(DEVICES.terms(&term.text, &context).as_deref(), Ok([again]) if again.words == term.words)
+        );
+    }
+    true
 }

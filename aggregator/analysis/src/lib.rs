@@ -49,6 +49,8 @@ pub mod hunts;
 #[allow(missing_docs)]
 pub mod identity;
 pub mod indicators;
+#[allow(missing_docs)]
+pub mod lists;
 pub mod local_time;
 #[allow(missing_docs)]
 pub mod networks;

@@ -51,6 +51,11 @@ pub fn period(zone: &TimeZone, local: Range<DateTime>) -> Option<Range<Timestamp
     Some(start..start.plus(length))
 }
 
+/// The local time of an instant.
+pub fn local(zone: &TimeZone, at: Timestamp) -> DateTime {
+    zone.to_datetime(jiff::Timestamp::from_nanosecond(at.as_nanos().into()).unwrap_or_default())
+}
+
 /// The instant at which the clocks jump over a time, if they do.
 fn skipped_at(zone: &TimeZone, time: DateTime) -> Option<jiff::Timestamp> {
     let candidates = zone.to_ambiguous_timestamp(time);

@@ -24,7 +24,7 @@
     let stale = false;
     let paused = false;
     // Rows must not move under a selection.
-    const held = () => paused || queue.querySelector("[data-select]:checked") !== null;
+    const held = () => paused || queue.querySelector("[data-select]:checked, .menu[open]") !== null;
 
     const report = () => {
       let [tone, text] = ["good", "Live"];
@@ -83,13 +83,13 @@
 
   /** @param {HTMLElement} queue */
   const bindKeys = (queue) => {
-    const rows = () => [...queue.querySelectorAll("tbody tr")];
+    const rows = () => [...queue.querySelectorAll("tbody tr:not(.group)")];
     const position = sessionStorage.getItem(ROW_KEY);
     sessionStorage.removeItem(ROW_KEY);
     if (position) (rows()[Number(position)] ?? rows().at(-1))?.querySelector("a")?.focus();
 
     queue.addEventListener("keydown", (event) => {
-      const row = event.target instanceof Element && event.target.closest("tr");
+      const row = event.target instanceof Element && event.target.closest("tr:not(.group)");
       if (!row || event.ctrlKey || event.metaKey || event.altKey || event.repeat) return;
       const suppress = row.querySelector("a")?.dataset.suppress;
       if (event.key === "s" && suppress) location.assign(suppress);

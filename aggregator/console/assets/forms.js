@@ -70,7 +70,7 @@
   document.addEventListener("change", ({ target }) => {
     if (!(target instanceof HTMLInputElement) || !target.form) return;
     if (target.matches("[data-select-all]")) {
-      for (const box of target.closest("table")?.querySelectorAll("input") ?? []) {
+      for (const box of target.closest("tbody, table")?.querySelectorAll("input") ?? []) {
         if (box.matches("[data-select]")) box.checked = target.checked;
       }
     }

@@ -64,6 +64,9 @@
     const idleSeconds = document.querySelector("[data-idle-timeout]")?.getAttribute("data-idle-timeout");
     // A longer delay would overflow, and fire at once.
     if (idleSeconds) setTimeout(leaveIfSignedOut, Math.min((Number(idleSeconds) + 1) * 1000, 2 ** 31 - 1));
+    // A phone shows only some tabs.
+    const tab = document.querySelector(".tabs [aria-current]");
+    tab?.parentElement?.scrollTo({ left: tab.getBoundingClientRect().right - innerWidth + 60 });
     enhance();
     new MutationObserver(enhance).observe(root, { childList: true, subtree: true });
   });
@@ -91,7 +94,7 @@
 
   /** @param {number} step */
   const focusRow = (step) => {
-    const rows = [...document.querySelectorAll("main tbody tr:has(a)")];
+    const rows = [...document.querySelectorAll("main tbody tr:has(a):not(.group)")];
     const current = rows.findIndex((row) => row.contains(document.activeElement));
     rows[Math.max(current + step, 0)]?.querySelector("a")?.focus();
   };
@@ -111,9 +114,9 @@
     const { target, key } = event;
     if (!(target instanceof Element) || event.ctrlKey || event.metaKey || event.altKey) return;
     if (target.matches("input:not([type=checkbox]), select, textarea")) return;
-    if (key === "/") {
+    if (key === "/" || key === "f") {
       event.preventDefault();
-      document.getElementById("search")?.focus();
+      document.getElementById(key === "/" ? "search" : "filter")?.focus();
     } else if (key === "j" || key === "k") {
       focusRow(key === "j" ? 1 : -1);
     } else if (key === "x") {

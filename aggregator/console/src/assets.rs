@@ -1,4 +1,4 @@
-//! The style sheet, script and icon. Their URLs carry a hash of the content, so browsers cache them for good.
+//! The style sheet, script, icon and font. Their URLs carry a hash of the content, so browsers cache them for good.
 
 use axum::Router;
 use axum::routing::get;
@@ -23,6 +23,7 @@ pub(crate) const STYLES: &str = concat!(
     include_str!("../assets/incident.css"),
     include_str!("../assets/manual.css"),
     include_str!("../assets/phone.css"),
+    include_str!("../assets/lists.css"),
 );
 
 /// Runs before the body is parsed, so that the theme applies to the first paint.
@@ -32,14 +33,25 @@ const SCRIPT: &str = concat!(
     include_str!("../assets/shell.js"),
     include_str!("../assets/forms.js"),
     include_str!("../assets/findings.js"),
-    include_str!("../assets/search.js"),
+    include_str!("../assets/suggestions.js"),
 );
 
-const FILES: [(&str, &str, &str); 3] = [
-    ("console.css", "text/css; charset=utf-8", STYLES),
-    ("console.js", "text/javascript; charset=utf-8", SCRIPT),
-    ("icon.svg", "image/svg+xml", include_str!("../assets/icon.svg")),
-];
+/// The downloaded report has [`STYLES`] alone, because it may load no font.
+static SHEET: LazyLock<String> =
+    LazyLock::new(|| [include_str!("../assets/fonts.css"), STYLES].concat());
+
+static FILES: LazyLock<[(&str, &str, &[u8]); 5]> = LazyLock::new(|| {
+    [
+        ("console.css", "text/css; charset=utf-8", SHEET.as_bytes()),
+        ("console.js", "text/javascript; charset=utf-8", SCRIPT.as_bytes()),
+        ("icon.svg", "image/svg+xml", include_bytes!("../assets/icon.svg")),
+        ("inter-latin.woff2", FONT, include_bytes!("../assets/inter-latin.woff2")),
+        ("inter-latin-ext.woff2", FONT, include_bytes!("../assets/inter-latin-ext.woff2")),
+    ]
+});
+
+/// A font's URL has no hash, so a changed font needs another name.
+const FONT: &str = "font/woff2";
 
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     HEXLOWER.encode(&Sha256::digest(FILES.map(|(.., content)| content).concat())[..6])
@@ -54,7 +66,7 @@ pub fn assets() -> Router {
     FILES.into_iter().fold(Router::new(), |router, (name, media_type, content)| {
         let serve = move |uri: Uri| async move {
             // During a rolling upgrade a node may be asked for another release's file.
-            let is_current = Link::of(&uri) == url(name);
+            let is_current = media_type == FONT || Link::of(&uri) == url(name);
             let caching =
                 if is_current { "public, max-age=31536000, immutable" } else { "no-store" };
             ([(header::CONTENT_TYPE, media_type), (header::CACHE_CONTROL, caching)], content)

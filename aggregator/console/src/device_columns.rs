@@ -1,4 +1,4 @@
-//! The columns of device lists, which the console and the CLI choose from in their own orders.
+//! The released columns of `wardmesh devices list`, as places in a device's JSON.
 
 /// Each column's name, and its place in a device's details.
 #[rustfmt::skip]

@@ -1,9 +1,9 @@
-//! A view of devices or the report as a file, with the figures that its mail states.
+//! A list or the report as a file, with the figures that its mail states.
 
 use futures::TryStreamExt;
 
 use crate::api::Visitor;
-use crate::pages::device_csv;
+use crate::pages::lists::{Kind, export};
 use crate::prelude::*;
 use crate::report::{self, ReportScope};
 
@@ -23,17 +23,17 @@ pub struct Digest {
     pub content: String,
 }
 
-/// Renders the report or a device list with a query, as its page would offer it for download.
+/// Renders the report or a list with a query, as its page would offer it for download.
 ///
 /// # Errors
 /// The API's refusal.
-pub async fn digest(visitor: Visitor, is_report: bool, query: &str) -> Result<Digest, String> {
+pub async fn digest(visitor: Visitor, list: &str, query: &str) -> Result<Digest, String> {
     let url = Link::parse_under(&format!("/console?{query}"), &Link::console(""))
         .ok_or("The query is not valid.")?;
     let rendered = async {
         let page = Page::at(visitor, &url).await?;
         let day = format!("{:.10}", page.sites["meta"]["as_of"].text());
-        if is_report {
+        if list == "report" {
             let evidence = report::gather(
                 &page,
                 if page.site().is_empty() {
@@ -51,8 +51,9 @@ pub async fn digest(visitor: Visitor, is_report: bool, query: &str) -> Result<Di
                 content: report::document(&evidence),
             });
         }
-        let (total, mut content) = (crate::pages::device_count(&page).await?, Vec::new());
-        let mut batches = std::pin::pin!(device_csv(&page).await?);
+        let kind = Kind::named(list)?;
+        let export::Csv { total, mut batches } = export::csv(&page, kind, &url).await?;
+        let mut content = Vec::new();
         while let Some(batch) = batches.try_next().await?.filter(|_| content.len() < BYTES_MAX) {
             content.extend(batch);
         }
@@ -64,9 +65,9 @@ pub async fn digest(visitor: Visitor, is_report: bool, query: &str) -> Result<Di
         };
         let content = String::from_utf8(content).map_err(Failure::internal)?;
         Ok(Digest {
-            figures: vec![("Devices".to_owned(), total)],
+            figures: vec![(kind.title.to_owned(), total)],
             coverage,
-            file_name: format!("devices-{day}.csv"),
+            file_name: format!("{list}-{day}.csv"),
             content,
         })
     };

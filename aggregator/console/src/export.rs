@@ -3,6 +3,7 @@
 use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use futures::stream::BoxStream;
 use futures::{StreamExt, stream};
 use wardmesh_common::text::no_formula;
 
@@ -30,22 +31,33 @@ pub(crate) async fn download(page: Page) -> Reply {
         _ => return Err(Failure::invalid("The export format must be csv or ndjson.")),
     };
     let name = format!("{}.{}", source.path().trim_start_matches("/api/v1/"), page.query("format"));
-    let head = [format.header(), format.rows(first.items())];
-    let (visitor, cursor) = (Visitor::clone(&page), first["page"]["next"].plain());
-    let rest = stream::try_unfold(cursor, move |cursor| {
-        let (visitor, source, format) = (visitor.clone(), source.clone(), format.clone());
+    let head = stream::iter([format.header()]);
+    let rows =
+        batches(Visitor::clone(&page), source, first).map(move |list| format.rows(list?.items()));
+    Ok(attachment(&name, media_type, Body::from_stream(head.chain(rows))))
+}
+
+/// The first batch of a list, and then the others.
+pub(crate) fn batches(
+    visitor: Visitor,
+    source: Link,
+    first: Value,
+) -> BoxStream<'static, Result<Value, Failure>> {
+    let rest = stream::try_unfold(first["page"]["next"].plain(), move |cursor| {
+        let visitor = visitor.clone();
+        let source = source.clone();
         async move {
             if cursor.is_empty() {
                 return Ok(None);
             }
             let list = visitor.take(source.with("cursor", cursor), BATCH_ROWS).await?;
-            Ok(Some((format.rows(list.items())?, list["page"]["next"].plain())))
+            let next = list["page"]["next"].plain();
+            Ok(Some((list, next)))
         }
     });
-    Ok(attachment(&name, media_type, Body::from_stream(stream::iter(head).chain(rest))))
+    stream::iter([Ok(first)]).chain(rest).boxed()
 }
 
-#[derive(Clone)]
 enum Format {
     /// With the columns of the first batch. Members that appear later go into a last column, `other`.
     Csv(Vec<String>),

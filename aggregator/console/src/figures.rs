@@ -40,6 +40,29 @@ impl Figures {
         Ok(figures)
     }
 
+    /// Today's figures, without their history.
+    pub(crate) async fn today(page: &Page) -> Result<Self, Failure> {
+        let list = page.all(Link::api("/figures").with("site", page.site())).await?;
+        Ok(Self { list, ..Self::default() })
+    }
+
+    /// A tile that opens what it counts. Zero has no colour.
+    pub(crate) fn stat(
+        &self,
+        page: &Page,
+        key: &str,
+        tone: Tone,
+        note: impl maud::Render,
+    ) -> Markup {
+        let value = self.value(key);
+        html! {
+            div.stat.(if value > 0 { tone } else { Tone::Neutral }) {
+                a href=(self.link(key, page.site())) { span { (self.get(key)["title"].text()) } strong { (ui::number(value)) } }
+                small { (note) }
+            }
+        }
+    }
+
     pub(crate) fn get(&self, key: &str) -> &Value {
         self.list.items().iter().find(|figure| figure["key"] == key).unwrap_or(&Value::Null)
     }

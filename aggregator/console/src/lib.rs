@@ -58,7 +58,7 @@ pub use digest::{Digest, digest};
 pub use layout::bare;
 pub use pages::pages;
 #[doc(hidden)]
-pub use pages::{finding_title, has_device_column, operation_forms};
+pub use pages::{finding_title, operation_forms};
 pub use report::{ReportScope, posture_report};
 #[doc(hidden)]
 pub use router::OperationForm;

@@ -71,17 +71,13 @@ impl Link {
         self
     }
 
-    pub(crate) fn has(&self, name: &str, value: &str) -> bool {
-        self.pairs().any(|pair| pair == (name, value))
+    /// The same query at another path.
+    pub(crate) fn at(&self, other: Self) -> Self {
+        Self { path: other.path, query: self.query.clone() }
     }
 
-    /// Removes one value of a parameter, or adds it if it is absent.
-    pub(crate) fn toggled(mut self, name: &str, value: &str) -> Self {
-        if !self.has(name, value) {
-            return self.and(name, value);
-        }
-        self.query.retain(|(own, known)| own != name || known.trim() != value);
-        self
+    pub(crate) fn query(&self) -> String {
+        form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.query).finish()
     }
 
     pub(crate) fn path(&self) -> &str {
@@ -100,8 +96,7 @@ impl Link {
 
 impl Display for Link {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let query =
-            form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.query).finish();
+        let query = self.query();
         write!(formatter, "{}{}{query}", self.path, if query.is_empty() { "" } else { "?" })
     }
 }

@@ -14,12 +14,12 @@ pub(crate) struct Entry {
 #[rustfmt::skip]
 pub(crate) const MENU: [Entry; 10] = [
     Entry { label: "Overview", paths: &[""], icon: "M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z" },
-    Entry { label: "Findings", paths: &["/findings", "/hunts", "/guides", "/drills"], icon: "M12 4l9 16H3zM12 10v4M12 17v.1" },
+    Entry { label: "Findings", paths: &["/findings", "/hunts", "/guides", "/drills", "/lists/detection-rules"], icon: "M12 4l9 16H3zM12 10v4M12 17v.1" },
     Entry { label: "Devices", paths: &["/devices", "/models"], icon: "M3 4h18v13H3zM8 21h8M6 11h3l2-3 2 5 2-2h3" },
-    Entry { label: "Vulnerabilities", paths: &["/vulnerabilities", "/recalls"], icon: "M12 3l8 3v6q0 6-8 9-8-3-8-9V6zM13 8l-3 4h4l-3 4" },
-    Entry { label: "Work", paths: &["/work-items"], icon: "M9 4h6v3H9zM7 5H5v16h14V5h-2M9 14l2 2 4-5" },
+    Entry { label: "Vulnerabilities", paths: &["/vulnerabilities", "/recalls", "/lists/exposures"], icon: "M12 3l8 3v6q0 6-8 9-8-3-8-9V6zM13 8l-3 4h4l-3 4" },
+    Entry { label: "Work", paths: &["/work-items", "/lists/work-units"], icon: "M9 4h6v3H9zM7 5H5v16h14V5h-2M9 14l2 2 4-5" },
     Entry { label: "Traffic", paths: &["/segmentation/traffic", "/segmentation/hosts", "/segmentation/remote-access", "/addresses"], icon: "M4 8h15M15 4l4 4-4 4M20 16H5M9 12l-4 4 4 4" },
-    Entry { label: "Segmentation", paths: &["/segmentation", "/policies"], icon: "M3 5h18v14H3zM3 12h18M9 5v7M15 12v7" },
+    Entry { label: "Segmentation", paths: &["/segmentation", "/policies", "/lists/policy-rules"], icon: "M3 5h18v14H3zM3 12h18M9 5v7M15 12v7" },
     Entry { label: "Coverage", paths: &["/coverage"], icon: "M2 12q10-13 20 0-10 13-20 0M12 9a3 3 0 1 0 .01 0" },
     Entry { label: "Report", paths: &["/report"], icon: "M5 3h10l4 4v14H5zM9 17v-3M12 17v-7M15 17v-5" },
     Entry { label: "Administration", paths: &["/admin", "/setup"], icon: "M4 7h16M4 17h16M9 4v6M15 14v6" },
@@ -27,7 +27,9 @@ pub(crate) const MENU: [Entry; 10] = [
 
 /// Pages beside the menu's, each with the API route that it reads.
 #[rustfmt::skip]
-const PAGES: [(&str, &str, &str); 25] = [
+const PAGES: [(&str, &str, &str); 30] = [
+    ("Connections", "/segmentation/hosts", "/lists"), ("Exposures", "/lists/exposures", "/lists"), ("Work units", "/lists/work-units", "/lists"),
+    ("Detection rules", "/lists/detection-rules", "/lists"), ("Policy rules", "/lists/policy-rules", "/lists"),
     ("Manual", "/help", "/guides"),
     ("Exceptions and maintenance windows", "/findings/exceptions", "/exceptions"), ("Hunts", "/hunts", "/hunts"),
     ("Response guides", "/guides", "/guides"), ("Drills", "/drills", "/guides"), ("Models", "/models", "/devices"),
@@ -43,7 +45,7 @@ const PAGES: [(&str, &str, &str); 25] = [
 
 /// Paths under `/console`, each with the file under `docs/` that explains it and the pages below it.
 #[rustfmt::skip]
-pub(crate) const HELP: [(&str, &str); 41] = [
+pub(crate) const HELP: [(&str, &str); 42] = [
     ("", "reference/console.md#overview"), ("/account", "administer/access.md#local-accounts"), ("/addresses", "reference/traffic.md"),
     ("/admin", "reference/networks.md"), ("/admin/audit", "administer/access.md#audit-log"), ("/admin/cluster", "administer/cluster.md"),
     ("/admin/connectors", "administer/connectors.md"), ("/admin/feeds", "reference/vulnerabilities.md"),
@@ -54,7 +56,7 @@ pub(crate) const HELP: [(&str, &str); 41] = [
     ("/devices/switches", "reference/switch-ports.md"), ("/devices/utilisation", "reference/utilisation.md"),
     ("/drills", "reference/training.md"), ("/findings", "guides/analyst.md"), ("/findings/exceptions", "reference/tuning.md"),
     ("/findings/suppressions", "reference/tuning.md"), ("/guides", "reference/training.md"), ("/help", "README.md"),
-    ("/hunts", "reference/findings.md"), ("/models", "guides/biomedical-engineer.md"),
+    ("/hunts", "reference/findings.md"), ("/lists", "reference/filters.md"), ("/models", "guides/biomedical-engineer.md"),
     ("/models/products", "reference/product-links.md"), ("/policies", "guides/segmentation.md"),
     ("/recalls", "guides/biomedical-engineer.md"), ("/report", "reference/report.md"), ("/search", "reference/console.md"),
     ("/segmentation", "guides/segmentation.md"), ("/segmentation/hosts", "reference/traffic.md"),

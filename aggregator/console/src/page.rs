@@ -7,6 +7,7 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::HEXLOWER;
+use jiff::tz::TimeZone;
 use sha2::{Digest, Sha256};
 use wardmesh_common::wording;
 
@@ -15,7 +16,7 @@ use crate::prelude::*;
 use crate::recovery::{Rejected, Submission};
 use crate::{form, layout};
 
-const ROWS_PER_PAGE: usize = 50;
+pub(crate) const ROWS_PER_PAGE: usize = 50;
 
 /// Separates a confirmation from the number of its change. No name can contain it.
 const UNDO: char = '\u{1f}';
@@ -62,7 +63,10 @@ impl<S: Sync> FromRequestParts<S> for Page {
             user,
             sites,
             faults: visitor.optional(Link::api("/faults")).await?,
-            zone: zone(parts).unwrap_or_default().to_owned(),
+            zone: zone(parts)
+                .filter(|name| TimeZone::get(name).is_ok())
+                .unwrap_or_default()
+                .to_owned(),
             notice: notice.map(|(text, _)| text.to_owned()),
             undo: notice.and_then(|(_, number)| number),
             rejected: parts.extensions.get().cloned(),
@@ -137,12 +141,7 @@ impl Page {
 
     /// Reads an answer in the browser's time zone, or in UTC if the node does not know that zone.
     pub(crate) async fn get_zoned(&self, link: Link) -> Result<Value, Failure> {
-        match self.get(link.clone().with("tz", &self.zone)).await {
-            Err(failure) if failure.code == "invalid-parameter" && !self.zone.is_empty() => {
-                self.get(link).await
-            }
-            answer => answer,
-        }
+        self.get(link.with("tz", &self.zone)).await
     }
 
     /// Reads the page of a list that this view's `cursor` names.

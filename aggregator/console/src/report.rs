@@ -78,7 +78,13 @@ pub(crate) fn body(evidence: &Evidence) -> Markup {
         ("Segmentation", sections::segmentation(evidence)),
         ("Evidence for HICP, the HPH CPGs and HIPAA", frameworks::mapping(evidence)),
     ];
-    html! { article.report { @for (title, content) in parts { section { h2 { (title) } (content) } } } }
+    html! { article.report { @for (position, (title, content)) in parts.into_iter().enumerate() {
+        section {
+            h2 { (title) }
+            @if position > 0 { button.toggle type="button" aria-label=(title) aria-expanded="false" data-toggle {} }
+            (content)
+        }
+    } } }
 }
 
 pub(crate) fn document(evidence: &Evidence) -> String {

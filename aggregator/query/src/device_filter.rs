@@ -6,9 +6,10 @@ use std::ops::RangeInclusive;
 
 use ipnet::IpNet;
 use wardmesh_analysis::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
+use wardmesh_analysis::lists::{Context, Term};
 use wardmesh_analysis::risk::{Kind, LEVELS};
-use wardmesh_analysis::search::UNKNOWN;
 use wardmesh_analysis::search::{Attribute, Filter, Test};
+use wardmesh_analysis::search::{DEVICES, UNKNOWN};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
@@ -23,7 +24,9 @@ use crate::{Error, QueryApi};
 const SEARCH_BYTES_MAX: usize = 256;
 
 /// The filters that are no attribute of the search index.
-const OTHER_NAMES: [&str; 11] = [
+const OTHER_NAMES: [&str; 13] = [
+    "filter",
+    "tz",
     "q",
     "seen",
     "end_of_life",
@@ -70,7 +73,15 @@ pub fn read(parameters: &Parameters<'_>, now: Timestamp) -> Result<Filter, Error
         .all_of("lifecycle", &Vec::from_iter(Lifecycle::ALL.iter().map(|one| one.as_str())))?;
     parameters.all_of("assessment", &ASSESSMENTS)?;
     parameters.all_of("seen", &SEEN)?;
-    let seen = parameters.one("seen")?.unwrap_or("true");
+    let context =
+        Context::new(now, parameters.one("tz")?).map_err(|cause| Error::parameter("tz", cause))?;
+    let filters = Vec::from_iter(parameters.all("filter"));
+    if filters.iter().any(|text| text.trim().is_empty()) {
+        return Err(Error::parameter("filter", "must not be empty; * selects every device"));
+    }
+    let terms = DEVICES.terms(&filters.join(" "), &context)?;
+    // A filter chooses among the same devices as the console's list.
+    let seen = parameters.one("seen")?.unwrap_or(if filters.is_empty() { "true" } else { "any" });
     let search = parameters.one("q")?.map(str::trim).filter(|text| !text.is_empty());
     if search.is_some_and(|text| text.len() > SEARCH_BYTES_MAX) {
         return Err(Error::parameter("q", format!("must have at most {SEARCH_BYTES_MAX} bytes")));
@@ -107,7 +118,8 @@ pub fn read(parameters: &Parameters<'_>, now: Timestamp) -> Result<Filter, Error
         scores: parameters.all("risk").map(scores).collect::<Result<_, _>>()?,
         end_of_life: parameters.read("end_of_life")?,
         support_ends_by: support_ends_by.transpose()?,
-        external: parameters.read("external")?,
+        external: parameters.read("external")?.or(external(&terms).filter(|_| !filters.is_empty())),
+        terms,
         seen_since: parameters.time("seen_since", now)?,
         not_seen_since: parameters.time("not_seen_since", now)?,
         first_seen_since: parameters.time("first_seen_since", now)?,
@@ -120,17 +132,24 @@ pub fn read(parameters: &Parameters<'_>, now: Timestamp) -> Result<Filter, Error
     })
 }
 
+/// External hosts are left out, unless a term is about them.
+pub fn external(terms: &[Term]) -> Option<bool> {
+    terms.iter().all(|term| term.name() != "external").then_some(false)
+}
+
 /// The sorted devices and listed units that some filters select, without external hosts unless they ask for them.
 pub async fn select(
     api: &QueryApi,
     requester: &Requester,
     parameters: &Parameters<'_>,
+    with_listed: bool,
 ) -> Result<Vec<DeviceId>, Error> {
     let mut filter = read(parameters, api.view(requester).at())?;
-    filter.external.get_or_insert(false);
-    let mut ids = api
-        .search(requester, move |found| found.lasting_ids(&found.index.select(&filter).ids()))
-        .await?;
+    api.view(requester).check_sites(&filter.terms)?;
+    filter.external = filter.external.or(external(&filter.terms));
+    filter.with_unseen &= with_listed;
+    let mut ids =
+        api.search(requester, move |found| found.index.select(&filter).lasting_ids()).await?;
     ids.sort_unstable();
     Ok(ids)
 }

@@ -55,6 +55,7 @@ pub mod impact;
 mod inventory;
 pub mod invitations;
 pub mod known;
+pub mod lists;
 mod machine_settings;
 #[warn(missing_docs)]
 pub mod metrics;

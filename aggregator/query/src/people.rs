@@ -3,6 +3,9 @@
 pub mod changes;
 pub mod hand_over;
 mod joins;
+mod row;
+
+pub use row::PersonView;
 
 use super::requester::Requester;
 use crate::access::origins;

@@ -1,10 +1,11 @@
 //! Delivers a saved view, within the sites of both its owner and its sink.
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::summary::display_name;
+use wardmesh_analysis::lists::ROW;
 use wardmesh_analysis::utilisation::Calendar;
-use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::id::{DeviceId, MintedId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_common::wording::counted;
 use wardmesh_domain::state::credentials::Role;
 use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
@@ -14,16 +15,20 @@ use wardmesh_domain::state::views::{Delivery, Listing, SavedView};
 
 use super::requester::Requester;
 use crate::access::principal::Principal;
-use crate::device_filter;
 use crate::format::time;
+use crate::lists::{ListQuery, Listed, Want, may_list_people, with_default_seen};
 use crate::segmentation::refusal;
 use crate::view::work::named_sites;
 use crate::{Error, QueryApi};
 
-/// The devices of a view that notifies.
+/// The rows of a view that notifies.
 const MEMBERS_MAX: usize = 10_000;
 const FILE_BYTES_MAX: usize = 700 << 10;
 const NAMES_MAX: usize = 12;
+
+/// The rows whose columns a notification has, and the characters of one cell.
+const ROWS_MAX: usize = 50;
+const CELL_CHARS_MAX: usize = 200;
 
 /// A view as it is sent.
 pub struct Rendered {
@@ -38,11 +43,11 @@ pub struct Rendered {
 
 /// Renders views for delivery.
 pub trait Renderer: Sync {
-    /// Renders the report, or else the devices that match a query, as a principal sees it.
+    /// Renders the report, or the rows that match a query, as a principal sees it.
     fn render<'a>(
         &'a self,
         reader: &'a Principal,
-        is_report: bool,
+        listing: Listing,
         query: &'a str,
     ) -> BoxFuture<'a, Result<Rendered, Error>>;
 }
@@ -110,8 +115,20 @@ fn reader(api: &QueryApi, saved: &SavedView) -> Result<Principal, Error> {
         (own, other) => own.or(other.as_ref()).cloned(),
     };
 
-    let reader =
-        Principal { roles: vec![Role::Viewer], sites, name: saved.owner.clone(), ..admin.clone() };
+    let mut roles = vec![Role::Viewer];
+    if settings.listing == Listing::People {
+        let held = tokens
+            .iter()
+            .filter(|one| one.holds(view.at()))
+            .flat_map(|one| Principal::of(one).roles);
+        let own = view
+            .person(&saved.owner)
+            .map(|person| person.roles)
+            .or((!tokens.is_empty()).then(|| held.collect()));
+        own.map_or(Ok(()), |own| may_list_people(&own))?;
+        roles.push(Role::Auditor);
+    }
+    let reader = Principal { roles, sites, name: saved.owner.clone(), ..admin.clone() };
     let is_outside = reader.sites.as_ref().is_some_and(Vec::is_empty)
         || named_sites(settings).any(|site| !reader.sees(&site));
     if is_outside {
@@ -144,7 +161,9 @@ async fn prepare(
         severity: Severity::Informational,
         sites: reader.sites.clone().unwrap_or_default(),
         sink: settings.sink.clone(),
-        path: format!("/{}?{}", settings.listing, settings.query).trim_end_matches('?').to_owned(),
+        path: format!("{}?{}", console_path(settings.listing), settings.query)
+            .trim_end_matches('?')
+            .to_owned(),
         facts: facts
             .into_iter()
             .chain([("view", settings.name.clone())])
@@ -152,8 +171,13 @@ async fn prepare(
             .collect(),
     };
     if is_due(saved, now) {
-        let mut digest =
-            renderer.render(&reader, settings.listing == Listing::Report, &settings.query).await?;
+        let mut digest = renderer
+            .render(
+                &reader,
+                settings.listing,
+                &with_default_seen(settings.listing, &settings.query),
+            )
+            .await?;
         let before = saved.runs.sent.as_ref();
         let figures = digest.figures.iter().map(|(name, count)| {
             let earlier =
@@ -180,54 +204,72 @@ async fn prepare(
             (Some((digest.file_name, digest.content)), Some((now, digest.figures)));
     }
     if settings.notifies {
-        let (stored, requester) =
-            (device_filter::stored(&filters(&settings.query))?, Requester::new(reader.clone()));
-        let members = device_filter::select(api, &requester, &stored.parameters()).await?;
-        if members.len() > MEMBERS_MAX {
+        let known = saved.runs.members.iter().flatten().map(|id| id.0.0).collect();
+        let query = ListQuery::stored(
+            &api.view_of(&reader),
+            settings.listing,
+            &settings.query,
+            Want::Keys { known, limit: ROWS_MAX },
+        )?;
+        let entered = api.list(&Requester::new(reader.clone()), query).await?;
+        let noun = if settings.listing == Listing::Devices { "device" } else { "row" };
+        if entered.keys.len() > MEMBERS_MAX {
             return Err(refusal(format!(
-                "It has more than {MEMBERS_MAX} devices, so it does not notify. Narrow its filters."
+                "It has more than {MEMBERS_MAX} {noun}s, so it does not notify. Narrow its filters."
             )));
         }
-        let is_new = |id: &&DeviceId| {
-            saved.runs.members.as_ref().is_some_and(|known| known.binary_search(id).is_err())
-        };
-        let entered: Vec<_> = members.iter().filter(is_new).collect();
-        if !entered.is_empty() {
-            let units = api.units(&requester).await?;
-            let view = api.view_of(&reader);
-            let mut names: Vec<_> = entered
-                .iter()
-                .take(NAMES_MAX)
-                .filter_map(|id| {
-                    view.device(**id)
-                        .map(|device| display_name(&device))
-                        .or_else(|| Some(units.get(**id)?.unseen().name()))
-                })
-                .collect();
-            names.extend(
-                (entered.len() > NAMES_MAX)
-                    .then(|| format!("and {} more", entered.len() - NAMES_MAX)),
-            );
+        if saved.runs.members.is_some() && entered.summary.total > 0 {
             let title = format!(
-                "{} {} entered the view {}",
-                entered.len(),
-                if entered.len() == 1 { "device" } else { "devices" },
+                "{} entered the view {}",
+                counted(entered.summary.total as u64, noun),
                 settings.name
             );
-            delivery.notices.push(notice(
-                Occasion::ViewEntered,
-                title,
-                vec![("summary", names.join(", "))],
-            ));
+            let mut message =
+                notice(Occasion::ViewEntered, title, vec![("summary", names(&entered))]);
+            message.facts.extend(
+                (0..).zip(lines(&entered)).map(|(at, line)| (format!("{ROW}.{at:02}"), line)),
+            );
+            delivery.notices.push(message);
         }
-        delivery.runs.members = Some(members);
+        delivery.runs.members =
+            Some(entered.keys.into_iter().map(|key| DeviceId(MintedId(key))).collect());
     }
     Ok(())
 }
 
-/// A view's query without the parameters that only shape its table.
-pub fn filters(query: &str) -> String {
-    let pairs = url::form_urlencoded::parse(query.as_bytes())
-        .filter(|(name, value)| !matches!(&**name, "columns" | "sort") && !value.is_empty());
-    url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
+fn console_path(listing: Listing) -> String {
+    match listing {
+        Listing::Devices | Listing::Findings | Listing::Report => format!("/{listing}"),
+        _ => format!("/lists/{listing}"),
+    }
+}
+
+fn more(entered: &Listed, shown: usize) -> Option<String> {
+    (entered.summary.total > shown).then(|| format!("and {} more", entered.summary.total - shown))
+}
+
+/// The first rows by their first column.
+fn names(entered: &Listed) -> String {
+    let names =
+        entered.rows.iter().take(NAMES_MAX).filter_map(|row| {
+            row.cells.get(&entered.summary.columns.first()?.name)?.first().cloned()
+        });
+    Vec::from_iter(names.chain(more(entered, NAMES_MAX))).join(", ")
+}
+
+/// Each row with the view's columns.
+fn lines(entered: &Listed) -> impl Iterator<Item = String> {
+    let rows = entered.rows.iter().map(|row| {
+        let cells = entered.summary.columns.iter().filter_map(|column| {
+            let text = row.cells.get(&column.name).filter(|all| !all.is_empty())?.join(", ");
+            let end = match column.kind {
+                "time" => format!(" {}", entered.summary.tz),
+                _ if text.chars().count() > CELL_CHARS_MAX => "...".to_owned(),
+                _ => String::new(),
+            };
+            Some(format!("{}: {text:.CELL_CHARS_MAX$}{end}", column.label))
+        });
+        Vec::from_iter(cells).join("; ")
+    });
+    rows.chain(more(entered, ROWS_MAX))
 }

@@ -55,12 +55,6 @@ impl Found<'_> {
         self.score_each(ids, &mut show);
     }
 
-    /// The IDs of some rows' devices and listed units. That of a stand-in means nothing outside the index.
-    pub(crate) fn lasting_ids(&self, ids: &[DeviceId]) -> Vec<DeviceId> {
-        let seen = ids.iter().copied().filter(|id| !is_stand_in(*id));
-        seen.chain(self.units_among(ids).values().map(|unit| unit.id)).collect()
-    }
-
     fn units_among(&self, ids: &[DeviceId]) -> BTreeMap<DeviceId, &ListedUnit> {
         let wanted: BTreeSet<_> = ids.iter().filter(|id| is_stand_in(**id)).collect();
         listed(&self.units, self.principal)
@@ -190,7 +184,7 @@ impl QueryApi {
             let (mut index, mut scores) =
                 (Index::new(view.hash_key()), Scores::new(view.hash_key()));
             // In discovery order, the devices after the cursor are indexed only until the page is full.
-            let is_in_order = page.order == Order::default() && page.filter.search.is_none();
+            let is_in_order = page.order == Order::default() && !page.filter.has_phrase();
             let after = page.after.filter(|_| is_in_order).map(|position| position.1);
             let devices = view.devices(after).filter_map(|row| row.device?.as_of(at));
             let (mut devices, mut step) = (devices.peekable(), page.limit + 1);

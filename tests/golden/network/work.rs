@@ -18,6 +18,8 @@ use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;
 use crate::inspected::capture;
 
+mod lists;
+
 /// A Monday, 00:00 UTC.
 const START: Timestamp = Timestamp::from_parts(1_767_571_200, 0);
 const ADVISORY: &str = "FICTIONAL-26-002";

@@ -7,6 +7,7 @@ import { after, before, test } from "node:test";
 import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
 import { figures } from "./figures.js";
+import { listLooks, listTasks } from "./lists.js";
 import { missingMembers, undefinedMembers } from "./members.js";
 import { Deployment, eventually } from "./servers.js";
 import { everydayTasks } from "./tasks.js";
@@ -97,6 +98,7 @@ scenario("single sign-on returns to the requested page", async () => {
 });
 
 figures({ scenario, demo, shows, faults, tab: () => page });
+listLooks({ scenario, shows, tab: () => page });
 
 test("every device gets a name with markup", async () => {
   for (const [index, { id }] of devices.entries()) {
@@ -147,6 +149,7 @@ scenario("the campaign is triaged, and another tab's queue follows", async () =>
 
 scenario("a spreadsheet is previewed, and imported after the leader is lost", async () => {
   await follow(page, "link", "Devices");
+  await page.locator("main summary", { hasText: "More" }).click();
   await follow(page, "link", "Upload CMMS export");
   const rows = [
     ["Asset tag", "Serial number", "Kept at", "MAC address"],
@@ -215,6 +218,7 @@ scenario("a drill ends in a debrief and leaves the real data alone", async () =>
 
 weeksWork({ scenario, demo, shows, inspect, download, seeds, tab: () => page });
 everydayTasks({ scenario, demo, shows, inspect, download, tab: () => page });
+listTasks({ scenario, demo, shows, inspect, download, tab: () => page });
 
 scenario("every screen is accessible and keeps markup as text", async () => {
   const found = await crawl(page, { seeds, samples: 2 });
@@ -273,7 +277,7 @@ scenario("a site's administrator sees nothing of other sites, counts included", 
   for (const [path, count] of [
     ["", `of ${counted.length} devices`],
     ["", `Severe findings\n${findings.filter((one) => one.status !== "resolved").length}\n`],
-    ["/devices", `Infusion pump\n${pumps.length}\n`],
+    ["/devices?group=class", `Infusion pump ${pumps.length} devices`],
     ["/report", `of ${counted.length} devices`],
   ]) {
     await tab.goto(`/console${path}`);

@@ -42,7 +42,7 @@ export function figures({ scenario, demo, faults, tab }) {
         assert.equal(tiles.length, 6);
         for (const [href, title, count] of tiles) {
           await page.goto(href);
-          const listed = href.includes("/devices") ? parseInt(await page.locator(".inventory h2").innerText()) : await page.locator("main tbody tr").count();
+          const listed = href.includes("/devices") ? parseInt(await page.locator(".list-tools h2").innerText()) : await page.locator("main tbody tr").count();
           const reported = Number(new RegExp(`^${title}\\t(\\d+)`, "m").exec(report)[1]);
           assert.deepEqual([listed, cli.get(title), reported], Array(3).fill(Number(count)), `${title} at ${site}`);
         }

@@ -9,16 +9,17 @@ import { eventually } from "./servers.js";
 /** Registers the scenarios. `tab` returns the signed-in page. */
 export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab }) {
   const task = (name, run) => scenario(name, () => run(tab()));
-  const total = async (page) => Number((await page.locator(".inventory h2").innerText()).replace(/\D/g, ""));
+  const total = async (page) => Number((await page.locator(".list-tools h2").innerText()).replace(/\D/g, ""));
   const menu = (page, name) => page.locator("main summary", { hasText: name }).click();
 
   task("pumps are filtered by firmware, exported as shown, and saved as a view", async (page) => {
     await page.goto("/console/devices?class=infusion-pump");
-    await menu(page, "Firmware");
-    await follow(page, "link", /^2\.4\.1 \d+$/);
+    await page.locator("#filter").fill("firmware:");
+    await follow(page, "option", /Firmware is 2\.4\.1$/);
     await menu(page, "Columns");
     await page.getByRole("checkbox", { name: "Serial", exact: true }).check();
-    await Promise.all([page.waitForNavigation(), page.locator("details[open].panel").getByRole("button", { name: "Apply" }).click()]);
+    await follow(page, "button", "Show columns");
+    await menu(page, "Export");
     const [head, ...rows] = readFileSync(await download("CSV"), "utf8").trim().split("\n");
     const shown = (await page.locator("main th a").allTextContents()).join();
     assert.equal(head.replace(/\ufeff|,Vulnerability check| \(UTC\)/g, ""), shown);
@@ -26,7 +27,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     await menu(page, "Views");
     await page.getByLabel("Save this view as").fill("Old pumps");
     await follow(page, "button", "Save view");
-    assert.match((await demo.api("GET", "/views/Old%20pumps")).query, /firmware=2\.4\.1.*columns=serial/);
+    assert.match((await demo.api("GET", "/views/Old%20pumps")).query, /firmware%3A2\.4\.1.*columns=.*serial/);
     assert.equal((await page.request.get("/console/devices?colour=red")).status(), 400);
   });
 
@@ -102,6 +103,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     const count = await total(page);
     await page.locator("[data-select-all]").check();
     await page.getByLabel(`Select all ${count}`).check();
+    await menu(page, "Label");
     await page.getByRole("textbox", { name: "Owner", exact: true }).fill("Everybody");
     await shows(page, "Equipment that no sensor has seen takes no labels");
     const unseen = await demo.list("/devices?seen=false");
@@ -142,7 +144,8 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
   task("selected devices become work", async (page) => {
     await page.goto("/console/devices?model=FluxPump+4");
     await page.locator("[data-select]").first().check();
-    await page.getByLabel("Or work to do").fill("Change the Wi-Fi key");
+    await menu(page, "Create work");
+    await page.getByLabel("Work to do").fill("Change the Wi-Fi key");
     await follow(page, "button", "Create work item");
     await shows(page, "0 of 1 done");
   });
@@ -192,16 +195,16 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
 
   task("each count of devices opens a list of that length", async (page) => {
     let checked = 0;
-    for (const path of ["", "/models", "/models/review?model=FluxPump+4", "/devices?category=medical"]) {
+    for (const path of ["", "/models", "/models/review?model=FluxPump+4", ...["class,site", "model,firmware", "risk,vlan"].map((group) => `/devices?category=medical&group=${group}`)]) {
       await page.goto(`/console${path}`);
       // Traffic may change a count between two pages, but not for good.
       await eventually(async () => {
         await page.reload();
         const links = await page.locator("main a[href^='/console/devices?']:not([aria-current])").evaluateAll((all) =>
-          all.map((link) => [link.href, link.matches(".option") ? (link.querySelector("small") ?? link).textContent : (link.querySelector("strong") ?? link).textContent]));
-        for (const [href, text] of links.filter(([href]) => path.startsWith("/devices") === href.includes("category=medical&") || !path)) {
+          all.map((link) => [link.href, (link.querySelector("strong") ?? link).textContent]));
+        for (const [href, text] of links.filter(([href]) => path.startsWith("/devices") === href.includes("category%3Amedical+") || !path)) {
           const count = /^(\d+)( (new )?devices?)?$/.exec(text.trim())?.[1];
-          if (count === undefined || href.split("category=").length > 2) continue;
+          if (count === undefined) continue;
           assert.match(await (await page.request.get(href)).text(), new RegExp(`<h2>${count} devices?</h2>`), href);
           checked += 1;
         }

@@ -4,6 +4,8 @@
 //! group, and a query merges the groups' sorted lists.
 
 #[allow(missing_docs)]
+mod cohorts;
+#[allow(missing_docs)]
 mod ranking;
 #[allow(missing_docs)]
 mod totals;
@@ -17,6 +19,7 @@ use wardmesh_domain::state::device_dispositions::Treatments;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::sboms::Model;
 
+pub use self::cohorts::{Cohort, SharedExposure};
 pub use self::ranking::{Cursor, Selection};
 pub use self::totals::{Lead, Tally};
 use super::SOFTWARE_PREFIX;

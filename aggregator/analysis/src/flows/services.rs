@@ -10,7 +10,8 @@ use wardmesh_store::rollups::Row;
 /// Services that a summary names.
 const NAMED_MAX: usize = 10;
 
-const CLINICAL: [&str; 10] = [
+/// The protocols that carry patient data without encryption.
+pub const CLINICAL: [&str; 10] = [
     "alaris",
     "astm",
     "carescape",

@@ -193,8 +193,12 @@ impl<'a> Risk<'a> {
 
     /// The day on which support for the operating system ended.
     pub fn end_of_life(&self) -> Option<String> {
+        self.support_ended().map(iso_date)
+    }
+
+    pub(crate) fn support_ended(&self) -> Option<Timestamp> {
         self.concerns.iter().find_map(|concern| match concern.cause {
-            Cause::EndOfLife(_, end) => Some(iso_date(end.at)),
+            Cause::EndOfLife(_, end) => Some(end.at),
             _ => None,
         })
     }

@@ -196,18 +196,19 @@ impl Remedy {
         format!("{}:{}", Kind::ALL[self.kind as usize].1, self.subject)
     }
 
-    /// Whether a key names this remedy. Without `@VERSION` at its end, the key of a product names each step for that product.
-    pub fn is_named(&self, key: &str) -> bool {
-        let Some((word, rest)) = key.split_once(':') else { return false };
-        let has_kind = Kind::ALL.iter().any(|(kind, name)| {
-            *name == word
-                && (*kind == self.kind || kind.is_of_product() && self.kind.is_of_product())
+    /// The keys that name this remedy. Without `@VERSION` at its end, the key of a product names each step for that product.
+    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
+        let kinds = Kind::ALL.into_iter().filter(|(kind, _)| {
+            *kind == self.kind || kind.is_of_product() && self.kind.is_of_product()
         });
-        has_kind
-            && rest.strip_prefix(&self.subject).is_some_and(|rest| {
-                rest.is_empty()
-                    || self.version.is_some() && rest.strip_prefix('@') == self.version.as_deref()
-            })
+        kinds.flat_map(|(_, word)| {
+            let key = format!("{word}:{}", self.subject);
+            self.version.as_ref().map(|version| format!("{key}@{version}")).into_iter().chain([key])
+        })
+    }
+
+    pub fn is_named(&self, key: &str) -> bool {
+        key.contains(&self.subject) && self.names().any(|name| name == key)
     }
 
     /// An instruction for one device, or for a group such as `212 infusion-pump devices`.

@@ -47,23 +47,22 @@ impl Attribute {
         Self::ALL.into_iter().find(|one| one.1 == name).map(|one| one.0)
     }
 
-    /// The values of a cell that users see. Further lines of a vendor, model, switch, port, exposure or service state serve only filters.
+    /// The values of a cell that users see.
     pub(super) fn shown(self, cell: &str) -> impl Iterator<Item = &str> {
-        cell.split('\n').take(
-            if matches!(
-                self,
-                Self::Vendor
-                    | Self::Model
-                    | Self::Switch
-                    | Self::Port
-                    | Self::Exposed
-                    | Self::ServiceState
-            ) {
-                1
-            } else {
-                usize::MAX
-            },
-        )
+        cell.split('\n').take(self.lines_shown())
+    }
+
+    /// Further lines serve only filters.
+    pub(super) const fn lines_shown(self) -> usize {
+        match self {
+            Self::Vendor
+            | Self::Model
+            | Self::Switch
+            | Self::Port
+            | Self::Exposed
+            | Self::ServiceState => 1,
+            _ => usize::MAX,
+        }
     }
 
     /// The attributes that depend on vulnerability data. They are kept for each profile, not for each device.

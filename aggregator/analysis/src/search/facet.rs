@@ -69,7 +69,7 @@ impl<'a> Selection<'a> {
         Breakdown {
             total: self.slots.len(),
             new: slots().filter(|slot| index.index.first_seen[*slot as usize] >= new_since).count(),
-            end_of_life: slots().filter(|slot| index.scored(*slot).is_end_of_life).count(),
+            end_of_life: slots().filter(|slot| index.scored(*slot).end_of_life.is_some()).count(),
             facets: by.iter().map(facet).collect(),
         }
     }

@@ -1,14 +1,13 @@
 //! Selects devices. Different conditions combine with AND, the values of one with OR.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
-use ipnet::IpNet;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
-use super::{Attribute, Search, Selection, Slot, UNKNOWN};
+use super::{Attribute, Search, Selection, Slot, Test};
+use crate::lists::{Subject, Term};
 
 /// A column with up to this many distinct values is tested value by value, before any row is read.
 const FEW_VALUES: usize = 4_096;
@@ -16,6 +15,8 @@ const FEW_VALUES: usize = 4_096;
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
     pub search: Option<String>,
+    /// A filter in the language of all lists.
+    pub terms: Vec<Term>,
     pub conditions: Vec<(Attribute, Vec<Test>)>,
     /// Empty for any score.
     pub scores: Vec<RangeInclusive<u8>>,
@@ -40,40 +41,7 @@ pub struct Filter {
     pub without_retired: bool,
 }
 
-/// A test of one value. Texts ignore case.
-#[derive(Clone, Debug)]
-pub enum Test {
-    Is(String),
-    StartsWithWords(String),
-    /// A host name, with or without its domain.
-    IsHost(String),
-    Within(IpNet),
-    /// Any value.
-    Known,
-}
-
 impl Test {
-    fn accepts(&self, value: &str) -> bool {
-        let value = if value.is_empty() { UNKNOWN } else { value };
-        let after = |wanted: &str| {
-            let (start, rest) = value.split_at_checked(wanted.len())?;
-            let is_same = start.eq_ignore_ascii_case(wanted)
-                || !wanted.is_ascii() && start.to_lowercase() == wanted.to_lowercase();
-            is_same.then_some(rest)
-        };
-        match self {
-            Self::Is(wanted) => after(wanted) == Some(""),
-            Self::StartsWithWords(wanted) => {
-                after(wanted).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
-            }
-            Self::IsHost(wanted) => {
-                after(wanted).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-            }
-            Self::Known => value != UNKNOWN,
-            Self::Within(subnet) => value.parse().is_ok_and(|ip: IpAddr| subnet.contains(&ip)),
-        }
-    }
-
     /// The only address that it accepts, as a cell has it.
     fn address(&self, attribute: Attribute) -> Option<String> {
         match (attribute, self) {
@@ -91,6 +59,17 @@ impl Test {
 impl Filter {
     fn tests(&self, attribute: Attribute) -> bool {
         self.conditions.iter().any(|(tested, _)| *tested == attribute)
+            || self.asks_for(Attribute::ALL[attribute as usize].1)
+    }
+
+    pub fn asks_for(&self, field: &str) -> bool {
+        self.terms.iter().any(|term| term.asks_for(field))
+    }
+
+    /// Whether a row's verdict depends on the other rows.
+    pub fn has_phrase(&self) -> bool {
+        self.search.is_some()
+            || self.terms.iter().any(|term| matches!(term.subject, Subject::Phrase(_)))
     }
 
     /// The addresses of which a device needs one, if a condition lists nothing else.
@@ -129,12 +108,19 @@ impl Search<'_> {
         Some(slots)
     }
 
-    /// Narrows some rows by one condition at a time, so that only the tested columns are read.
-    pub(super) fn select_among(&self, mut slots: Vec<Slot>, filter: &Filter) -> Selection<'_> {
+    /// The rows among which a filter chooses.
+    pub fn population(&self, filter: &Filter) -> Vec<u32> {
+        self.visible(Vec::from_iter(0..self.index.entries.len() as Slot), filter)
+    }
+
+    fn visible(&self, mut slots: Vec<Slot>, filter: &Filter) -> Vec<Slot> {
         // The devices of a retired site are listed for those who ask for a site.
         let names_site = filter.tests(Attribute::Site);
         // So is listed equipment that is retired or planned, for those who ask for a lifecycle or search.
-        let with_dormant = filter.search.is_some() || filter.tests(Attribute::Lifecycle);
+        let with_dormant = filter.search.is_some()
+            || filter.asks_for("q")
+            || filter.asks_for("id")
+            || filter.tests(Attribute::Lifecycle);
         let Filter { with_unseen, without_seen, external, .. } = *filter;
         let (entries, scope) = (&self.index.entries[..], self.scope);
         keep(&mut slots, move |slot| {
@@ -145,6 +131,12 @@ impl Search<'_> {
                 & (names_site | !entry.is_at_retired_site)
                 & (external != Some(!entry.is_external))
         });
+        slots
+    }
+
+    /// Narrows some rows by one condition at a time, so that only the tested columns are read.
+    pub(super) fn select_among(&self, slots: Vec<Slot>, filter: &Filter) -> Selection<'_> {
+        let mut slots = self.visible(slots, filter);
         if filter.without_retired {
             keep(&mut slots, |slot| !self.scored(slot).is_retired);
         }
@@ -152,7 +144,7 @@ impl Search<'_> {
         narrow(&mut slots, filter.vital, |slot, wanted| self.entry(slot).is_vital == wanted);
         narrow(&mut slots, filter.listed, |slot, wanted| self.entry(slot).is_listed == wanted);
         narrow(&mut slots, filter.end_of_life, |slot, wanted| {
-            self.scored(slot).is_end_of_life == wanted
+            self.scored(slot).end_of_life.is_some() == wanted
         });
         narrow(&mut slots, filter.support_ends_by, |slot, by| {
             self.scored(slot).support_ends.is_some_and(|at| at <= by)
@@ -162,7 +154,7 @@ impl Search<'_> {
         narrow(&mut slots, filter.first_seen_since, |slot, since| first[slot as usize] >= since);
         if !filter.scores.is_empty() {
             let is_wanted =
-                |score| filter.scores.iter().any(|range| range.contains(&(score as u8)));
+                |slot| filter.scores.iter().any(|range| range.contains(&self.scored(slot).score));
             narrow_by_code(&mut slots, 256, |slot| self.scored(slot).score.into(), is_wanted);
         }
         if !filter.remedies.is_empty() {
@@ -170,20 +162,22 @@ impl Search<'_> {
                 &mut slots,
                 self.scores.plans.len(),
                 |slot| self.scored(slot).plan,
-                |plan| {
-                    let mut steps = self.scores.plans[plan as usize].iter();
+                |slot| {
+                    let mut steps = self.scores.plans[self.scored(slot).plan as usize].iter();
                     steps.any(|step| filter.remedies.iter().any(|key| step.remedy.is_named(key)))
                 },
             );
         }
         for (attribute, tests) in &filter.conditions {
             let column = self.column(*attribute);
-            narrow_by_code(&mut slots, column.len(), self.codes(*attribute), |code| {
-                passes(column.get(code), tests)
+            narrow_by_code(&mut slots, column.len(), self.codes(*attribute), |slot| {
+                passes(self.cell(slot, *attribute), tests)
             });
         }
-        if let Some(query) = &filter.search {
-            slots = self.search(slots, query);
+        self.source().narrow(&mut slots, &filter.terms);
+        if let Some(phrase) = &filter.search {
+            let words = self.source().phrase_or_words(&slots, phrase);
+            self.source().search(&mut slots, &words, true);
         }
         Selection { index: self, slots }
     }
@@ -194,7 +188,7 @@ fn passes(cell: &str, tests: &[Test]) -> bool {
 }
 
 /// Like `Vec::retain`, but without a branch on the verdict, which the processor could not predict.
-fn keep(slots: &mut Vec<Slot>, mut test: impl FnMut(Slot) -> bool) {
+pub(crate) fn keep(slots: &mut Vec<Slot>, mut test: impl FnMut(Slot) -> bool) {
     let (all, mut kept) = (&mut slots[..], 0);
     for at in 0..all.len() {
         let slot = all[at];
@@ -210,19 +204,19 @@ fn narrow<T: Copy>(slots: &mut Vec<Slot>, wanted: Option<T>, test: impl Fn(Slot,
     }
 }
 
-/// Runs `test` once for each of the `count` codes that occurs, or for each slot if those are fewer.
-fn narrow_by_code(
+/// Tests one slot for each of the `count` codes that occurs, or each slot if those are fewer.
+pub(crate) fn narrow_by_code(
     slots: &mut Vec<Slot>,
     count: usize,
     code_of: impl Fn(Slot) -> u32,
-    test: impl Fn(u32) -> bool,
+    test: impl Fn(Slot) -> bool,
 ) {
     if slots.len() < count {
-        return keep(slots, |slot| test(code_of(slot)));
+        return keep(slots, test);
     }
     let mut verdicts = vec![None; count];
     keep(slots, |slot| {
         let code = code_of(slot);
-        *verdicts[code as usize].get_or_insert_with(|| test(code))
+        *verdicts[code as usize].get_or_insert_with(|| test(slot))
     });
 }

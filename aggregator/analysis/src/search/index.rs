@@ -74,6 +74,7 @@ pub(super) struct Entry {
     pub(super) is_vital: bool,
     /// HL7 messages describe it, so a gateway may report for it.
     pub(super) is_in_hl7: bool,
+    pub(super) has_left_port: bool,
 }
 
 pub struct Index {
@@ -90,6 +91,9 @@ pub struct Index {
     pub(super) profiles: Profiles,
     /// In discovery order.
     pub(super) slots: BTreeMap<(DeviceId, Scope), Slot>,
+    /// The listed unit of each stand-in, and the reverse.
+    pub(super) units: BTreeMap<Slot, DeviceId>,
+    pub(super) stand_ins: BTreeSet<(DeviceId, Slot)>,
     /// The rows by the hash of each MAC and IP address.
     addresses: BTreeSet<(u32, Slot)>,
     /// The hash of what a row has from networks, label rules, its service state and the most recent of its addresses.
@@ -112,6 +116,8 @@ impl Index {
             texts: Dictionary::new(key),
             profiles: Profiles::default(),
             slots: BTreeMap::new(),
+            units: BTreeMap::new(),
+            stand_ins: BTreeSet::new(),
             addresses: BTreeSet::new(),
             contexts: Vec::new(),
             vacant: Vec::new(),
@@ -140,6 +146,7 @@ impl Index {
                 || row.unseen.is_some_and(|one| one.is_at_retired_site),
             is_listed: device.believed().any(|one| one.source == Source::INVENTORY),
             is_vital: supports_life(device),
+            has_left_port: has_left_port(&row.around),
             is_in_hl7: matches!(device.identity, Identity::Equipment { .. })
                 || device.believed().any(|one| one.source.as_str().starts_with("hl7.")),
         };
@@ -156,6 +163,8 @@ impl Index {
             set(&mut self.cells[attribute as usize], slot, cells[attribute as usize]);
         }
         self.slots.insert((device.id, row.scope), slot);
+        self.units.extend(row.unseen.map(|unit| (slot, unit.id)));
+        self.stand_ins.extend(row.unseen.map(|unit| (unit.id, slot)));
         self.addresses.extend(self.addresses_of(slot));
         self.revision += u64::from(before != Some(self.surveyed(slot)));
     }
@@ -225,6 +234,9 @@ impl Index {
         for address in self.addresses_of(slot) {
             self.addresses.remove(&address);
         }
+        if let Some(unit) = self.units.remove(&slot) {
+            self.stand_ins.remove(&(unit, slot));
+        }
         let entry = &mut self.entries[slot as usize];
         self.profiles.release(entry.profile);
         (entry.scope, entry.is_shared) = (Scope::VACANT, false);
@@ -261,12 +273,17 @@ impl Index {
             &around.tags,
             &around.fields,
             absence.map(|one| one.has_begun),
+            has_left_port(around),
         ))
     }
 
     fn cell(&self, slot: Slot, attribute: Attribute) -> &str {
         self.columns[attribute as usize].get(self.cells[attribute as usize][slot as usize])
     }
+}
+
+fn has_left_port(around: &Surroundings<'_>) -> bool {
+    around.attachment.is_some_and(|(_, place)| place.has_ended)
 }
 
 /// Replaces an item, or appends it.

@@ -18,6 +18,7 @@ use crate::risk::OpenFindings;
 mod attribute;
 mod dictionary;
 mod facet;
+mod fields;
 mod filter;
 mod group;
 mod index;
@@ -26,17 +27,21 @@ mod profiles;
 mod scores;
 mod text;
 
+pub use crate::lists::Test;
 pub use attribute::{Attribute, UNKNOWN, vlans};
 use dictionary::Dictionary;
 pub use facet::Breakdown;
-pub use filter::{Filter, Test};
+pub use fields::DEVICES;
+pub use filter::Filter;
+pub(crate) use filter::{keep, narrow_by_code};
 pub use group::Action;
 use index::{Entry, Slot};
 pub use index::{Index, Row, Scope};
-pub(crate) use order::natural_key;
+pub(crate) use order::{Key, natural_key};
 pub use order::{Order, Position};
 use scores::Scored;
 pub use scores::{Scores, Unscored};
+pub(crate) use text::notations;
 
 /// The rows that one scope sees, with their scores.
 pub struct Search<'a> {
@@ -63,8 +68,7 @@ impl<'a> Search<'a> {
     /// The open findings of some devices.
     pub fn findings(&self, ids: &[DeviceId]) -> OpenFindings {
         let each = ids.iter().filter_map(|id| {
-            let slot =
-                self.index.slots_of(*id).map(|(_, slot)| slot).find(|slot| self.has(*slot))?;
+            let slot = self.slot_of(*id)?;
             let findings = self.index.profiles.get(self.entry(slot).profile)?.findings();
             (!findings.is_empty()).then(|| (*id, findings.to_vec()))
         });
@@ -166,6 +170,11 @@ impl Selection<'_> {
     /// In no particular order.
     pub fn ids(&self) -> Vec<DeviceId> {
         self.slots.iter().map(|slot| self.index.id(*slot)).collect()
+    }
+
+    /// The IDs of its devices and listed units.
+    pub fn lasting_ids(&self) -> Vec<DeviceId> {
+        self.slots.iter().map(|slot| self.index.lasting_id(*slot)).collect()
     }
 
     /// Folds the devices that have the same cells. The result is keyed by the cells' numbers.

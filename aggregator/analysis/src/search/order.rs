@@ -20,7 +20,7 @@ const STEP_MAX: usize = 2_048;
 /// The keys of an attribute's first values are computed once for a page. Most attributes have no more.
 const KEYS_CACHED: usize = 1024;
 
-type Key = [u8; KEY_LENGTH];
+pub(crate) type Key = [u8; KEY_LENGTH];
 
 /// The default is the order of discovery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -118,7 +118,7 @@ impl Search<'_> {
         limit: usize,
     ) -> (Vec<DeviceId>, Option<Position>) {
         // A text search matches single words only if no device at all has the phrase.
-        if order != Order::default() || filter.search.is_some() || filter.addresses().is_some() {
+        if order != Order::default() || filter.has_phrase() || filter.addresses().is_some() {
             return self.select(filter).page(order, after, limit);
         }
         let from = after.map_or(Bound::Unbounded, |one| Bound::Excluded((one.1, Scope(u32::MAX))));

@@ -16,7 +16,7 @@ pub(super) struct Scored {
     /// The number of its list of remedies.
     pub(super) plan: u32,
     pub(super) score: u8,
-    pub(super) is_end_of_life: bool,
+    pub(super) end_of_life: Option<Timestamp>,
     pub(super) support_ends: Option<Timestamp>,
     /// It is retired and not seen.
     pub(super) is_retired: bool,
@@ -28,7 +28,7 @@ pub(super) struct Scored {
 const UNSCORED: Scored = Scored {
     plan: 0,
     score: 0,
-    is_end_of_life: false,
+    end_of_life: None,
     support_ends: None,
     is_retired: false,
     checked: Checked::Not(Gap::NotYetAssessed),
@@ -91,7 +91,7 @@ impl Scores {
         Scored {
             plan,
             score,
-            is_end_of_life: risk.end_of_life().is_some(),
+            end_of_life: risk.support_ended(),
             support_ends: risk.support_ends,
             is_retired: risk.assessed.is_retired,
             checked: risk.checked,

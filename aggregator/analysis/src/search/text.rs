@@ -49,7 +49,7 @@ pub(super) fn of<'a>(
 }
 
 /// A term in lower case, and in the index's notation if it can be an address or a part of a MAC address.
-fn notations(term: &str) -> Vec<String> {
+pub(crate) fn notations(term: &str) -> Vec<String> {
     let term = term.to_lowercase();
     let is_grouped = |separator: char, digits: usize| {
         term.chars().all(|letter| letter == separator || letter.is_ascii_hexdigit())
@@ -66,16 +66,6 @@ fn notations(term: &str) -> Vec<String> {
 }
 
 impl Search<'_> {
-    /// The devices that contain the query as a phrase or, if none does, each of its words.
-    pub(super) fn search(&self, slots: Vec<Slot>, query: &str) -> Vec<Slot> {
-        let words: Vec<_> = query.split_whitespace().collect();
-        let found = self.containing(slots.iter().copied(), &notations(&words.join(" ")));
-        if words.len() < 2 || !found.is_empty() {
-            return found;
-        }
-        words.iter().fold(slots, |left, word| self.containing(left.into_iter(), &notations(word)))
-    }
-
     /// The devices with exactly this name, address, serial number or asset tag, ignoring case.
     pub fn identified_by(&self, name: &str) -> Vec<DeviceId> {
         let lines: Vec<_> = notations(name).iter().map(|name| format!("\n{name}\n")).collect();

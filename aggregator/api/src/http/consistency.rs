@@ -137,10 +137,20 @@ impl Fresh {
         page: Page,
         meta: Meta,
     ) -> Response {
-        let meta = self.dated(meta);
-        let count = data.len();
-        let link = link(asked, &page);
-        as_page(self.one(meta.applied_index, List { data, page, meta }), link, count)
+        self.list_with(asked, List { data, page, meta }, |list| list)
+    }
+
+    /// The same with further members, which `wrap` adds.
+    pub(crate) fn list_with<T, B: Serialize>(
+        &self,
+        asked: &Asked,
+        list: List<T>,
+        wrap: impl FnOnce(List<T>) -> B,
+    ) -> Response {
+        let list = List { meta: self.dated(list.meta), ..list };
+        let count = list.data.len();
+        let link = link(asked, &list.page);
+        as_page(self.one(list.meta.applied_index, wrap(list)), link, count)
     }
 
     /// The same, of items that are text already.

@@ -43,7 +43,7 @@ const MAX_AGE: Duration = Duration::from_mins(1);
 /// Carries the log index of a visitor's latest write to the pages after it, as their `min_index`.
 const WRITTEN_COOKIE: &str = "written";
 
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data:; \
                       connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
 /// The headers from which the API learns the client's address and scheme.
@@ -155,7 +155,7 @@ async fn admit(
 /// `routes` already have their principal, and are only read.
 pub(super) async fn digest(
     routes: Router,
-    is_report: bool,
+    list: &str,
     query: &str,
 ) -> Result<wardmesh_console::Digest, String> {
     let visitor = Visitor::new(
@@ -169,7 +169,7 @@ pub(super) async fn digest(
         }),
         String::new(),
     );
-    wardmesh_console::digest(visitor, is_report, query).await
+    wardmesh_console::digest(visitor, list, query).await
 }
 
 /// Shows an error as a page, and adds the console's security headers.

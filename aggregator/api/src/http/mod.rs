@@ -81,13 +81,13 @@ impl Renderer for Api {
     fn render<'a>(
         &'a self,
         reader: &'a Principal,
-        is_report: bool,
+        listing: wardmesh_domain::state::views::Listing,
         query: &'a str,
     ) -> BoxFuture<'a, Result<Rendered, Error>> {
         let routes = enclosed(ROUTES.clone().layer(axum::Extension(reader.clone())), self.clone());
         Box::pin(async move {
             let Digest { figures, coverage, file_name, content, .. } =
-                console::digest(routes, is_report, query).await.map_err(refusal)?;
+                console::digest(routes, listing.as_str(), query).await.map_err(refusal)?;
             Ok(Rendered { figures, coverage, file_name, content })
         })
     }

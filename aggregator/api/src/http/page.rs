@@ -205,9 +205,10 @@ impl Paging {
     pub(crate) fn device_filter(
         &self,
         parameters: &Parameters<'_>,
-        now: Timestamp,
+        view: &View<'_>,
     ) -> Result<Filter, Problem> {
-        let mut filter = device_filter::read(parameters, now)?;
+        let mut filter = device_filter::read(parameters, view.at())?;
+        view.check_sites(&filter.terms).map_err(crate::query::Error::from)?;
         if let Some(cursor) = &self.cursor {
             filter.seen_since = cursor.since;
         }

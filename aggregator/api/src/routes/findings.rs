@@ -22,17 +22,13 @@ mod triage;
 mod view;
 
 use packets::FindingPackets;
-use view::FindingView;
+pub(super) use view::FindingView;
 
 operations! {
     GET "/api/v1/findings" => list: SEE, Sites, Page, Seconds, List, Bearer;
     GET "/api/v1/findings/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
     + change, counts, devices, triage
 }
-
-/// The parameters that select findings.
-pub(super) const FILTERS: [&str; 9] =
-    ["site", "device", "rule", "severity", "status", "assignee", "verdict", "q", "since"];
 
 pub(super) fn query<'a>(
     parameters: &Parameters<'a>,
@@ -42,6 +38,7 @@ pub(super) fn query<'a>(
     parameters.all_of("sort", &FindingOrders::words())?;
     let since = parameters.time("since", now)?;
     Ok(FindingQuery {
+        among: None,
         sites: parameters.all_read("site")?,
         devices: parameters.all_read("device")?,
         rules: parameters.all_of("rule", &Rules::words())?,
@@ -67,6 +64,8 @@ pub(super) fn query<'a>(
 /// A site-scoped caller gets its own part of a finding that spans further sites.
 #[describe(tag = "findings", operation_id = "list_findings",
     params(
+        ("filter" = Option<Vec<String>>, Query, description = "Terms such as `severity:>=high -rule:host-scan`; `/lists` has the fields."),
+        ("tz" = Option<String>, Query, description = "IANA time zone of the times in `filter`. Defaults to UTC."),
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("device" = Option<Vec<String>>, Query, description = "Filter by the ID of a device that is affected or was reached."),
         ("rule" = inline(Option<Vec<Rules>>), Query,
@@ -87,9 +86,11 @@ pub(super) fn query<'a>(
     responses((status = 200, body = List<FindingView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
+    let among = api.filtered_findings(&asked, &asked.parameters()).await?;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();
-        let query = query(&parameters, paging.cursor.as_ref(), state.at())?;
+        let query =
+            FindingQuery { among, ..query(&parameters, paging.cursor.as_ref(), state.at())? };
         let length = size_of::<FindingId>() + usize::from(query.by_severity);
         let before = paging.after(|key| (key.len() == length).then(|| key.to_vec()))?;
         let rows = state.select_findings(&query);

@@ -2,12 +2,12 @@
 
 use sha2::{Digest, Sha256};
 use wardmesh_domain::state::segmentation::{DeviceGroup, GroupChange, GroupSettings};
+use wardmesh_domain::state::views::Listing;
 
 use super::credentials::expiry;
 use crate::access::draw;
 use crate::query::access::origins::group_token_id;
 use crate::routes::prelude::*;
-
 mod feed;
 mod members;
 
@@ -189,6 +189,7 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
         ));
     }
     let filter = new.filter.unwrap_or_default();
+    api.view(&asked).check_storable(Listing::Devices, &filter)?;
     match (&new.policy, filter.len(), &new.site) {
         (Some(_), 1.., _) | (None, 0, _) => {
             return Err(Problem::field("", "exactly one of 'policy' and 'filter' is required"));

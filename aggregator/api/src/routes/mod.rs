@@ -42,6 +42,7 @@ mod flows;
 mod groups;
 mod guides;
 mod hunts;
+mod lists;
 mod members;
 mod models;
 mod networks;
@@ -94,6 +95,7 @@ pub(crate) static RESOURCES: &[Operations] = &[
     detection::OPERATIONS,
     exceptions::OPERATIONS,
     hunts::OPERATIONS,
+    lists::OPERATIONS,
     policies::OPERATIONS,
     groups::OPERATIONS,
     guides::OPERATIONS,

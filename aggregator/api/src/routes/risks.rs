@@ -26,8 +26,8 @@ operations! {
 
 fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
     let parameters = asked.parameters();
-    let mut filter = paging.device_filter(&parameters, api.view(asked).at())?;
-    filter.external.get_or_insert(false);
+    let mut filter = paging.device_filter(&parameters, &api.view(asked))?;
+    filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
     filter.with_unseen |= parameters.one("seen")?.is_none();
     filter.without_retired = true;
     Ok(filter)

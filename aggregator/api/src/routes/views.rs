@@ -1,14 +1,15 @@
 //! `/views`: named filters, and their deliveries.
 
+use wardmesh_analysis::lists::Type;
 use wardmesh_analysis::utilisation::{Calendar, DAYS};
 use wardmesh_domain::state::sinks::Topic;
 use wardmesh_domain::state::views::{Listing, SavedView, Schedule, Settings};
 
 use super::sinks::choice;
-use crate::http::choices::Listings;
-use crate::query::device_filter;
+use crate::http::choices::{Listings, Rules};
+use crate::query::lists::{ListQuery, Want, may_list_people};
 use crate::query::parameters::StoredQuery;
-use crate::query::saved_views::{deliver, filters};
+use crate::query::saved_views::deliver;
 use crate::routes::prelude::*;
 
 const QUERY_BYTES_MAX: usize = 4_096;
@@ -110,41 +111,49 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<ViewView, Problem> {
         .ok_or_else(|| Problem::no_such("view", format!("{name:.80}")))
 }
 
-/// Fails for a filter that the list would refuse, or for an unknown site.
-fn check_query(api: &Api, asked: &Asked, listing: Listing, query: &str) -> Result<(), Problem> {
-    let (query, now) = (filters(query).replace("status=any", "status=open"), api.view(asked).at());
-    let stored = match listing {
-        Listing::Devices => device_filter::stored(&query)?,
-        Listing::Findings => StoredQuery::parse(&query, &super::findings::FILTERS)?,
-        Listing::Report => StoredQuery::parse(&query, &["site"])?,
-    };
-    let parameters = stored.parameters();
-    match listing {
-        Listing::Devices => drop(device_filter::read(&parameters, now)?),
-        Listing::Findings => drop(super::findings::query(&parameters, None, now)?),
-        Listing::Report => drop(parameters.one("site")?),
+/// Refuses a query that its page or its delivery would refuse, or that could never match.
+async fn check_query(api: &Api, asked: &Asked, settings: &Settings) -> Result<(), Problem> {
+    let Settings { listing, query, .. } = settings;
+    api.view(asked).check_storable(*listing, query)?;
+    for (_, site) in
+        url::form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name == "site")
+    {
+        api.site_named(asked, &site)?;
     }
-    Ok(parameters.all("site").try_for_each(|site| api.site_named(asked, site).map(drop))?)
-}
-
-/// Fails for an unknown class, column or order, which would give an empty or broken list later.
-async fn check_device_table(api: &Api, asked: &Asked, query: &str) -> Result<(), Problem> {
-    let pairs: Vec<_> = url::form_urlencoded::parse(query.as_bytes()).into_owned().collect();
-    let classes = match pairs.iter().any(|(name, _)| name == "class") {
-        true => super::devices::lookup::known_classes(api, asked).await?,
-        false => std::collections::BTreeSet::new(),
-    };
-    for (name, value) in &pairs {
-        let is_known = match name.as_str() {
-            "class" => classes.contains(&value.to_lowercase()),
-            "columns" => value.split(',').all(wardmesh_console::has_device_column),
-            "sort" => value.parse::<wardmesh_analysis::search::Order>().is_ok(),
-            _ => true,
+    match listing {
+        Listing::Report => {
+            return Ok(StoredQuery::parse(query, &["site", "columns", "sort"])?
+                .parameters()
+                .one("site")
+                .map(drop)?);
+        }
+        Listing::Findings if settings.sink.is_some() => api.view(asked).check_stored_filters()?,
+        Listing::People => may_list_people(&asked.principal.roles)?,
+        _ => {}
+    }
+    let read = ListQuery::stored(
+        &api.view(asked),
+        *listing,
+        query,
+        Want::Page { after: Vec::new(), limit: 0 },
+    );
+    let read = read.map_err(|error| match error.faults.first().map(|fault| &*fault.pointer) {
+        Some("columns" | "sort") => Problem::new(&kinds::INVALID_BODY, error.detail).at("/query"),
+        _ => error.into(),
+    })?;
+    for term in &read.terms {
+        let known = match term.name().rsplit('.').next() {
+            Some("class") => super::devices::lookup::known_classes(api, asked).await?,
+            Some("rule") => Rules::words().into_iter().map(str::to_owned).collect(),
+            _ => continue,
         };
-        if !is_known {
+        let mut named = term.named(Type::Keyword).chain(term.named(Type::Rule));
+        if let Some(value) =
+            named.find(|value| !known.contains(&value.to_lowercase().replace(' ', "-")))
+        {
             return Err(Problem::field(
                 "/query",
-                format!("'{value:.80}' is not valid for {name} in a view"),
+                format!("'{value:.80}' is not valid for {} in a view", term.name()),
             ));
         }
     }
@@ -169,7 +178,6 @@ fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings
     let pairs = url::form_urlencoded::parse(new.query.trim_start_matches('?').as_bytes())
         .filter(|(_, value)| !value.is_empty());
     let query = url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-    check_query(api, asked, listing, &query)?;
     let weekday = |every: &str| match every.to_lowercase().as_str() {
         "day" => Ok(None),
         word => {
@@ -194,11 +202,10 @@ fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings
             "/sink",
             "a sink needs a schedule or 'notify', and those need a sink",
         ),
-        (new.notify && listing != Listing::Devices, "/notify", "only a view of devices can notify"),
         (
-            schedule.is_some() && listing == Listing::Findings,
-            "/every",
-            "only a view of devices or the report can be scheduled",
+            new.notify && listing == Listing::Report,
+            "/notify",
+            "the report has no rows, so it cannot notify",
         ),
     ];
     if let Some((_, member, cause)) = faults.into_iter().find(|fault| fault.0) {
@@ -303,9 +310,7 @@ async fn one(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 async fn save(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<NewView>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let settings = Box::new(read(&api, &asked, name.clone(), new)?);
-    if settings.listing == Listing::Devices {
-        check_device_table(&api, &asked, &settings.query).await?;
-    }
+    check_query(&api, &asked, &settings).await?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::SaveView(settings)).await?;
     decided(receipt, "view", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;

@@ -35,7 +35,14 @@ async fn the_overview_the_lists_the_report_and_the_mail_agree() {
         let figures = list(&admin, &format!("figures?{site}")).await;
         let overview = admin.fetch(&format!("/console?{site}")).await.text;
         let report = admin.fetch(&format!("/console/report?{site}")).await.text;
-        let mail = api.render(&Principal::system(tenant()), true, site).await.unwrap();
+        let mail = api
+            .render(
+                &Principal::system(tenant()),
+                wardmesh_domain::state::views::Listing::Report,
+                site,
+            )
+            .await
+            .unwrap();
         assert_eq!(mail.figures.len(), 7);
         for (title, count) in &mail.figures {
             let figure = figures.iter().find(|figure| figure["title"] == *title).unwrap();

@@ -27,6 +27,7 @@ const NEVER_EMPTY: &[&str] = &[
     "drills/exercises",
     "figures",
     "guides",
+    "lists/detection-rules",
 ];
 
 async fn ids(client: &Client, list: &str) -> Vec<String> {

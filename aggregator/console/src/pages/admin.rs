@@ -93,12 +93,20 @@ pub(super) fn routes() -> Router {
 }
 
 fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
+    render_with(
+        page,
+        view,
+        lead,
+        html! { a.button href="/console/setup" { "Set-up checklist" } },
+        body,
+    )
+}
+
+fn render_with(page: &Page, view: &str, lead: &str, actions: Markup, body: Markup) -> Reply {
     let views = VIEWS.iter().filter(|(.., route)| page.may("GET", route));
     let views: Vec<_> = views.map(|&(label, path, _)| (label, path)).collect();
     page.render(
-        Heading::new(view)
-            .lead(lead)
-            .actions(html! { a.button href="/console/setup" { "Set-up checklist" } }),
+        Heading::new(view).lead(lead).actions(actions),
         html! { (parts::tabs(page, view, &views)) (body) },
     )
 }

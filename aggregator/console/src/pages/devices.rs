@@ -3,10 +3,8 @@
 use crate::prelude::*;
 
 mod cmms;
-mod columns;
 mod context;
 mod detail;
-mod facets;
 mod fields;
 mod import;
 mod labels;
@@ -17,15 +15,12 @@ mod switches;
 mod tests;
 pub(super) mod utilisation;
 
-pub(crate) use columns::csv;
-pub use columns::has_column;
 pub(super) use detail::version;
-pub(crate) use facets::total;
 
 pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/devices", get(list::show))
-        .route("/console/devices/export", get(columns::download))
+        .route("/console/devices/export", get(super::lists::export::devices))
         .route("/console/devices/labels", post(labels::save_many))
         .route("/console/devices/fields", get(fields::show).post(fields::add_field))
         .route("/console/devices/fields/{name}/remove", post(fields::remove_field))
@@ -49,13 +44,21 @@ pub(super) fn with_listed(filter: Link) -> Link {
     if is_open { filter.with("seen", "any") } else { filter }
 }
 
+/// Unlike the list, a saved view or an export without a `filter` has only seen devices by default.
+pub(super) fn only_seen_by_default(link: Link) -> Link {
+    if link.value("seen").is_empty() && link.value("filter").is_empty() {
+        link.with("seen", true)
+    } else {
+        link
+    }
+}
+
 /// The frame of the lists of devices, models and equipment.
 pub(super) fn section(page: &Page, body: Markup) -> Reply {
-    let upload = html! {
-        @if import::may_import(page) {
-            a.button href=(page.link("/devices/import")) { "Upload CMMS export" }
-        }
-    };
+    section_with(page, &Markup::default(), body)
+}
+
+fn section_with(page: &Page, actions: &Markup, body: Markup) -> Reply {
     let tabs = [
         ("Inventory", "/devices"),
         ("Models", "/models"),
@@ -65,9 +68,15 @@ pub(super) fn section(page: &Page, body: Markup) -> Reply {
     .map(|(label, path)| (label, page.link(path), page.link(path).path() == page.here().path()));
     page.render(
         Heading::new("Devices").actions(html! {
-            a.button href=(page.link("/devices/switches")) { "Switches" }
-            a.button href=(page.link("/devices/fields")) { "Fields and rules" }
-            (upload)
+            (actions)
+            details.menu.right {
+                summary.button.compact { (ui::icon("M5 12h.5M12 12h.5M19 12h.5")) span { "More" } }
+                div {
+                    @if import::may_import(page) { a href=(page.link("/devices/import")) { "Upload CMMS export" } }
+                    a href=(page.link("/devices/switches")) { "Switches" }
+                    a href=(page.link("/devices/fields")) { "Fields and rules" }
+                }
+            }
         }),
         html! { (ui::tabs("Device views", tabs)) (body) },
     )

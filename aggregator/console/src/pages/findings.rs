@@ -8,19 +8,17 @@ mod record;
 mod response;
 mod suppressions;
 
-use std::collections::BTreeSet;
-
+use super::lists::{FINDINGS, List};
 use super::owners::{self, Owners};
 use super::parts;
 use crate::prelude::*;
 
-const STATUSES: [(&str, &str); 6] = [
+const STATUSES: [(&str, &str); 5] = [
     ("open", "Open"),
     ("ack", "Acknowledged"),
     ("in_progress", "In progress"),
     ("suppressed", "Suppressed"),
     ("resolved", "Resolved"),
-    ("any", "Any status"),
 ];
 
 /// The status that each triage button sets.
@@ -31,8 +29,12 @@ const TRANSITIONS: [(&str, &str); 4] = [
     ("open", "Reopen"),
 ];
 
-pub(super) const VIEWS: [(&str, &str); 3] =
-    [("Queue", "/findings"), ("Exceptions", exceptions::PATH), ("Hunts", "/hunts")];
+pub(super) const VIEWS: [(&str, &str); 4] = [
+    ("Queue", "/findings"),
+    ("Rules", "/lists/detection-rules"),
+    ("Exceptions", exceptions::PATH),
+    ("Hunts", "/hunts"),
+];
 
 const VERDICTS: [&str; 3] = ["true_positive", "benign", "false_positive"];
 
@@ -93,99 +95,68 @@ fn verdict_field() -> Markup {
 }
 
 async fn queue(page: Page) -> Reply {
-    let names =
-        ["site", "device", "rule", "severity", "status", "since", "assignee", "verdict", "q"];
-    let source = page.forward(Link::api("/findings"), &names);
-    let is_filtered = source.pairs().any(|(name, _)| name != "site");
-    let source = match page.query("status") {
-        // A search looks through resolved findings too.
-        "" if !page.query("q").is_empty() || !page.query("verdict").is_empty() => source,
-        "" => pending(source),
-        "any" => source.without("status"),
-        _ => source,
-    };
-    let counts = severity_counts(&page, &source).await?;
-    let source = source.with("sort", if page.query("sort") == "newest" { "" } else { "severity" });
-    let findings = page.list(source.clone().with("nested", true)).await?;
+    let list = List::read(&page, &FINDINGS).await?;
+    let counts = severity_counts(&page, &list).await?;
     let opened = finding::panel(&page).await?;
-    let guides = page.optional(Link::api("/guides").with("limit", 1000)).await?;
-    let may_triage = page.may("POST", "/findings/triage");
-    let (title, advice) = empty_queue(&page, is_filtered);
-    let table = Table::new("Findings")
-        .selectable(may_triage)
-        .columns(&["Severity", "Finding", "Status", "Last seen"])
-        .empty(title, advice)
-        .export(&source)
-        .paged(&page, &findings)
-        .rows(findings.items(), |finding| row(&page, finding, may_triage));
+    let may_triage = page.may("POST", "/findings/triage") && list.total() > 0;
     let stream = page
         .forward(Link::api("/stream"), &["site"])
         .with("topics", "findings")
-        .with("since", findings["meta"]["as_of"].text());
-    let shortcuts = [
-        ("Mine", owners::own(&page, page.link("/findings"), "assignee")),
-        ("Unassigned", page.link("/findings").with("assignee", "none")),
-    ];
+        .with("since", list.answer["meta"]["as_of"].text());
     let choices = Owners::read(&page).await?;
-    let views = super::views::menu(&page, "findings", &shortcuts).await?;
+    let actions =
+        list.actions(&[("Mine", owners::own(&page, page.link("/findings"), "assignee"))]).await?;
     let heading = Heading::new("Findings")
-        .lead(html! { "Attacks, insecure traffic and changes that need a decision. " (super::coverage::detection_gap(&page).await?) })
+        .lead(super::coverage::detection_gap(&page).await?)
         .actions(html! {
             span.signal.neutral data-live-status aria-live="polite" { "Not live" }
-            button.small type="button" data-live-pause { "Pause" }
-            (views)
+            button.quiet type="button" data-live-pause { "Pause" }
+            (actions)
         });
-    page.render(
-        heading,
-        html! {
-            (parts::tabs(&page, "Queue", &VIEWS))
-            (filters(&page, &guides))
-            div.queue {
-                div #queue data-stream=(stream) {
-                    (page.form(Link::console("/findings"), html! {
-                        (counts) (table) @if may_triage && !findings.items().is_empty() { (bulk_actions(&choices)) }
-                    }))
-                }
-                aside #panel aria-label="Opened finding" tabindex="-1" { (opened) }
+    list.reply(page.render(heading, html! {
+        (parts::tabs(&page, "Queue", &VIEWS))
+        (list.bar())
+        div.queue {
+            div.stack #queue data-stream=(stream) {
+                (list.tools(counts.badges))
+                (page.form(Link::console("/findings"), html! { (list.table(may_triage.then_some("id"))) @if may_triage { (bulk_actions(&choices)) } }))
+                (counts.medians)
             }
-        },
+            aside #panel aria-label="Opened finding" tabindex="-1" { (opened) }
+        }
+    }))
+}
+
+pub(super) fn rules(page: &Page, list: &List<'_>, actions: Markup) -> Reply {
+    page.render(
+        Heading::new("Findings").actions(actions),
+        html! { (parts::tabs(page, "Rules", &VIEWS)) (list.whole()) },
     )
 }
 
-/// The number of findings of each severity that pass the other filters.
-async fn severity_counts(page: &Page, source: &Link) -> Result<Markup, Failure> {
-    let counts =
-        page.get(source.clone().without("severity").with("nested", true).join("counts")).await?;
-    Ok(html! {
-        @if counts["total"].number() > 0 {
-            div.row {
-                @for severity in parts::SEVERITIES {
-                    @let count = counts["by_severity"][severity].number();
-                    @let tone = if count > 0 { Tone::of(severity) } else { Tone::Neutral };
-                    a.badge.count.(tone) href=(page.here().toggled("severity", severity)) aria-current=[page.here().has("severity", severity).then_some("true")] { b { (ui::number(count)) } " " (severity) }
-                }
-                @for (name, verb) in [("median_seconds_to_acknowledge", "acknowledge"), ("median_seconds_to_resolve", "resolve")] {
-                    @if let Some(seconds) = counts[name].as_u64() { small { "Median time to " (verb) ": " (ui::duration(seconds)) } }
-                }
-            }
-        }
-    })
+#[derive(Default)]
+struct Counts {
+    badges: Markup,
+    medians: Markup,
 }
 
-fn empty_queue(page: &Page, is_filtered: bool) -> (&'static str, Markup) {
-    if is_filtered {
-        ("No finding matches", html! { a href=(page.link("/findings")) { "Clear the filters" } })
-    } else if page.sites.items().iter().all(|site| site["last_event"].is_null()) {
-        (
-            "No traffic has arrived yet",
-            html! { "Detection starts with the first " a href="/console/admin/sensors" { "sensor" } "." },
-        )
-    } else {
-        (
-            "Nothing to triage",
-            html! { a href=(page.here().with("status", "any")) { "Show closed findings" } },
-        )
+/// The number of the list's findings of each severity, and their times to respond.
+async fn severity_counts(page: &Page, list: &List<'_>) -> Result<Counts, Failure> {
+    if list.total() == 0 {
+        return Ok(Counts::default());
     }
+    let is_nested = list.answer["summary"]["group"].items().is_empty();
+    let counts =
+        page.get(list.selection(Link::api("/findings/counts")).with("nested", is_nested)).await?;
+    let badges = html! { div.row.severities { @for severity in parts::SEVERITIES {
+        @if let Some(count) = counts["by_severity"][severity].as_u64() {
+            a.badge.count.(Tone::of(severity)) href=(list.refined(|term| term["field"] == "severity", &format!("severity:{severity}"))) { b { (ui::number(count)) } " " (severity) }
+        }
+    } } };
+    let medians = html! { p.row { @for (name, verb) in [("median_seconds_to_acknowledge", "acknowledge"), ("median_seconds_to_resolve", "resolve")] {
+        @if let Some(seconds) = counts[name].as_u64() { small { "Median time to " (verb) ": " (ui::duration(seconds)) } }
+    } } };
+    Ok(Counts { badges, medians })
 }
 
 /// For a device that a finding's source only reached, whether it answered.
@@ -200,30 +171,6 @@ pub(super) fn involvement(finding: &Value) -> &'static str {
 /// Whether a finding is a campaign or an incident.
 pub(super) fn has_parts(finding: &Value) -> bool {
     matches!(finding["rule"].text(), "campaign" | "incident")
-}
-
-fn filters(page: &Page, guides: &Value) -> Markup {
-    let field = |name, label, all| Field::new(name, label).value(page.query(name)).placeholder(all);
-    let rules = guides.items().iter().map(|guide| guide["rule"].text()).chain([page.query("rule")]);
-    let rules: BTreeSet<_> =
-        rules.filter(|rule| !rule.is_empty()).map(|rule| (ui::rule_name(rule), rule)).collect();
-    let rules = rules.into_iter().map(|(name, rule)| (rule, name));
-    let (me, other) = (page.user["name"].text(), page.query("assignee"));
-    let assignees = [(me, "Me"), ("none", "Nobody")]
-        .into_iter()
-        .chain((!["", me, "none"].contains(&other)).then_some((other, other)));
-    page.filters(&["open", "status", "rule", "since", "sort", "device", "q", "assignee", "verdict"], html! {
-        (field("q", "Search", "Host, address or text").input("search"))
-        (field("assignee", "Assignee", "Anyone").select(assignees))
-        @if matches!(page.query("status"), "resolved" | "any") || !page.query("verdict").is_empty() { (field("verdict", "Verdict", "Any verdict").keywords(&VERDICTS)) }
-        (field("status", "Status", "Pending").select(STATUSES))
-        (field("rule", "Rule", "Any rule").select(rules))
-        (field("since", "Seen", "Any time").select(parts::PERIODS))
-        (field("sort", "Order", "Most severe first").select([("newest", "Newest first")]))
-        @if !page.query("device").is_empty() {
-            (Field::new("device", "Only the chosen device").value(page.query("device")).checkbox(true))
-        }
-    })
 }
 
 /// A risk's reason or remedy, with its rule and class in words.
@@ -265,31 +212,27 @@ pub(super) fn reach(finding: &Value) -> String {
     }
 }
 
-fn row(page: &Page, finding: &Value, may_triage: bool) -> Markup {
-    let (id, title) = (finding["id"].text(), &title(finding));
-    let (suppress, parts) =
-        (may_triage.then(|| suppressions::link(finding)), finding["parts"].items());
+pub(super) fn title_cell(page: &Page, finding: &Value) -> Markup {
+    let id = finding["id"].text();
+    let title = title(finding);
+    let suppress = page.may("POST", "/findings/triage").then(|| suppressions::link(finding));
+    let parts = finding["parts"].items();
     let open = |id: &str| page.back().with("open", id);
     html! {
-        @if may_triage { @if finding["read_only"].flag() { td {} } @else { (ui::select_cell("id", id, title)) } }
-        td { (ui::status(finding["severity"].text())) }
-        td.wide {
-            a id=(id) href=(open(id)) data-open data-suppress=[suppress] aria-current=[(page.query("open") == id).then_some("true")] { (title) }
-            small {
-                (ui::rule_name(finding["rule"].text()))
-                @if !finding["sites"].items().is_empty() { " · " (sites(page, finding)) }
-                @if finding["count"].number() > 1 && parts.is_empty() { " · " (ui::plural(finding["count"].number(), "time")) }
-                (reach(finding)) (involvement(finding))
-            }
-            @if !parts.is_empty() {
-                details.parts {
-                    summary { (ui::plural(finding["linked"].items().len() as u64, "part")) }
-                    ul { @for part in parts { li.signal.(Tone::of(part["severity"].text())) { a href=(open(part["id"].text())) data-open { (part["display_title"].text()) } } } }
-                }
+        a id=(id) href=(open(id)) data-open data-suppress=[suppress] aria-current=[(page.query("open") == id).then_some("true")] { (title) }
+        small {
+            (ui::rule_name(finding["rule"].text()))
+            @if !finding["sites"].items().is_empty() { " · " (sites(page, finding)) }
+            @if finding["count"].number() > 1 && parts.is_empty() { " · " (ui::plural(finding["count"].number(), "time")) }
+            (reach(finding)) (involvement(finding))
+            @if let Some(verdict) = finding["verdict"].as_str() { " · " (ui::label(verdict)) }
+        }
+        @if !parts.is_empty() {
+            details.parts {
+                summary { (ui::plural(finding["linked"].items().len() as u64, "part")) }
+                ul { @for part in parts { li.signal.(Tone::of(part["severity"].text())) { a href=(open(part["id"].text())) data-open { (part["display_title"].text()) } } } }
             }
         }
-        td { (status(finding)) small { (owners::shown(finding, "assignee")) } small { (ui::label(finding["verdict"].text())) } }
-        td { (ui::ago(page, &finding["last_seen"])) }
     }
 }
 

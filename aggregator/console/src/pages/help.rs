@@ -18,7 +18,7 @@ fn navigation(page: &Page, current: &str) -> Markup {
     let parts = Article::named(INDEX).map(|index| index.parts()).unwrap_or_default();
     let is_current = |address: &String| *address == manual::address(current);
     html! {
-        nav.facets.manual-index aria-label="Manual" {
+        nav.manual-index aria-label="Manual" {
             button.small.toggle type="button" aria-expanded="false" data-toggle { "Contents and search" }
             form role="search" aria-label="Manual" action="/console/help" {
                 input type="search" name="q" value=(page.query("q")) aria-label="Search the manual" placeholder="Search the manual";

@@ -11,6 +11,7 @@ mod findings;
 mod guides;
 mod help;
 mod hunts;
+pub(crate) mod lists;
 mod models;
 mod owners;
 mod parts;
@@ -36,8 +37,6 @@ use crate::{export, form, recovery};
 mod devices;
 mod overview;
 
-pub use devices::has_column as has_device_column;
-pub(crate) use devices::{csv as device_csv, total as device_count};
 pub(crate) use findings::in_words;
 pub use findings::title as finding_title;
 pub(crate) use parts::{has_advisories, remedy_units};
@@ -91,6 +90,7 @@ fn declared() -> Router {
         .merge(findings::routes())
         .merge(help::routes())
         .merge(hunts::routes())
+        .merge(lists::routes())
         .merge(models::routes())
         .merge(search::routes())
         .merge(views::routes())

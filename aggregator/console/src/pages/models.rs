@@ -43,7 +43,7 @@ pub(super) fn table(page: &Page, table: Table, counts: &[Value]) -> Markup {
     let known = counts.iter().filter(|row| row["values"]["model"].is_string());
     table.columns(&["Model", "Manufacturer"]).numbers(&["Units", "Highest risk"]).rows(known, |row| html! {
         @let one = &row["values"];
-        td { a href=(link(page, one)) { (one["model"].text()) } }
+        td.name { a href=(link(page, one)) { (one["model"].text()) } }
         td { (ui::or_dash(one["vendor"].text())) }
         td.num { a href=(devices(page, one).with("vendor", one["vendor"].or("unknown")).with("q", page.query("q"))) { (ui::number(row["count"].number())) } }
         td.num { (row["max_risk"].number()) }
@@ -238,6 +238,26 @@ async fn set_support(page: Page, form: Form) -> Reply {
     page.done(page.back(), "End of support saved.")
 }
 
+fn headlines(review: &Value) -> Markup {
+    let versions: BTreeSet<_> = review["units"]
+        .items()
+        .iter()
+        .map(|row| row["firmware"].text())
+        .filter(|one| !one.is_empty())
+        .collect();
+    let advisories = review["advisory_count"].number();
+    let caveat =
+        if review["limits"].items().is_empty() { "" } else { "Not everything could be checked" };
+    let unseen = format!("{} more in equipment lists", ui::number(review["unseen"].number()));
+    html! {
+        div.stats {
+            (ui::stat("Advisories that name it", ui::number(advisories), caveat, if advisories > 0 { Tone::High } else { Tone::Neutral }, None))
+            (ui::stat("Units on the network", ui::number(review["seen"].number()), &unseen, Tone::Neutral, None))
+            (ui::stat("Known firmware versions", ui::number(versions.len() as u64), "", Tone::Neutral, None))
+        }
+    }
+}
+
 async fn show(page: Page) -> Reply {
     let review = page
         .get(page.forward(Link::api("/models/review"), &["vendor", "model", "firmware"]))
@@ -267,8 +287,9 @@ async fn show(page: Page) -> Reply {
         html! { a.button href=(products::link(&page, &review)) { "Products in the sources" } },
     );
     page.render(heading, html! {
+        (headlines(&review))
         div.split {
-            div.stack { (ui::card("Units by site and firmware", units(&page, &review))) (ui::card("Advisories", advisories(&page, &review))) }
+            div.stack { (ui::card("Advisories", advisories(&page, &review))) (ui::card("Units by site and firmware", units(&page, &review))) }
             div.stack { (ui::card("Records", records(&page, &review).await?))
                 @if page.may("PUT", "/models/support") { (ui::disclosure("Enter the end of support", support_form(&page, &review))) } (parts::warnings("What could not be checked", &review["limits"])) }
         }

@@ -63,15 +63,7 @@ async fn has_listed_equipment(page: &Page) -> Result<bool, Failure> {
 }
 
 fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Markup {
-    let stat = |key: &str, tone: Tone, note: Markup| {
-        let value = figures.value(key);
-        html! {
-            div.stat.(if value > 0 { tone } else { Tone::Neutral }) {
-                a href=(figures.link(key, page.site())) { span { (figures.get(key)["title"].text()) } strong { (ui::number(value)) } }
-                small { (note) }
-            }
-        }
-    };
+    let stat = |key: &str, tone: Tone, note: Markup| figures.stat(page, key, tone, note);
     let change = |key: &str| html! { (figures.change(key)) };
     let unchecked = match figures.value("unchecked") {
         0 if coverage["warnings"].items().is_empty() => change("vulnerable"),

@@ -19,7 +19,7 @@ async fn gather(page: &Page) -> Result<Evidence, Failure> {
 async fn show(page: Page) -> Reply {
     let evidence = gather(&page).await?;
     let actions = html! {
-        (super::views::menu(&page, "report", &[]).await?)
+        (super::views::menus(&page, "report", &page.here(), &[]).await?)
         button type="button" data-print { "Print" }
         a.button.primary href=(page.link("/report/download")) { "Download" }
     };

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use axum::http::header::CONTENT_TYPE;
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Redirect};
 use ipnet::IpNet;
 
 use super::{findings, models, parts, segmentation, work};
@@ -63,6 +63,13 @@ async fn devices(
     (first, found)
 }
 
+/// The nearest words that a device has, if none has these.
+async fn corrected(page: &Page, text: &str) -> Option<String> {
+    let list =
+        Link::api("/lists/devices").with("site", page.site()).with("filter", text).with("limit", 1);
+    page.get(list).await.ok()?["summary"]["corrected"].as_str().map(str::to_owned)
+}
+
 /// The pages for a text: that of an address, and those with such a name.
 fn pages(page: &Page, text: &str) -> Vec<(String, Link)> {
     let address = text
@@ -90,7 +97,13 @@ async fn suggest(page: &Page, text: &str) -> Reply {
         .with("external", false)
         .with("sort", "risk")
         .with("q", text);
-    for one in page.take(devices, 5).await?.items() {
+    let mut found = page.take(devices.clone(), 5).await?;
+    if found.items().is_empty()
+        && let Some(words) = corrected(page, text).await
+    {
+        found = page.take(devices.with("q", words), 5).await?;
+    }
+    for one in found.items() {
         all.push(entry(
             "Device",
             ui::device_name(one),
@@ -179,7 +192,15 @@ async fn search(page: Page) -> Reply {
         })))
         (section("Peers", page.link("/segmentation/hosts").with("peer", text).with("since", "-7d"), &peers, |list| segmentation::hosts::table(&page, Table::new("Peers"), list)))
     };
-    page.render(Heading::new("Search").lead(format!("Results for “{text}”")), html! {
+    if results.0.is_empty()
+        && page.query("typed").is_empty()
+        && let Some(words) = corrected(&page, text).await
+    {
+        return Ok(Redirect::to(&page.here().with("q", words).with("typed", text).to_string())
+            .into_response());
+    }
+    let lead = html! { "Results for “" (text) "”" @if !page.query("typed").is_empty() { ", because nothing has “" (page.query("typed")) "”" } };
+    page.render(Heading::new("Search").lead(lead), html! {
         @if results.0.is_empty() { div.card { (ui::empty("Nothing matches", "Wardmesh knows only what its sensors have seen and what was imported.")) } }
         (coverage) (results)
         small {

@@ -21,8 +21,11 @@ use std::collections::BTreeMap;
 use super::parts;
 use crate::prelude::*;
 
-const VIEWS: [(&str, &str); 2] =
-    [("Policies", "/segmentation"), ("Device groups", "/segmentation/groups")];
+const VIEWS: [(&str, &str); 3] = [
+    ("Policies", "/segmentation"),
+    ("Rules", "/lists/policy-rules"),
+    ("Device groups", "/segmentation/groups"),
+];
 
 /// The tabs of the menu's entry Traffic.
 const TRAFFIC_VIEWS: [(&str, &str); 4] = [
@@ -80,6 +83,13 @@ async fn list(page: Page) -> Reply {
     };
     let heading = Heading::new("Segmentation").lead("Learn allow-lists and virtual patches, test them on recorded traffic and export them. Wardmesh itself blocks nothing.");
     page.render(heading, html! { (parts::tabs(&page, "Policies", &VIEWS)) (table) (forms) })
+}
+
+pub(super) fn rules(page: &Page, list: &super::lists::List<'_>, actions: Markup) -> Reply {
+    page.render(
+        Heading::new("Segmentation").actions(actions),
+        html! { (parts::tabs(page, "Rules", &VIEWS)) (list.whole()) },
+    )
 }
 
 fn progress(page: &Page, policy: &Value) -> Markup {

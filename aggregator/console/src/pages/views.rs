@@ -23,13 +23,9 @@ pub(super) fn routes() -> Router {
 }
 
 fn link(view: &Value) -> Link {
-    let link = Link::named(&format!("/console/{}?{}", view["list"].text(), view["query"].text()));
-    // Unlike the device list, a saved view has only seen devices by default.
-    if view["list"] == "devices" && link.value("seen").is_empty() {
-        link.with("seen", true)
-    } else {
-        link
-    }
+    let path = super::lists::Kind::named(view["list"].text()).map_or("/report", |kind| kind.path);
+    let link = Link::named(&format!("/console{path}?{}", view["query"].text()));
+    if view["list"] == "devices" { super::devices::only_seen_by_default(link) } else { link }
 }
 
 /// A mail notification whose server can send to other recipients, if the visitor may copy one.
@@ -56,64 +52,73 @@ async fn address_to(page: &Page, view: &str, recipients: &str) -> Result<String,
     Ok(name)
 }
 
-/// Opens a saved view of `list`, or saves this one.
-pub(super) async fn menu(
-    page: &Page,
-    list: &str,
-    shortcuts: &[(&str, Link)],
-) -> Result<Markup, Failure> {
-    let (saved, may_save) =
-        (page.optional(Link::api("/views")).await?, page.may("PUT", "/views/{name}"));
-    let sinks = if may_save && list != "findings" {
-        page.optional(Link::api("/views/sinks")).await?
-    } else {
-        Value::Null
-    };
+/// The fields that choose who gets a view, and when; `None` without a way to send it.
+async fn delivery_fields(page: &Page) -> Result<Option<Markup>, Failure> {
+    let sinks = page.optional(Link::api("/views/sinks")).await?;
     let sinks = sinks
         .items()
         .iter()
         .filter(|sink| sink["topics"].items().iter().any(|topic| topic == "views"));
-    let sinks: Vec<_> = sinks
-        .map(|sink| {
-            (sink["name"].text(), format!("{} ({})", sink["name"].text(), sink["type"].text()))
-        })
-        .collect();
-    let may_address = may_save && list != "findings" && mail_server(page).await?.is_some();
-    let fields = html! {
-        (ui::hidden("list", list))
-        (Field::new("name", "Save this view as").required().text())
-        (Field::new("shared", "Share it").checkbox(false))
-        @if may_address || !sinks.is_empty() {
-            @if may_address { (Field::new("to", "Recipients").placeholder("board@example.org").text()) }
-            @if !sinks.is_empty() { (Field::new("sink", if may_address { "Or send to" } else { "Send to" }).placeholder("Nobody").select(sinks)) }
-            (Field::new("every", "Schedule, at 07:00").placeholder("Never").select(EVERY))
-            @if list == "devices" { (Field::new("notify", "Notify when a device enters it").checkbox(false)) }
-        } @else if list != "findings" {
-            small { "To mail it, an administrator first " a href="/console/setup#mail" { "connects mail" } "." }
-        }
-        button { "Save view" }
+    let sinks = Vec::from_iter(sinks.map(|sink| {
+        (sink["name"].text(), format!("{} ({})", sink["name"].text(), sink["type"].text()))
+    }));
+    let may_address = mail_server(page).await?.is_some();
+    Ok((may_address || !sinks.is_empty()).then(|| html! {
+        @if may_address { (Field::new("to", "Recipients").placeholder("team@example.org").text()) }
+        @if !sinks.is_empty() { (Field::new("sink", if may_address { "Or send to" } else { "Send to" }).placeholder("Nobody").select(sinks)) }
+        (Field::new("every", "Schedule, at 07:00").placeholder("Never").select(EVERY))
+    }))
+}
+
+/// The menus that open a saved view of `list`, and that save or watch the one at an address.
+pub(super) async fn menus(
+    page: &Page,
+    list: &str,
+    address: &Link,
+    shortcuts: &[(&str, Link)],
+) -> Result<Markup, Failure> {
+    let saved = page.optional(Link::api("/views")).await?;
+    let may_save = page.may("PUT", "/views/{name}");
+    let is_report = list == "report";
+    let delivery = if may_save { delivery_fields(page).await? } else { None };
+    let unconnected = html! { p { small { "To mail it, an administrator first " a href="/console/setup#mail" { "connects mail" } "." } } };
+    let form = |fields: Markup| {
+        page.form(
+            Link::console("/work-items/views"),
+            html! { (ui::hidden("list", list)) (ui::hidden("query", address.query())) (fields) },
+        )
     };
     Ok(html! {
         details.menu.panel {
-            summary.button { @if list == "report" { "Schedule" } @else { "Views" } }
+            summary.button.compact { (ui::icon("M7 4h10v16l-5-4-5 4z")) span { @if is_report { "Schedule" } @else { "Views" } } }
             div {
                 @for (label, to) in shortcuts { a href=(to) { (label) } }
                 @for view in saved.items().iter().filter(|view| view["list"] == list) { a href=(link(view)) { (view["name"].text()) } }
                 a href=(page.link("/work-items/views")) { "Manage saved views" }
-                @if may_save { (page.form(Link::console("/work-items/views"), fields)) }
+                @if may_save { (form(html! {
+                    (Field::new("name", "Save this view as").required().text())
+                    (Field::new("shared", "Share it").checkbox(false))
+                    @if is_report { (delivery.as_ref().unwrap_or(&unconnected)) }
+                    button { "Save view" }
+                })) }
             }
         }
+        @if may_save && !is_report { details.menu.panel open[!page.query("watch").is_empty()] {
+            summary.button.compact { (ui::icon("M6 17v-6a6 6 0 0 1 12 0v6zM4 17h16M10 20h4")) span { "Watch" } }
+            div { @if let Some(delivery) = &delivery { (form(html! {
+                (Field::new("name", "Name of the watch").required().text())
+                (Field::new("notify", "Notify when a row enters this list").checkbox(true))
+                (delivery)
+                small { "The mail has the columns of this screen." }
+                button.primary { "Start watching" }
+            })) } @else { (unconnected) } }
+        } }
     })
 }
 
 async fn save(page: Page, form: Form) -> Reply {
     let name = parts::name(&form)?;
-    let origin = form.origin().without("cursor").without("all").without("open");
-    let shown =
-        if form.get("list") == "devices" { super::devices::with_listed(origin) } else { origin }
-            .to_string();
-    let mut view = parts::filled(&form, &["list", "sink", "every"]);
-    view["query"] = shown.split_once('?').unwrap_or_default().1.into();
+    let mut view = parts::filled(&form, &["list", "query", "sink", "every"]);
     (view["shared"], view["notify"]) =
         (form.optional("shared").is_some().into(), form.optional("notify").is_some().into());
     if let Some(recipients) = form.optional("to") {
@@ -145,7 +150,7 @@ async fn list(page: Page) -> Reply {
     let views = page.all(Link::api("/views")).await?;
     let table = Table::new("Saved views")
         .columns(&["View", "Owner", "Delivery", "Actions"])
-        .empty("No saved views", html! { "Filter the " a href=(page.link("/devices")) { "devices" } " or findings, and choose Views." })
+        .empty("No saved views", html! { "Filter the " a href=(page.link("/devices")) { "devices" } " or any other list, and choose Views or Watch." })
         .rows(views.items(), |view| html! {
             td.anywhere { a href=(link(view)) { (view["name"].text()) } small { (ui::label(view["list"].text())) } }
             td { (view["owner"].text()) small { @if view["shared"].flag() { "Shared" } @else { "Private" } } }
@@ -153,7 +158,7 @@ async fn list(page: Page) -> Reply {
                 (ui::or_dash(html! {
                     @if let Some(sink) = view["sink"].as_str() { "To " (sink) }
                     @if let Some(schedule) = view["schedule"].as_str() { small { (schedule) @if view["sent_at"].is_string() { ", last " (ui::ago(&page, &view["sent_at"])) } } }
-                    @if view["notify"].flag() { small { "When a device enters it" } }
+                    @if view["notify"].flag() { small { "When a row enters it" } }
                     @if let Some(error) = view["error"].as_str() { (ui::status("failing")) " " (error) }
                 }))
             }

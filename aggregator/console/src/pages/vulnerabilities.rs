@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::parts;
+use crate::figures::Figures;
 use crate::prelude::*;
 
 /// Exposure statuses, most urgent first.
@@ -41,17 +42,26 @@ pub(super) fn routes() -> Router {
         .route("/console/recalls/{id}", get(recalls::show))
 }
 
+const VIEWS: [(&str, &str); 5] = [
+    ("Actions", "/vulnerabilities"),
+    ("Exposures", "/lists/exposures"),
+    ("By site", "/vulnerabilities/sites"),
+    ("Recalls", "/vulnerabilities/recalls"),
+    ("All advisories", "/vulnerabilities/library"),
+];
+
+pub(super) fn exposures(page: &Page, list: &super::lists::List<'_>, actions: Markup) -> Reply {
+    page.render(Heading::new("Vulnerabilities").actions(actions), html! {
+        (parts::tabs(page, "Exposures", &VIEWS))
+        (list.bar()) (list.tools("")) (ui::coverage(page, &list.answer["meta"]["coverage"])) (list.table(None))
+    })
+}
+
 fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
-    let views = [
-        ("Actions", "/vulnerabilities"),
-        ("By site", "/vulnerabilities/sites"),
-        ("Recalls", "/vulnerabilities/recalls"),
-        ("All advisories", "/vulnerabilities/library"),
-    ];
     let import = html! { @if page.may("POST", "/recalls/import") { a.button href=(page.link("/vulnerabilities/letters")) { "Record a letter" } " " a.button href="/console/admin/feeds" { "Import" } } };
     page.render(
         Heading::new("Vulnerabilities").lead(lead).actions(import),
-        html! { (parts::tabs(page, view, &views)) (body) },
+        html! { (parts::tabs(page, view, &VIEWS)) (body) },
     )
 }
 
@@ -174,6 +184,8 @@ async fn remedies(page: Page) -> Reply {
         .with("sort", "urgency")
         .with("findings", false);
     let remedies = page.list(source.clone()).await?;
+    let most =
+        remedies.items().iter().map(|one| one["reduction"].number()).max().unwrap_or_default();
     let may_assign = page.may("POST", "/work-items");
     let table = Table::new("Actions")
         .columns(&["Action", "Act", "Advisories"])
@@ -187,12 +199,13 @@ async fn remedies(page: Page) -> Reply {
             td.wide {
                 a href=(parts::remedy_devices(&page, remedy)) { (super::in_words(remedy["title"].text())) } @if let Some(detail) = remedy["detail"].as_str() { small { (ui::sentence(&abridged(detail))) } }
                 @if !remedy["stays_open"].items().is_empty() { small { "For the flaws that stay open, " a href=(page.link("/segmentation")) { "restrict access" } " and ask the vendor." } }
-                small { "For example " (Vec::from_iter(examples).join(", ")) }
+                small.one-line { "For example " (Vec::from_iter(examples).join(", ")) }
                 @if remedy["kind"] == "replace" { small { a href=(page.link("/segmentation")) { "Isolate them with a policy" } } } }
             td { (ui::urgency(remedy)) }
             td { (ui::or_dash(html! { @for id in remedy["advisories"].items() { a.nowrap href=(page.link("/vulnerabilities").join(id.text())) { (id.text()) } " " } })) }
             td.num { (parts::remedy_units(remedy)) }
-            @for name in ["max_risk", "reduction"] { td.num { (ui::number(remedy[name].number())) } }
+            td.num { (ui::number(remedy["max_risk"].number())) }
+            td.num { (ui::number(remedy["reduction"].number())) (chart::meter(remedy["reduction"].number(), most, Tone::Good)) }
             td {
                 @for item in remedy["work"].items() { (super::work::brief(&page, item)) }
                 @if remedy["work"].items().is_empty() {
@@ -200,7 +213,15 @@ async fn remedies(page: Page) -> Reply {
                 }
             }
         });
-    let body = html! { (ui::coverage(&page, &remedies["meta"]["coverage"])) (table) };
+    let figures = Figures::today(&page).await?;
+    let stat = |key: &str, tone: Tone| figures.stat(&page, key, tone, figures.change(key));
+    let body = html! {
+        div.stats {
+            (stat("exploited", Tone::Critical)) (stat("vulnerable_life_support", Tone::Critical))
+            (stat("vulnerable", Tone::High)) (stat("unchecked", Tone::Medium))
+        }
+        (ui::coverage(&page, &remedies["meta"]["coverage"])) (table)
+    };
     render(
         &page,
         "Actions",

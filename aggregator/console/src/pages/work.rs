@@ -2,17 +2,20 @@
 
 use super::owners::{self, Owners};
 use super::parts;
+use crate::figures::Figures;
 use crate::prelude::*;
 
 mod deadlines;
 mod item;
+pub(super) mod units;
 
 pub(crate) use deadlines::timeliness;
 pub(super) use item::{offer, open};
 
-const VIEWS: [(&str, &str); 5] = [
+const VIEWS: [(&str, &str); 6] = [
     ("My work", "/work-items"),
     ("All work", "/work-items/all"),
+    ("Units", "/lists/work-units"),
     ("Accepted risks", "/work-items/acceptances"),
     ("Deadlines", "/work-items/deadlines"),
     ("Activity", "/work-items/changes"),
@@ -22,6 +25,7 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/work-items", get(mine).post(item::create))
         .route("/console/work-items/all", get(all))
+        .route("/console/work-items/units", post(units::mark))
         .route("/console/work-items/new", get(item::choose))
         .route("/console/work-items/acceptances", get(acceptances))
         .route("/console/work-items/deadlines", get(deadlines::show).post(deadlines::save))
@@ -69,7 +73,7 @@ pub(super) fn table(page: &Page, table: Table, items: &Value) -> Markup {
 fn advice(page: &Page) -> Markup {
     html! {
         "Create work from an " a href=(page.link("/vulnerabilities/sites")) { "advisory" } ", a " a href=(page.link("/vulnerabilities/recalls")) { "recall" }
-        ", a " a href=(page.link("/vulnerabilities")) { "remedy" } " or a " a href=(page.link("/findings")) { "finding" } "."
+        ", an " a href=(page.link("/vulnerabilities")) { "action" } " or a " a href=(page.link("/findings")) { "finding" } "."
     }
 }
 
@@ -122,6 +126,7 @@ async fn all(page: Page) -> Reply {
         (choices.field(Field::new("owner", "Owner").placeholder("Anyone"), page.query("owner")))
         (Field::new("q", "Title or ticket").value(page.query("q")).input("search"))
     });
+    let figures = Figures::today(&page).await?;
     let list = Table::new("Work items")
         .empty("No work item matches", advice(&page))
         .export(&source)
@@ -130,6 +135,11 @@ async fn all(page: Page) -> Reply {
         &page,
         "All work",
         html! {
+            div.stats {
+                (figures.stat(&page, "overdue_work", Tone::High, figures.change("overdue_work")))
+                (figures.stat(&page, "vulnerable", Tone::High, figures.change("vulnerable")))
+                @if figures.get("days_to_remediate")["value"].is_number() { (figures.stat(&page, "days_to_remediate", Tone::Neutral, "")) }
+            }
             (filters) (table(&page, list, &items))
             @if !is_announced { p { (ui::gap(Link::console("/setup"), "Nobody is told of new or overdue work")) } }
         },

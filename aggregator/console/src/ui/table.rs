@@ -1,4 +1,4 @@
-//! Tables with sorting, paging and export.
+//! Tables with paging and export.
 
 use maud::Render;
 
@@ -39,20 +39,6 @@ impl Table {
         self
     }
 
-    /// A column that sets `sort` to `key` (`-key` descends), or reverses the `current` order.
-    pub(crate) fn sortable(mut self, page: &Page, label: &str, key: &str, current: &str) -> Self {
-        let field = key.trim_start_matches('-');
-        let (order, next) = match current.strip_suffix(field) {
-            Some("") => (Some("ascending"), format!("-{field}")),
-            Some("-") => (Some("descending"), field.to_owned()),
-            _ => (None, key.to_owned()),
-        };
-        let link = page.here().with("sort", next);
-        self.headers
-            .push(html! { th scope="col" aria-sort=[order] { a.sort href=(link) { (label) } } });
-        self
-    }
-
     /// What stands in place of a table without rows.
     pub(crate) fn empty(self, title: &str, advice: impl Render) -> Self {
         Self { empty: Some(ui::empty(title, advice)), ..self }
@@ -60,14 +46,9 @@ impl Table {
 
     /// Offers all pages of the API list `source` as a download.
     pub(crate) fn export(self, source: &Link) -> Self {
-        self.export_as(source, &Link::console("/export").with("list", source).with("format", "csv"))
-    }
-
-    /// The same for a list that has a CSV of its own.
-    pub(crate) fn export_as(self, source: &Link, csv: &Link) -> Self {
         let link = |format| Link::console("/export").with("list", source).with("format", format);
         let export = html! {
-            span.muted { "Export" } a href=(csv) { "CSV" } a href=(link("ndjson")) { "NDJSON" }
+            span.muted { "Export" } a href=(link("csv")) { "CSV" } a href=(link("ndjson")) { "NDJSON" }
             a href=(source) { "API" }
         };
         Self { export: Some(export), ..self }

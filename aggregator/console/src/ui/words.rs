@@ -19,6 +19,7 @@ pub(crate) fn number(value: u64) -> String {
 pub(crate) fn plural(count: u64, noun: &str) -> String {
     match noun.strip_suffix('y').filter(|stem| !stem.ends_with(['a', 'e', 'o'])) {
         _ if count == 1 => format!("1 {noun}"),
+        _ if noun == "person" => format!("{} people", number(count)),
         Some(stem) => format!("{} {stem}ies", number(count)),
         None if noun.ends_with('s') || noun.ends_with("ch") => {
             format!("{} {noun}es", number(count))

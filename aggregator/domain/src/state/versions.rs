@@ -30,6 +30,8 @@ pub enum Feature {
     NewLocalMacs,
     /// The leader weighs `new-service` and `new-outside-peer`, and an incident's severity and title follow its harm.
     WeighedHarm,
+    /// Views and groups may store a `filter`, and a view may be of any list. Older nodes can read neither.
+    StoredFilters,
 }
 
 impl Feature {
@@ -42,7 +44,8 @@ impl Feature {
             | Self::GroupedOutages
             | Self::SharedAddresses
             | Self::NewLocalMacs
-            | Self::WeighedHarm => 5,
+            | Self::WeighedHarm
+            | Self::StoredFilters => 5,
         }
     }
 }

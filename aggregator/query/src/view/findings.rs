@@ -9,7 +9,6 @@ use wardmesh_analysis::findings::{display_title, has_parts};
 use wardmesh_analysis::summary::display_name;
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_domain::state::alerts::Facts;
-use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::finding_devices::{Member, Role};
 use wardmesh_domain::state::findings::{Finding, Severity, Status};
 use wardmesh_domain::state::handling::Handling;
@@ -61,7 +60,10 @@ impl Pinned<'_> {
                     .handling(finding)
                     .and_then(|one| one.verdict)
                     .is_some_and(|one| query.verdicts.contains(&one.as_str())))
-            && query.text.as_ref().is_none_or(|text| self.mentions(finding, text))
+            && query
+                .text
+                .as_ref()
+                .is_none_or(|text| self.searchable(finding).to_lowercase().contains(text))
     }
 
     pub fn display_title(&self, finding: &Finding) -> String {
@@ -117,29 +119,26 @@ impl Pinned<'_> {
         Some((shown, hash))
     }
 
-    /// Whether a finding's words, or the names and addresses of its devices, contain a lower-case text.
-    fn mentions(&self, finding: &Finding, text: &str) -> bool {
-        let has = |own: &str| own.to_lowercase().contains(text);
-        let names = |device: &Device| {
-            has(&display_name(device))
-                || device.hostnames().into_iter().any(has)
-                || device.ips.iter().any(|one| has(&one.ip.to_string()))
-                || device.macs().any(|mac| has(&mac.to_string()))
-        };
+    /// A finding's words, and the names and addresses of its devices, each on a line.
+    pub(crate) fn searchable(&self, finding: &Finding) -> String {
         let facts = self.finding_facts(finding);
-        let hosts = facts.source.iter().chain(&facts.peer).chain(&facts.medical_reached);
-        [
-            &facts.title,
-            &self.display_title(finding),
-            &finding.rule,
-            &finding.assignee,
-            &finding.id.to_string(),
-        ]
-        .into_iter()
-        .any(|own| has(own))
-            || hosts.flat_map(|host| [&host.name, &host.ip]).flatten().any(|own| has(own))
-            || self.notes_of(finding).iter().any(|note| has(&note.text))
-            || finding.devices.iter().filter_map(|id| self.device(*id)).any(|device| names(&device))
+        let mut lines = vec![
+            facts.title,
+            self.display_title(finding),
+            finding.rule.clone(),
+            finding.assignee.clone(),
+            finding.id.to_string(),
+        ];
+        let hosts = facts.source.into_iter().chain(facts.peer).chain(facts.medical_reached);
+        lines.extend(hosts.flat_map(|host| [host.name, host.ip]).flatten());
+        lines.extend(self.notes_of(finding).iter().map(|note| note.text.clone()));
+        for device in finding.devices.iter().filter_map(|id| self.device(*id)) {
+            lines.push(display_name(&device));
+            lines.extend(device.hostnames().into_iter().map(str::to_owned));
+            lines.extend(device.ips.iter().map(|one| one.ip.to_string()));
+            lines.extend(device.macs().map(|mac| mac.to_string()));
+        }
+        lines.join("\n")
     }
 }
 

@@ -4,19 +4,21 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use wardmesh_analysis::exposures::Unseen;
+use wardmesh_analysis::lists::{Context, Term, Type};
 use wardmesh_analysis::risk::Remedy;
 use wardmesh_analysis::summary::display_name;
 use wardmesh_analysis::work::{RECENT, is_for_action};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Deadlines;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::credentials::Role;
 use wardmesh_domain::state::device_dispositions::{self, Treatment};
 use wardmesh_domain::state::dispositions::{Disposition, Target};
 use wardmesh_domain::state::sinks::Sink;
 use wardmesh_domain::state::undo::Undoable;
-use wardmesh_domain::state::views::{SavedView, Settings};
+use wardmesh_domain::state::views::{Listing, SavedView, Settings};
 use wardmesh_domain::state::work::{Origin, Unit, WorkItem};
 
 use super::View;
@@ -39,7 +41,27 @@ pub struct Acceptance<'a> {
 /// The sites that a saved view's query filters by.
 pub(crate) fn named_sites(settings: &Settings) -> impl Iterator<Item = SiteId> {
     let pairs = url::form_urlencoded::parse(settings.query.as_bytes());
-    pairs.filter(|(name, _)| name == "site").filter_map(|(_, site)| site.parse().ok())
+    let terms = stored_terms(settings.listing, &settings.query);
+    let in_terms = terms
+        .iter()
+        .flat_map(|term| term.named(Type::Site))
+        .filter(|site| !["none", "unknown"].contains(site));
+    let in_terms = Vec::from_iter(in_terms.flat_map(|site| site.to_lowercase().parse()));
+    pairs
+        .filter(|(name, _)| name == "site")
+        .filter_map(|(_, site)| site.parse().ok())
+        .chain(in_terms)
+}
+
+/// The terms of a stored query, for the names in them.
+fn stored_terms(listing: Listing, query: &str) -> Vec<Term> {
+    let filters =
+        url::form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name == "filter");
+    let context = Context::new(Timestamp::from_parts(u32::MAX.into(), 0), None).ok();
+    filters
+        .filter_map(|(_, text)| crate::lists::schema(listing)?.terms(&text, context.as_ref()?).ok())
+        .flatten()
+        .collect()
 }
 
 impl View<'_> {
@@ -115,6 +137,20 @@ impl View<'_> {
                 && !is_for_others;
             view.tenant == *self.tenant() && (is_shared || self.manages(view))
         })
+    }
+
+    /// Refuses the query of a view or a group if it names an unknown site, or if an older node could not read it.
+    pub fn check_storable(&self, listing: Listing, query: &str) -> Result<(), Error> {
+        self.check_sites(&stored_terms(listing, query))?;
+        let is_released = matches!(listing, Listing::Devices | Listing::Findings | Listing::Report)
+            && url::form_urlencoded::parse(query.as_bytes())
+                .all(|(name, _)| !matches!(&*name, "filter" | "group" | "tz"));
+        if is_released { Ok(()) } else { self.check_stored_filters() }
+    }
+
+    pub fn check_stored_filters(&self) -> Result<(), Error> {
+        self.needs_feature(Feature::StoredFilters)
+            .map_or(Ok(()), |refusal| Err(crate::propose::refused(refusal)))
     }
 
     /// Whether a view notifies and does not know its present devices yet.

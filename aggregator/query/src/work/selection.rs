@@ -20,7 +20,8 @@ pub async fn units(
     let ids: Vec<DeviceId> = match (devices, filter) {
         ([], None) => return Ok(None),
         ([], Some(query)) => {
-            device_filter::select(api, asked, &device_filter::stored(query)?.parameters()).await?
+            device_filter::select(api, asked, &device_filter::stored(query)?.parameters(), true)
+                .await?
         }
         (_, None) => {
             let ids = devices.iter().map(|id| {

@@ -103,7 +103,7 @@ impl<'a> Run<'a> {
         &self.group.assessment.parts[self.part]
     }
 
-    fn positions(&self) -> &[u32] {
+    pub(super) fn positions(&self) -> &[u32] {
         match &self.hits {
             Hits::Bucket(all) => all,
             Hits::One(only) => std::slice::from_ref(only),

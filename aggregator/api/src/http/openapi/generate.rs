@@ -46,6 +46,7 @@ const HIDDEN: &str = "hidden";
         (name = "policies", description = "Segmentation policies based on MUD profiles."),
         (name = "advisories", description = "Vulnerability advisories (CSAF, KEV, EPSS) and \
             device exposures."),
+        (name = "lists", description = "Any kind of row, with one language for filters, columns, order and groups."),
         (name = "work", description = "Work items, accepted risks, saved views and undo."),
         (name = "notifications", description = "The change feed and its destinations."),
         (name = "audit", description = "Audit log of changes and denied requests."),

@@ -225,13 +225,13 @@ async fn many(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
         ));
     }
     device_filter::check_only_seen(&asked.parameters(), "labels")?;
-    let mut devices = match (body.ids, asked.parameters().names().is_empty()) {
+    let mut devices = match (body.ids, asked.parameters().names().iter().all(|name| name == "tz")) {
         (Some(ids), true) => ids
             .iter()
             .map(|id| id.parse())
             .collect::<Result<_, _>>()
             .map_err(|cause| Problem::field("/ids", cause))?,
-        (None, false) => device_filter::select(&api, &asked, &asked.parameters()).await?,
+        (None, false) => device_filter::select(&api, &asked, &asked.parameters(), false).await?,
         _ => return Err(Problem::field("/ids", "give either IDs or filters")),
     };
     devices.sort_unstable();

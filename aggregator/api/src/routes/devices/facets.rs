@@ -78,8 +78,8 @@ async fn facets(api: Api, request: ListRequest) -> Reply {
     let (by, names): (Vec<_>, Vec<_>) =
         Attribute::ALL.into_iter().filter(|one| wanted.contains(&one.1)).unzip();
     let now = api.view(&asked).at();
-    let mut filter = paging.device_filter(&parameters, now)?;
-    filter.external.get_or_insert(false);
+    let mut filter = paging.device_filter(&parameters, &api.view(&asked))?;
+    filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
     let counting = api.search(&asked, move |found| {
         DeviceFacets::of(found.index.breakdown(&filter, &by, now.minus(DAY)), &names, paging.limit)
     });

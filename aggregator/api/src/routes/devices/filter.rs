@@ -10,6 +10,10 @@ use crate::http::openapi::IntoParams;
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "describes what `device_filter::read` takes")]
 pub(crate) struct FilterParameters {
+    /// Terms such as `class:infusion-pump -site:harbour seen:>3d`; `/lists` has the fields. With them, `seen` defaults to `any` and `external` to `false`.
+    filter: Option<Vec<String>>,
+    /// IANA time zone of the times in `filter`. Defaults to UTC.
+    tz: Option<String>,
     /// Search for any part of a name, address, serial number, asset tag, AE title, vendor, model, class,
     /// operating system, location, switch, port, tag, custom field or note (case-insensitive, at most 256 bytes).
     q: Option<String>,

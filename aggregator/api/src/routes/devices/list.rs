@@ -46,7 +46,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let is_detailed = !parameters.all_of("expand", &Expansions::words())?.is_empty();
     let order: Order = parameters.read("sort")?.unwrap_or_default();
     let now = api.view(&asked).at();
-    let (filter, at) = (paging.device_filter(&parameters, now)?, parameters.time("at", now)?);
+    let filter = paging.device_filter(&parameters, &api.view(&asked))?;
+    let at = parameters.time("at", now)?;
     let (since, mut rows) = (filter.seen_since, Rows::with_room(limit * 2 * ROW_LENGTH_MAX));
     let write =
         move |rows: &mut Rows, view: &View<'_>, units: &Units, device: &Device, risk: &Risk<'_>| {
@@ -110,8 +111,8 @@ async fn counts(api: Api, request: ListRequest) -> Reply {
     if by.len() > GROUPS_MAX {
         return Err(Problem::parameter("by", format!("takes at most {GROUPS_MAX} attributes")));
     }
-    let mut filter = paging.device_filter(&parameters, api.view(&asked).at())?;
-    filter.external.get_or_insert(false);
+    let mut filter = paging.device_filter(&parameters, &api.view(&asked))?;
+    filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
     let counted = api.search(&asked, move |found| {
         let groups = (0_u64..).zip(found.index.select(&filter).counts(&by));
         let taken = paging.take(

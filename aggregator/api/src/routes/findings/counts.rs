@@ -27,6 +27,8 @@ struct FindingCounts {
 /// Count findings by severity and site
 #[describe(tag = "findings", operation_id = "count_findings",
     params(
+        ("filter" = Option<Vec<String>>, Query, description = "Terms such as `severity:>=high -rule:host-scan`; `/lists` has the fields."),
+        ("tz" = Option<String>, Query, description = "IANA time zone of the times in `filter`. Defaults to UTC."),
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("device" = Option<Vec<String>>, Query, description = "Filter by device ID."),
         ("rule" = inline(Option<Vec<Rules>>), Query, description = "Filter by detection rule."),
@@ -41,9 +43,10 @@ struct FindingCounts {
     responses((status = 200, body = FindingCounts)))]
 async fn counts(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
+    let among = api.filtered_findings(&asked, &asked.parameters()).await?;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();
-        let query = super::query(&parameters, None, state.at())?;
+        let query = super::FindingQuery { among, ..super::query(&parameters, None, state.at())? };
         let mut counts = FindingCounts::default();
         let (mut acknowledged, mut resolved) = (Vec::new(), Vec::new());
         for finding in state.select_findings(&query) {

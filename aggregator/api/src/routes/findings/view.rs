@@ -37,7 +37,7 @@ pub(super) struct FindingHost {
 /// A finding raised by a detection rule.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Finding)]
-pub(super) struct FindingView {
+pub(in crate::routes) struct FindingView {
     /// Finding ID.
     id: String,
     /// Detection rule. New evidence can change the rule, for example from `identity-moved` to
@@ -312,7 +312,11 @@ impl FindingView {
     }
 
     /// Adds the part that any of these devices has in the finding.
-    pub(super) fn for_devices(state: &Pinned<'_>, finding: &Finding, devices: &[DeviceId]) -> Self {
+    pub(in crate::routes) fn for_devices(
+        state: &Pinned<'_>,
+        finding: &Finding,
+        devices: &[DeviceId],
+    ) -> Self {
         let involvement = devices.iter().filter_map(|id| state.involvement(finding, *id)).min();
         Self { involvement, ..Self::of(state, finding) }
     }

@@ -36,7 +36,9 @@ pub(in crate::routes) async fn matching(
     let mut filter =
         device_filter::read(&stored.parameters(), api.view(requester).times().earlier())?;
     filter.external = Some(false);
-    let names = stored.parameters().names();
+    filter.with_unseen = false;
+    let mut names = stored.parameters().names();
+    names.extend(filter.terms.iter().map(|term| term.name().to_owned()));
     let found = api.search(requester, move |found| {
         let (ids, _) = found.index.page(&filter, Order::default(), None, MEMBERS_MAX + 1);
         let mut candidates = BTreeMap::new();

@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_analysis::segmentation::blocked::{Group, groups};
-use wardmesh_analysis::segmentation::resolve::resolve;
-use wardmesh_analysis::segmentation::review::last_uses;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
 
@@ -163,24 +161,7 @@ async fn list_rules(api: Api, Path(name): Path<String>, request: ListRequest) ->
     let asked = &request.asked;
     let parameters = asked.parameters();
     let policy = api.policy(asked, &name, parameters.read("revision")?)?;
-    let extent = api.extent(asked, parameters.one("site")?, [None, None])?;
-    let mut recorded = api.view(asked).simulated_addresses(&policy);
-    let selecting = Arc::clone(&policy);
-    let revision = Arc::clone(&policy);
-    let work = move |histories: &[History<'_>]| {
-        let definition = &revision.content.definition;
-        let mut latest = vec![None; definition.entries.len()];
-        for history in histories {
-            let resolution =
-                recorded.remove(&history.site.id).unwrap_or_else(|| resolve(definition, history).0);
-            for (all, own) in latest.iter_mut().zip(last_uses(definition, &resolution, history)) {
-                *all = own.max(*all);
-            }
-        }
-        Ok(latest)
-    };
-    let uses =
-        api.study(asked, extent, move |site| site.subjects(&selecting.content), work).await?;
+    let uses = api.rule_uses(asked, Arc::clone(&policy), parameters.one("site")?).await?;
     let rows = (1_u32..).zip(policy.content.definition.entries.iter().zip(uses));
     request.answer(
         &api.view(asked),

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use serde_json::Value;
 use wardmesh_analysis::findings::Host;
+use wardmesh_analysis::lists::ROW;
 use wardmesh_common::wording::minute;
 use wardmesh_domain::state::changes::Transition;
 use wardmesh_domain::state::findings::Status;
@@ -124,15 +125,16 @@ pub(super) fn body(message: &Message) -> String {
     fields(message).iter().map(|(label, text)| format!("{label}: {text}\n")).collect()
 }
 
-/// The lines that only mail has: an incident's timeline, and a day's changes.
+/// The lines that only mail has: an incident's timeline, a day's changes, and the rows that entered a view.
 fn lists(message: &Message) -> String {
     let steps = message.finding.timeline.iter().zip(1..).map(|(step, number)| {
         let time = minute(&step.at).unwrap_or_default();
         format!("Step {number}: {time}: {}", step.summary)
     });
     let facts = message.facts.as_object().into_iter().flatten();
-    let changes =
-        facts.filter(|(name, _)| name.split_once('.').is_some_and(|(kind, _)| kind == CHANGE));
+    let changes = facts.filter(|(name, _)| {
+        name.split_once('.').is_some_and(|(kind, _)| kind == CHANGE || kind == ROW)
+    });
     let changes = changes.map(|(_, title)| format!("- {}", plain(title)));
     steps.chain(changes).map(|text| line(&text, FIELD_BYTES_MAX) + "\n").collect()
 }

@@ -1,6 +1,7 @@
 //! People: invitations, roles, teams, and the end of their access.
 
 use super::tokens::ROLES;
+use crate::pages::lists::{List, PEOPLE};
 use crate::pages::owners::Owners;
 use crate::pages::parts;
 use crate::prelude::*;
@@ -24,23 +25,9 @@ fn read_teams(form: &Form) -> Value {
 }
 
 pub(super) async fn list(page: Page) -> Reply {
-    let people = page.list(Link::api("/people")).await?;
+    let people = List::read(&page, &PEOPLE).await?;
     let access = page.optional(Link::api("/access")).await?;
-    let table = Table::new("People")
-        .columns(&["Person", "Role", "Sites", "Teams", "Last sign-in", "Second factor", "Tokens", "Status"])
-        .empty("No people yet", "Invite them here. People from single sign-on appear at their first sign-in.")
-        .export(&Link::api("/people"))
-        .paged(&page, &people)
-        .rows(people.items(), |person| html! {
-            td { a href=(link(person)) { (person["name"].text()) } small { (person["address"].text()) } }
-            td { (ui::label(&person["roles"].plain())) }
-            td { (parts::scope(&page, &person["sites"])) }
-            td { (ui::or_dash(person["teams"].plain())) }
-            td { (ui::ago(&page, &person["last_sign_in"])) }
-            td { (second_factor(person)) }
-            td { (person["live_tokens"].plain()) }
-            td { (ui::status(person["state"].text())) @if person["method"] == "oidc" { small { "Single sign-on" } } }
-        });
+    let actions = people.actions(&[]).await?;
     let form = page.form(
         Link::console("/admin/people"),
         html! {
@@ -54,16 +41,17 @@ pub(super) async fn list(page: Page) -> Reply {
             button.primary { "Create invitation" }
         },
     );
-    super::render(
+    let reply = super::render_with(
         &page,
         "People",
         LEAD,
+        actions,
         html! {
-            (table)
+            (people.whole())
             @if access["local_accounts"] == false {
                 p.muted { "To invite people, give every node the same key file as " code { "http.account_key" } "." }
             } @else if page.may("POST", "/people") {
-                (super::adder("Invite a person", &people, form))
+                (super::adder("Invite a person", &people.answer, form))
             }
             @if !access["recommendations"].items().is_empty() {
                 (ui::card("Recommended settings", html! {
@@ -72,7 +60,8 @@ pub(super) async fn list(page: Page) -> Reply {
                 }))
             }
         },
-    )
+    );
+    people.reply(reply)
 }
 
 fn show_link(page: &Page, name: &str, invitation: &Value) -> Reply {

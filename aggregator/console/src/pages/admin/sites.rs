@@ -12,7 +12,7 @@ pub(super) async fn list(page: Page) -> Reply {
         .export(&Link::api("/sites"))
         .rows(page.sites.items().iter().filter(|site| parts::in_view(&page, &site["id"])), |site| html! {
             @let id = site["id"].text();
-            td { a href=(Link::console("/admin/sites").join(id)) { (page.site_title(id)) } small { code { (id) } } }
+            td.name { a href=(Link::console("/admin/sites").join(id)) { (page.site_title(id)) } small { code { (id) } } }
             td {
                 (ui::status(site["health"].text())) small { (explain(site["health"].text())) }
                 @if site["ends_at"].is_string() { small { "End date " (ui::time(&site["ends_at"])) } }

@@ -69,10 +69,25 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
                 span { (description.join(" · ")) }
             }
         })
-        .actions(html! { @if is_seen { a.button href=(page.link("/devices/impact").with("of", id)) { "Outage impact" } } @if may_label && tab != "labels" { a.button href=(link("labels")) { "Edit labels" } } });
+        .actions(html! { @if is_seen { a.button href=(page.link("/devices/impact").with("of", id)) { "Outage impact" } }
+            @if page.may("PUT", "/views/{name}") { (watch_menu(id)) }
+            @if may_label && tab != "labels" { a.button href=(link("labels")) { "Edit labels" } } });
     let tabs = TABS.into_iter().filter(|(name, _)| is_seen || LISTED_TABS.contains(name));
     let tabs = ui::tabs("Device", tabs.map(|(name, label)| (label, link(name), name == tab)));
     page.render(heading, html! { (tabs) (content) })
+}
+
+fn watch_menu(id: &str) -> Markup {
+    let watch = |term: &str| {
+        Link::console("/devices")
+            .with("filter", format!("id:{id} {term}"))
+            .with("columns", "model,serial,site,location,switch,port,access_point,seen")
+            .with("watch", 1)
+    };
+    html! { @if !id.starts_with("asset_") { details.menu.right {
+        summary.button { "Watch this device" }
+        div { a href=(watch("seen:<1h")) { "When it returns" } a href=(watch("seen:>24h")) { "When it is silent for a day" } a href=(watch("risk:>=high")) { "When its risk is high" } }
+    } } }
 }
 
 /// A service such as `DICOM (TCP 104)`, from a flow or a device's service.

@@ -1,5 +1,6 @@
 //! Manual labels, for one device or a selection.
 
+use crate::pages::lists::List;
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -31,26 +32,29 @@ fn control(name: &str, keywords: &[&str], value: &str, placeholder: &str) -> Mar
     if keywords.is_empty() { field.text() } else { field.keywords(keywords) }
 }
 
-/// `total` devices pass the filters, and `shown` are on this page.
-pub(super) fn bulk_bar(
-    total: u64,
-    shown: usize,
-    has_listed: bool,
-    classes: Vec<(String, String)>,
-) -> Markup {
-    html! {
-        div.bulk {
+pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Markup, Failure> {
+    let classes = parts::classes(page).await?;
+    let total = list.total();
+    Ok(html! {
+        (ui::hidden("selection", list.selection(Link::api("/devices"))))
+        div.bulk.floating {
             strong { span data-selected-count {} " selected" }
-            @if total > shown as u64 { (Field::new("all", &format!("Select all {}", ui::number(total))).value(&total.to_string()).checkbox(false)) }
-            @for (name, keywords) in &LABELS[..SHARED] { (control(name, keywords, "", "Keep")) }
-            (Field::new("class", "Class").placeholder("Keep").select(classes))
-            @for name in ["vendor", "model", "firmware"] { (control(name, &[], "", "Keep")) }
-            button.primary { "Set labels" }
-            @if has_listed { small { (ONLY_SEEN) } }
-        (Field::new("title", "Or work to do").placeholder("Such as: change the Wi-Fi key").text())
-        button name="work" value="true" { "Create work item" }
+            @if total > list.answer.items().len() as u64 { (Field::new("all", &format!("Select all {}", ui::number(total))).value(&total.to_string()).checkbox(false)) }
+            details.menu { summary.button.quiet { "Label" } div.form {
+                div.fields {
+                    @for (name, keywords) in &LABELS[..SHARED] { (control(name, keywords, "", "Keep")) }
+                    (Field::new("class", "Class").placeholder("Keep").select(classes))
+                    @for name in ["vendor", "model", "firmware"] { (control(name, &[], "", "Keep")) }
+                }
+                small { (ONLY_SEEN) }
+                button.primary { "Set labels" }
+            } }
+            details.menu { summary.button.quiet { "Create work" } div.form {
+                (Field::new("title", "Work to do").placeholder("Such as: change the Wi-Fi key").text())
+                button.primary name="work" value="true" { "Create work item" }
+            } }
         }
-    }
+    })
 }
 
 pub(super) async fn editor(page: &Page, device: &Value) -> Result<Markup, Failure> {
@@ -119,20 +123,22 @@ pub(super) async fn save(page: Page, Path(id): Path<String>, form: Form) -> Repl
 const ONLY_SEEN: &str =
     "Equipment that no sensor has seen takes no labels: change its list instead.";
 
-/// Adds the filters of the list that a form came from.
-fn with_filters(link: Link, form: &Form) -> Link {
-    let view = form.origin();
-    let filters = view.pairs().filter(|(name, _)| super::facets::FILTERS.contains(name));
-    filters.fold(link, |link, (name, value)| link.and(name, value)).with("external", false)
+/// The API's list of all devices that the form's page selected.
+fn selection(form: &Form) -> Result<Link, Failure> {
+    Link::parse_under(form.get("selection"), &Link::api("/devices"))
+        .ok_or_else(|| Failure::invalid("The form names no list. Reload the page."))
+}
+
+/// The number of listed units among them.
+async fn listed(page: &Page, form: &Form) -> Result<u64, Failure> {
+    let counts = page.get(selection(form)?.join("counts").with("seen", false)).await?;
+    Ok(counts.items().iter().map(|row| row["count"].number()).sum())
 }
 
 async fn create_work(page: Page, form: Form) -> Reply {
     let mut work = parts::filled(&form, &["title"]);
     match (form.optional("all"), form.all("device")) {
-        (Some(_), _) => {
-            let link = super::with_listed(with_filters(Link::api("/devices"), &form)).to_string();
-            work["filter"] = link.split_once('?').map(|(_, query)| query).into();
-        }
+        (Some(_), _) => work["filter"] = selection(&form)?.query().into(),
         (None, ids) if ids.is_empty() => {
             return Err(Failure::invalid("Select at least one device."));
         }
@@ -142,7 +148,10 @@ async fn create_work(page: Page, form: Form) -> Reply {
 }
 
 pub(super) async fn save_many(page: Page, form: Form) -> Reply {
-    if form.optional("work").is_some() {
+    // The Enter key sends the form as its first button would.
+    if form.optional("work").is_some()
+        || form.optional("title").is_some() && changes(&form).is_err()
+    {
         return create_work(page, form).await;
     }
     let labels = changes(&form)?;
@@ -150,7 +159,7 @@ pub(super) async fn save_many(page: Page, form: Form) -> Reply {
     let mut ids = form.all("device");
     let all = parts::integer(&form, "all")?;
     let listed = match all {
-        Some(_) => super::facets::listed(&page, &form.origin()).await?,
+        Some(_) => listed(&page, &form).await?,
         None => ids.iter().filter(|id| id.starts_with("asset_")).count() as u64,
     };
     let seen = all.unwrap_or(ids.len() as u64).saturating_sub(listed);
@@ -158,10 +167,7 @@ pub(super) async fn save_many(page: Page, form: Form) -> Reply {
     let body = match all {
         _ if listed > 0 && seen == 0 => return Err(Failure::invalid(ONLY_SEEN)),
         Some(_) => {
-            target = with_filters(target, &form);
-            if target.has("seen", "any") {
-                target = target.with("seen", true);
-            }
+            target = selection(&form)?.at(target);
             json!({ "expected": seen, "labels": labels })
         }
         None if ids.is_empty() => return Err(Failure::invalid("Select at least one device.")),

@@ -24,10 +24,13 @@ fn api() -> FakeApi {
     .map(String::from);
     let parts = ["classification", "evidence", "history", "exposures", "software"]
         .map(|part| format!("devices/dev_1/{part}"));
-    let facets = json!({ "total": 1200, "facets": { "vendor": { "values": [{ "value": MARKUP }, { "value": "Acme" }] } } });
+    let term = |text| json!({ "text": text, "label": MARKUP, "words": MARKUP });
+    let summary = json!({ "total": 1200, "sort": "risk", "terms": [term("vendor:Acme"), term("has:ip")], "columns": [{ "name": "name", "label": MARKUP }] });
+    let list =
+        json!({ "data": [{ "id": "dev_1", "cells": { "name": [MARKUP] } }], "summary": summary });
     let api = FakeApi::new()
         .on("GET /devices/dev_1", item.clone())
-        .on("GET /devices/facets", facets)
+        .on("GET /lists/devices", list)
         .on("PATCH /devices/dev_1", json!({}));
     lists
         .iter()
@@ -47,13 +50,18 @@ async fn markup_stays_text_on_every_page() {
 }
 
 #[tokio::test]
-async fn filters_reach_the_list_and_the_counts_and_toggle() {
+async fn an_address_reaches_the_list_and_a_chip_removes_its_term() {
     let api = api();
-    let answer = api.get("/console/devices?vendor=Acme&vendor=B&sort=risk&cursor=c1").await;
-    assert_eq!(api.calls("GET /devices?vendor=Acme&vendor=B&sort=risk%3Aasc&cursor=c1").len(), 1);
-    assert_eq!(api.calls("GET /devices/facets?vendor=Acme&vendor=B").len(), 1);
+    let answer = api.get("/console/devices?vendor=Acme&sort=risk&add=has:ip&cursor=c1").await;
+    assert_eq!(
+        api.calls(
+            "GET /lists/devices?query=vendor%3DAcme%26sort%3Drisk%26filter%3Dhas%253Aip&cursor=c1"
+        )
+        .len(),
+        1
+    );
     answer.assert_has("1,200 devices");
-    answer.assert_has("href=\"/console/devices?vendor=B&amp;sort=risk\" aria-current");
+    answer.assert_has("href=\"/console/devices?sort=risk&amp;filter=has%3Aip\"");
 }
 
 #[tokio::test]

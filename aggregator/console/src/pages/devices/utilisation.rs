@@ -1,5 +1,6 @@
 //! When devices are in use: one device's week, the fleets, and the impact of an outage.
 
+use crate::pages::period;
 use crate::prelude::*;
 
 fn days(page: &Page) -> Markup {
@@ -138,14 +139,12 @@ pub(super) async fn fleets(page: Page) -> Reply {
 }
 
 pub(super) async fn impact(page: Page) -> Reply {
-    let mut link = page.forward(Link::api("/impact"), &["of", "site", "hours", "days"]);
-    // A `datetime-local` input has neither seconds nor a zone.
-    if !page.query("at").is_empty() {
-        link = link.with("at", format!("{}:00Z", page.query("at")));
-    }
+    let link = page
+        .forward(Link::api("/impact"), &["of", "site", "hours", "days"])
+        .with("at", period::instant(&page, page.query("at")));
     let filters = page.filters(&["of", "at", "hours"], html! {
         (Field::new("of", "Server, switch or access point").value(page.query("of")).required().text())
-        (Field::new("at", "Time of the outage (UTC)").value(page.query("at")).input("datetime-local"))
+        (Field::new("at", &period::zoned_label(&page, "Time of the outage")).value(page.query("at")).input("datetime-local"))
         (Field::new("hours", "Length in hours").value(page.query("hours")).placeholder("2").input("number"))
     });
     let heading = |title: String| Heading::new(title).parent("Devices", page.link("/devices"));

@@ -1,6 +1,7 @@
 //! Suppressions, which are previewed before they hide anything.
 
 use crate::pages::parts;
+use crate::pages::period;
 use crate::prelude::*;
 
 const PATH: &str = "/findings/suppressions";
@@ -33,7 +34,7 @@ async fn new(page: &Page) -> Reply {
         div.fields {
             (Field::new("subject", "Hide").value(finding["subject"].text()).select([(finding["subject"].text(), "Only this finding"), ("", &every)]))
             (parts::any_site(page))
-            (Field::new("until", "Last day (UTC)").required().input("date"))
+            (Field::new("until", &period::zoned_label(page, "Last day")).required().input("date"))
             (parts::reason().required().text())
         }
         button.primary { "Preview" }
@@ -46,7 +47,7 @@ async fn new(page: &Page) -> Reply {
 
 pub(super) async fn create(page: Page, form: Form) -> Reply {
     let mut request = parts::filled(&form, &FIELDS);
-    request["until"] = format!("{}T23:59:59Z", form.get("until")).into();
+    request["until"] = period::instant(&page, &format!("{}T23:59:59", form.get("until"))).into();
     if form.optional("confirmed").is_some() {
         page.send("POST", Link::api("/suppressions"), &request).await?;
         return page.done(Link::console(super::exceptions::PATH), "Suppression added.");

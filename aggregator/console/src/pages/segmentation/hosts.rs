@@ -1,8 +1,8 @@
-//! The pairs of hosts behind a cell of the matrix.
+//! The list of connections, and a short table of pairs of hosts for other pages.
 
-use super::traffic::group;
+use crate::pages::address;
+use crate::pages::lists::{CONNECTIONS, List};
 use crate::pages::parts;
-use crate::pages::{address, period};
 use crate::prelude::*;
 
 pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Markup {
@@ -21,28 +21,13 @@ pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Marku
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let names = ["site", "by", "from", "to", "group", "peer", "port"];
-    let source = period::apply(&page, page.forward(Link::api("/flows/pairs"), &names), "-24h");
-    let pairs = page.list(source.clone().with("max_age", "1h")).await?;
-    let title = match ["from", "to", "group"].map(|name| group(&page, page.query(name))) {
-        [from, to, _] if !from.is_empty() && !to.is_empty() => format!("{from} to {to}"),
-        [.., either] if !either.is_empty() => format!("Connections of {either}"),
-        _ => "Connections".to_owned(),
-    };
-    let filters = page.filters(
-        &["since", "start", "end", "peer", "port"],
+    let list = List::read(&page, &CONNECTIONS).await?;
+    let heading = Heading::new("Traffic").actions(list.actions(&[]).await?);
+    list.reply(page.render(
+        heading,
         html! {
-            (Field::new("peer", "Address or external name").value(page.query("peer")).text())
-            (Field::new("port", "Port").value(page.query("port")).input("number"))
-            (period::fields(&page, "Last 24 hours"))
+            (parts::tabs(&page, "Connections", &super::TRAFFIC_VIEWS))
+            (list.bar()) (list.tools(parts::computed(&page, &list.answer))) (list.table(None))
         },
-    );
-    let list = Table::new("Pairs of hosts")
-        .empty("No sensor saw such traffic in this period", "")
-        .export(&source)
-        .paged(&page, &pairs);
-    let heading = Heading::new(title)
-        .lead("Pairs of hosts, the busiest first.")
-        .actions(parts::computed(&page, &pairs));
-    page.render(heading, html! { (parts::tabs(&page, "Connections", &super::TRAFFIC_VIEWS)) (filters) (table(&page, list, &pairs)) })
+    ))
 }

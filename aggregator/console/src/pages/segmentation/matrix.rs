@@ -11,8 +11,8 @@ const GROUPS_MAX: usize = 24;
 pub(super) enum Concern {
     FromInternet,
     Administration,
-    ToInternet,
     PatientDataInClear,
+    ToInternet,
     PatientDataEncrypted,
     Other,
 }
@@ -21,8 +21,8 @@ impl Concern {
     const ALL: [Self; 6] = [
         Self::FromInternet,
         Self::Administration,
-        Self::ToInternet,
         Self::PatientDataInClear,
+        Self::ToInternet,
         Self::PatientDataEncrypted,
         Self::Other,
     ];
@@ -49,8 +49,8 @@ impl Concern {
         match self {
             Self::FromInternet => ("Opened from the internet", Tone::Critical),
             Self::Administration => ("Remote administration", Tone::High),
-            Self::ToInternet => ("Internet access", Tone::Medium),
-            Self::PatientDataInClear => ("Patient data in clear", Tone::Info),
+            Self::ToInternet => ("Internet access", Tone::Info),
+            Self::PatientDataInClear => ("Patient data in clear", Tone::Medium),
             Self::PatientDataEncrypted => ("Patient data, encrypted", Tone::Good),
             Self::Other => ("Other", Tone::Neutral),
         }
@@ -97,6 +97,11 @@ pub(super) fn draw(page: &Page, pairs: &[&Value], link: impl Fn(&Value) -> Optio
         html! { @if let Some(link) = link(pair) { a href=(link) { (dot) } } @else { (dot) } }
     };
     html! {
+        ul.legend {
+            @for (label, tone) in Concern::ALL.map(Concern::shown) { li.signal.(tone) { (label) } }
+            li.muted { "Larger is more traffic. A ring got no reply." }
+            @if clients.len().max(servers.len()) > GROUPS_MAX { li.muted { "Only " (GROUPS_MAX) " rows and columns are drawn, the gravest first." } }
+        }
         div.scroll tabindex="0" role="group" aria-label="Traffic matrix" {
             table.matrix {
                 thead { tr { td {} @for server in servers.iter().take(GROUPS_MAX) { th scope="col" { span { (group(page, server)) } } } } }
@@ -108,11 +113,6 @@ pub(super) fn draw(page: &Page, pairs: &[&Value], link: impl Fn(&Value) -> Optio
                     }
                 } }
             }
-        }
-        ul.legend {
-            @for (label, tone) in Concern::ALL.map(Concern::shown) { li.signal.(tone) { (label) } }
-            li.muted { "Larger is more traffic. A ring got no reply." }
-            @if clients.len().max(servers.len()) > GROUPS_MAX { li.muted { "Only " (GROUPS_MAX) " rows and columns are drawn, the gravest first." } }
         }
     }
 }

@@ -20,9 +20,26 @@ pub enum Listing {
     Devices,
     Findings,
     Report,
+    // Since apply version 5.
+    Connections,
+    Exposures,
+    WorkUnits,
+    People,
+    DetectionRules,
+    PolicyRules,
 }
 
-words!(Listing { Devices => "devices", Findings => "findings", Report => "report" });
+words!(Listing {
+    Devices => "devices",
+    Findings => "findings",
+    Report => "report",
+    Connections => "connections",
+    Exposures => "exposures",
+    WorkUnits => "work-units",
+    People => "people",
+    DetectionRules => "detection-rules",
+    PolicyRules => "policy-rules",
+});
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedule {
@@ -55,7 +72,7 @@ record!(Settings { name, listing, query, is_shared, sites, sink, schedule, notif
 pub struct Runs {
     /// The latest scheduled delivery, and its headline figures.
     pub sent: Option<(Timestamp, Vec<(String, u64)>)>,
-    /// The sorted devices in the view; `None` before the first look.
+    /// The sorted devices in the view, or the keys of its other rows; `None` before the first look.
     pub members: Option<Vec<DeviceId>>,
     pub failure: Option<String>,
 }

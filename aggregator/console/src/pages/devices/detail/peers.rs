@@ -78,7 +78,10 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> 
             td.num { (ui::bytes(peer.bytes)) }
         });
     Ok(html! {
-        (page.filters(&period::NAMES, period::fields(page, "Its latest week")))
+        div.row.apart {
+            (page.filters(&period::NAMES, period::fields(page, "Its latest week")))
+            a.button href=(page.link("/segmentation/hosts").with("filter", format!("host.id:{} time:<7d", device["id"].text()))) { "Filter its connections" }
+        }
         @if !peers.is_empty() { (ui::card("Busiest peers", graph(device, &peers))) }
         @if peers.len() > ROWS_MAX || !flows["page"]["next"].is_null() {
             p.muted { "Only the busiest connections are listed. The export has all of them." }

@@ -1,0 +1,194 @@
+//! Reads cells, and narrows rows by one term at a time. A row is its position in a table.
+
+use std::borrow::Cow;
+use std::collections::HashSet;
+
+use memchr::memmem::Finder;
+use sha2::{Digest, Sha256};
+use wardmesh_common::id::DeviceId;
+
+use super::{Cell, Path, Subject, Term, Value};
+use crate::search::{Search, keep, narrow_by_code, notations};
+
+/// Numbers the cells of a column. Rows with one number have equal cells, which are then read once.
+pub struct Codes<'a> {
+    pub count: usize,
+    pub of: Box<dyn Fn(u32) -> u32 + 'a>,
+}
+
+/// Rows of one kind, within the reader's scope.
+pub trait Table {
+    fn cell(&self, row: u32, field: usize) -> Cell<'_>;
+
+    fn codes(&self, _field: usize) -> Option<Codes<'_>> {
+        None
+    }
+
+    /// Tells a row from the others, on every node and over time.
+    fn key(&self, row: u32) -> u128;
+
+    /// The text in which words are searched, in lower case.
+    fn text(&self, row: u32) -> Cow<'_, str>;
+
+    /// The devices whose texts are searched too.
+    fn devices(&self, _row: u32) -> Vec<DeviceId> {
+        Vec::new()
+    }
+}
+
+/// An item of a vector that is a [`Table`].
+pub trait Row {
+    fn cell(&self, field: usize) -> Cell<'_>;
+
+    fn key(&self) -> u128 {
+        match self.cell(0).first() {
+            Some(Value::Text(id)) => key_of(id),
+            _ => 0,
+        }
+    }
+
+    fn text(&self) -> String;
+
+    fn devices(&self) -> Vec<DeviceId> {
+        Vec::new()
+    }
+}
+
+/// The key of a row's ID. Watches store it.
+pub fn key_of(id: &str) -> u128 {
+    Sha256::digest(id).iter().take(16).fold(0, |key, byte| key << 8 | u128::from(*byte))
+}
+
+impl<R: Row> Table for Vec<R> {
+    fn cell(&self, row: u32, field: usize) -> Cell<'_> {
+        self[row as usize].cell(field)
+    }
+
+    fn key(&self, row: u32) -> u128 {
+        self[row as usize].key()
+    }
+
+    fn text(&self, row: u32) -> Cow<'_, str> {
+        self[row as usize].text().to_lowercase().into()
+    }
+
+    fn devices(&self, row: u32) -> Vec<DeviceId> {
+        self[row as usize].devices()
+    }
+}
+
+/// A table with the devices that its rows refer to.
+#[derive(Clone, Copy)]
+pub struct Source<'a> {
+    pub table: &'a dyn Table,
+    pub devices: Option<&'a Search<'a>>,
+}
+
+/// The value of the custom field that a path names, or else the whole cell.
+fn picked<'a>(cell: Cell<'a>, path: &Path) -> Cell<'a> {
+    let Some(start) = &path.custom else { return cell };
+    let texts = cell.iter().filter_map(|value| {
+        if let Value::Text(text) = value { text.strip_prefix(start) } else { None }
+    });
+    texts.map(str::to_owned).collect()
+}
+
+impl<'a> Source<'a> {
+    pub fn cell(self, row: u32, path: &Path) -> Cell<'a> {
+        let own = self.table.cell(row, path.own);
+        let Some(index) = self.devices.filter(|_| path.needs_devices()) else {
+            return picked(own, path);
+        };
+        let slots = own.devices().filter_map(|id| index.slot_of(id));
+        if let Some(field) = path.related {
+            return slots.fold(Cell::Empty, |all, slot| {
+                all.and(picked(Table::cell(index, slot, field), path).iter().cloned())
+            });
+        }
+        let named = slots.fold(Cell::Empty, |all, slot| all.and(index.reference(slot)));
+        let has_name = !named.is_empty();
+        named.and(own.iter().filter_map(|value| match value {
+            Value::Text(text) if has_name => Some(Value::Alias(text.clone())),
+            Value::Device(_) => None,
+            other => Some(other.clone()),
+        }))
+    }
+
+    pub(super) fn codes(self, path: &Path, rows: usize) -> Option<Codes<'a>> {
+        self.table.codes(path.own).filter(|codes| codes.count <= rows)
+    }
+
+    /// Keeps the rows that pass all terms. The cheap terms run first.
+    pub fn narrow(self, rows: &mut Vec<u32>, terms: &[Term]) {
+        let mut terms = Vec::from_iter(terms);
+        terms.sort_by_cached_key(|term| match &term.subject {
+            Subject::Field(path) if self.codes(path, rows.len() / 2).is_some() => 0,
+            Subject::Field(path) => 1 + u8::from(path.needs_devices()),
+            Subject::Word(_) => 3,
+            Subject::Phrase(_) => 4,
+        });
+        for term in terms {
+            let words = match &term.subject {
+                Subject::Field(path) => {
+                    let accepts = |row| term.accepts(&self.cell(row, path));
+                    match self.codes(path, rows.len()) {
+                        Some(codes) => narrow_by_code(rows, codes.count, &*codes.of, accepts),
+                        None => keep(rows, accepts),
+                    }
+                    continue;
+                }
+                Subject::Word(word) => vec![word.clone()],
+                Subject::Phrase(phrase) => self.phrase_or_words(rows, phrase),
+            };
+            self.search(rows, &words, !term.is_negated);
+        }
+    }
+
+    /// A phrase or, if no row has it, its words.
+    pub(crate) fn phrase_or_words(self, rows: &[u32], phrase: &str) -> Vec<String> {
+        let words = Vec::from_iter(phrase.split_whitespace().map(str::to_owned));
+        let whole = words.join(" ");
+        if words.len() > 1 && rows.iter().copied().any(self.finder(&whole)) {
+            vec![whole]
+        } else {
+            words
+        }
+    }
+
+    /// Keeps the rows that have all words, or else the others.
+    pub(crate) fn search(self, rows: &mut Vec<u32>, words: &[String], is_wanted: bool) {
+        let finders = Vec::from_iter(words.iter().map(|word| self.finder(word)));
+        keep(rows, |row| finders.iter().all(|has| has(row)) == is_wanted);
+    }
+
+    pub(super) fn finder(self, word: &str) -> impl Fn(u32) -> bool + use<'a> {
+        let finders =
+            Vec::from_iter(notations(word).iter().map(|one| Finder::new(one).into_owned()));
+        move |row| {
+            let text = self.text(row);
+            finders.iter().any(|finder| finder.find(text.as_bytes()).is_some())
+        }
+    }
+
+    pub(super) fn text(self, row: u32) -> Cow<'a, str> {
+        let mut text = self.table.text(row);
+        if let Some(index) = self.devices {
+            for slot in self.table.devices(row).into_iter().filter_map(|id| index.slot_of(id)) {
+                text.to_mut().extend(["\n", &index.text(slot)]);
+            }
+        }
+        text
+    }
+}
+
+impl Search<'_> {
+    /// The devices that match a term about a related device's field, before its negation.
+    /// `None` for any other term, and for one that a row without a device would match.
+    pub fn related(&self, term: &Term) -> Option<HashSet<DeviceId>> {
+        let path = term.path().filter(|_| !term.matches(&Cell::Empty))?;
+        let subject = Subject::Field(Path { own: path.related?, related: None, ..path.clone() });
+        let mut slots = self.all_slots();
+        self.source().narrow(&mut slots, &[Term { subject, is_negated: false, ..term.clone() }]);
+        Some(slots.into_iter().map(|slot| self.lasting_id(slot)).collect())
+    }
+}

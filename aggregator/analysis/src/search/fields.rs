@@ -1,0 +1,180 @@
+//! The fields of a device, read from the index.
+
+use std::borrow::Cow;
+
+use wardmesh_common::id::DeviceId;
+
+use super::{Attribute, Entry, Scored, Search, Slot};
+use crate::exposures::Unseen;
+use crate::lists::{Cell, Codes, Schema, Source, Table, Value};
+use crate::risk::Remedy;
+
+pub static DEVICES: Schema = Schema {
+    name: "devices",
+    fields: FIELDS,
+    filter: "",
+    sort: "-risk",
+    columns: "name,risk,class,model,firmware,ip,site,seen",
+};
+
+crate::fields! { for<'a> |device: At<'a>|
+    "id" "Device ID" Text => device.id();
+    "name" "Device" Text => device.values(Attribute::Name);
+    "risk" "Risk" Score => u16::from(device.scored().score);
+    "class" "Class" Keyword => device.values(Attribute::Class);
+    "category" "Category" Choice(&["medical", "it", "network", "building", "personal"]) => device.values(Attribute::Category);
+    "vendor" "Vendor" Text => device.values(Attribute::Vendor);
+    "model" "Model" Text => device.values(Attribute::Model);
+    "firmware" "Firmware" Text => device.values(Attribute::Firmware);
+    "os" "OS" Product => device.values(Attribute::Os);
+    "software" "Software" Product => device.values(Attribute::Software);
+    "serial" "Serial" Text => device.values(Attribute::Serial);
+    "asset_tag" "Asset tag" Text => device.values(Attribute::AssetTag);
+    "ip" "IP" Address => device.values(Attribute::Ip);
+    "mac" "MAC" Mac => device.values(Attribute::Mac);
+    "hostname" "Hostname" Host => device.values(Attribute::Hostname);
+    "subnet" "Subnet" Address => device.values(Attribute::Subnet).also(device.lines(Attribute::Ip));
+    "vlan" "VLAN" Number => Cell::from_iter(device.lines(Attribute::Vlan).flat_map(str::parse::<u16>));
+    "zone" "Zone" Text => device.values(Attribute::Zone);
+    "site" "Site" Site => device.values(Attribute::Site);
+    "site_count" "Number of sites" Number => device.lines(Attribute::Site).count();
+    "location" "Location" Text => device.values(Attribute::Location);
+    "care_area" "Care area" Text => device.values(Attribute::CareArea);
+    "switch" "Switch" Host => device.values(Attribute::Switch);
+    "port" "Port" Port => device.port();
+    "access_point" "Access point" Text => device.values(Attribute::AccessPoint);
+    "ssid" "SSID" Text => device.values(Attribute::Ssid);
+    "service" "Protocol or port" Text => device.values(Attribute::Service);
+    "internet" "Internet" Choice(&["inbound", "outbound", "not_seen"]) => device.values(Attribute::Internet);
+    "owner" "Owner" Text => device.values(Attribute::Owner);
+    "criticality" "Criticality" Level(&["low", "medium", "high", "critical"]) => device.values(Attribute::Criticality);
+    "life_support" "Life support" Flag => device.values(Attribute::LifeSupport);
+    "vital" "Life support, by label or class" Flag => device.entry().is_vital;
+    "lifecycle" "Lifecycle" Choice(&["discovered", "proposed", "approved", "retired"]) => device.values(Attribute::Lifecycle);
+    "service_state" "Service state" Choice(&["in-service", "out-of-service", "leaving"]) => device.values(Attribute::ServiceState);
+    "tag" "Tags" Text => device.values(Attribute::Tag);
+    "field" "Custom fields" Custom => device.values(Attribute::Custom);
+    "listed" "In the CMMS" Flag => device.entry().is_listed;
+    "external" "External" Flag => device.entry().is_external;
+    "exposed" "Known vulnerabilities" Choice(&["yes", "exploited", "no"]) => device.values(Attribute::Exposed);
+    "assessment" "Vulnerability check" Choice(&["checked", "partly_checked", "not_checked"]) => device.values(Attribute::Assessment);
+    "remedy" "Actions" Text => Cell::from_iter(device.remedies().map(|one| one.instruction(None))).also(device.remedies().flat_map(Remedy::names));
+    "end_of_life" "End of life" Deadline => device.scored().end_of_life;
+    "support_ends" "Support ends" Deadline => device.scored().support_ends;
+    "first_seen" "First seen" Time => device.if_seen(&device.search.index.first_seen);
+    "seen" "Last seen" Time => device.if_seen(&device.search.index.last_seen);
+}
+
+#[derive(Clone, Copy)]
+struct At<'a> {
+    search: &'a Search<'a>,
+    slot: Slot,
+}
+
+impl<'a> At<'a> {
+    fn entry(self) -> &'a Entry {
+        self.search.entry(self.slot)
+    }
+
+    fn scored(self) -> &'a Scored {
+        self.search.scored(self.slot)
+    }
+
+    fn id(self) -> String {
+        let id = self.search.lasting_id(self.slot);
+        if self.entry().is_stand_in { Unseen::reference_to(id) } else { id.to_string() }
+    }
+
+    fn lines(self, attribute: Attribute) -> std::str::Lines<'a> {
+        self.search.cell(self.slot, attribute).lines()
+    }
+
+    fn values(self, attribute: Attribute) -> Cell<'a> {
+        let mut lines = self.lines(attribute);
+        Cell::from_iter(lines.by_ref().take(attribute.lines_shown())).also(lines)
+    }
+
+    fn port(self) -> Cell<'a> {
+        match self.lines(Attribute::Port).next().filter(|_| self.entry().has_left_port) {
+            Some(port) => Cell::from(format!("{port} (ended)")).also(self.lines(Attribute::Port)),
+            None => self.values(Attribute::Port),
+        }
+    }
+
+    fn remedies(self) -> impl Iterator<Item = &'a Remedy> {
+        self.search.scores.plans[self.scored().plan as usize].iter().map(|step| &step.remedy)
+    }
+
+    fn if_seen<T: Copy>(self, column: &[T]) -> Option<T> {
+        (!self.entry().is_stand_in).then(|| column[self.slot as usize])
+    }
+}
+
+impl Table for Search<'_> {
+    fn cell(&self, slot: Slot, field: usize) -> Cell<'_> {
+        read(At { search: self, slot }, field)
+    }
+
+    fn codes(&self, field: usize) -> Option<Codes<'_>> {
+        match FIELDS[field].name {
+            "risk" | "remedy" | "end_of_life" | "support_ends" => Some(Codes {
+                count: self.index.profiles.len(),
+                of: Box::new(|slot| self.entry(slot).profile),
+            }),
+            // These read more than their attribute.
+            "subnet" | "port" => None,
+            name => Attribute::named(name).map(|one| Codes {
+                count: self.column(one).len(),
+                of: Box::new(Search::codes(self, one)),
+            }),
+        }
+    }
+
+    fn key(&self, slot: Slot) -> u128 {
+        self.lasting_id(slot).0.0
+    }
+
+    fn text(&self, slot: Slot) -> Cow<'_, str> {
+        self.index.texts.get(self.index.searchable[slot as usize]).into()
+    }
+}
+
+impl Search<'_> {
+    pub fn source(&self) -> Source<'_> {
+        Source { table: self, devices: None }
+    }
+
+    pub(crate) fn all_slots(&self) -> Vec<Slot> {
+        self.slots_where(|_| true).collect()
+    }
+
+    /// The row of a device or a listed unit, if the scope sees it.
+    pub(crate) fn slot_of(&self, id: DeviceId) -> Option<Slot> {
+        let listed = || {
+            self.index
+                .stand_ins
+                .range((id, 0)..=(id, Slot::MAX))
+                .map(|(_, slot)| *slot)
+                .find(|slot| self.has(*slot))
+        };
+        self.index.slots_of(id).map(|(_, slot)| slot).find(|slot| self.has(*slot)).or_else(listed)
+    }
+
+    /// The ID of a row's device or listed unit. That of a stand-in means nothing outside the index.
+    pub(crate) fn lasting_id(&self, slot: Slot) -> DeviceId {
+        let unit = self.entry(slot).is_stand_in.then(|| self.index.units.get(&slot));
+        unit.flatten().copied().unwrap_or_else(|| self.id(slot))
+    }
+
+    /// A device as a value of another row: its name, which its ID and its host names match too.
+    pub(crate) fn reference(&self, slot: Slot) -> impl Iterator<Item = Value<'_>> {
+        let device = At { search: self, slot };
+        let others = device
+            .lines(Attribute::Hostname)
+            .chain(device.lines(Attribute::Ip))
+            .map(|text| Value::Alias(text.into()));
+        [self.cell(slot, Attribute::Name).into(), Value::Alias(device.id().into())]
+            .into_iter()
+            .chain(others)
+    }
+}

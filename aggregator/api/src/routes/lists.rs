@@ -1,0 +1,237 @@
+//! `/lists`: any kind of row, with one language for filters, columns, order and groups.
+
+use futures::future::BoxFuture;
+use wardmesh_analysis::exposures::Selection;
+use wardmesh_analysis::lists::Type;
+use wardmesh_domain::state::views::Listing;
+
+use super::findings::FindingView;
+use crate::http::openapi::IntoParams;
+use crate::http::page::{Meta, Page};
+use crate::query::lists::{ListField, ListQuery, ListRow, ListSummary, Want, schema};
+use crate::query::propose::label;
+use crate::query::{Error, ErrorKind};
+use crate::routes::prelude::*;
+
+operations! {
+    GET "/api/v1/lists" => fields: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/devices" => devices: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/findings" => findings: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/connections" => connections: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/lists/exposures" => exposures: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/lists/work-units" => work_units: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/people" => people: AUDIT, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/detection-rules" => detection_rules: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/policy-rules" => policy_rules: SEE, Sites, Scan, Seconds, List, Bearer;
+}
+
+/// A kind of row.
+#[derive(Serialize, ToSchema)]
+struct ListKind {
+    /// The last segment of its path.
+    name: &'static str,
+    /// The filter of a request without one.
+    filter: &'static str,
+    /// Its default sort keys.
+    sort: &'static str,
+    /// Its default columns.
+    columns: &'static str,
+    /// Its fields. One of the type `device` also has each field of devices, as in `server.class`.
+    fields: Vec<ListField>,
+}
+
+/// List the kinds of rows with their fields
+#[describe(tag = "lists", operation_id = "list_lists", params(PageParameters, ReadParameters), responses((status = 200, body = List<ListKind>)))]
+async fn fields(api: Api, request: ListRequest) -> Reply {
+    let all = (0_u8..).zip(Listing::ALL.iter().copied().filter_map(schema));
+    request.answer(
+        &api.view(&request.asked),
+        all,
+        |(at, _)| [*at],
+        |(_, one)| ListKind {
+            name: one.name,
+            filter: one.filter,
+            sort: one.sort,
+            columns: one.columns,
+            fields: one
+                .fields
+                .iter()
+                .flat_map(|field| one.path(field.name))
+                .map(|path| ListField::from(&path))
+                .collect(),
+        },
+    )
+}
+
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "describes what `ListQuery::read` takes")]
+struct ListParameters {
+    /// Terms such as `class:infusion-pump -site:harbour seen:>3d`, or `*` for every row.
+    filter: Option<Vec<String>>,
+    /// Up to two fields, separated by a comma. A leading `-` descends.
+    sort: Option<String>,
+    /// Up to two fields to group by. A row with several values is in each of their groups.
+    group: Option<String>,
+    /// Fields, separated by commas. The one that names a row is always first.
+    columns: Option<String>,
+    /// Further fields for each row, which are no columns.
+    with: Option<String>,
+    /// Limit the list to one site.
+    site: Option<String>,
+    /// IANA time zone of the filter and of the cells. Defaults to UTC.
+    tz: Option<String>,
+    /// The query string of a saved view or of a console address. The other parameters override its own.
+    query: Option<String>,
+    /// Return the terms that complete this text, instead of rows.
+    suggest: Option<String>,
+}
+
+/// One page of rows.
+#[derive(Serialize, ToSchema)]
+struct ListPage {
+    /// Rows on this page, in the order of their groups.
+    data: Vec<ListRow>,
+    /// The query as it was understood, and its totals.
+    summary: ListSummary,
+    /// Pagination details.
+    page: Page,
+    /// Freshness and completeness of the response.
+    meta: Meta,
+}
+
+/// Filter, sort and group devices
+#[describe(tag = "lists", operation_id = "query_devices",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn devices(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::Devices).await
+}
+
+/// Filter, sort and group findings
+#[describe(tag = "lists", operation_id = "query_findings",
+    params(ListParameters, ("nested" = Option<bool>, Query, description = "Add each finding's record. Without `group`, also leave out the parts of a selected campaign or incident."),
+        PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn findings(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::Findings).await
+}
+
+/// Filter, sort and group connections
+#[describe(tag = "lists", operation_id = "query_connections",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn connections(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::Connections).await
+}
+
+/// Filter, sort and group exposures
+#[describe(tag = "lists", operation_id = "query_exposures",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn exposures(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::Exposures).await
+}
+
+/// Filter, sort and group work units
+#[describe(tag = "lists", operation_id = "query_work_units",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn work_units(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::WorkUnits).await
+}
+
+/// Filter, sort and group people
+#[describe(tag = "lists", operation_id = "query_people",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn people(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::People).await
+}
+
+/// Filter, sort and group detection rules
+#[describe(tag = "lists", operation_id = "query_detection_rules",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn detection_rules(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::DetectionRules).await
+}
+
+/// Filter, sort and group policy rules
+#[describe(tag = "lists", operation_id = "query_policy_rules",
+    params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
+async fn policy_rules(api: Api, request: ListRequest) -> Reply {
+    answer(api, request, Listing::PolicyRules).await
+}
+
+fn answer(api: Api, request: ListRequest, listing: Listing) -> BoxFuture<'static, Reply> {
+    Box::pin(async move {
+        let ListRequest { asked, paging, fresh } = request;
+        let parameters = asked.parameters();
+        let cursor = paging.cursor.as_ref();
+        // A span such as `3d` means the same on every page.
+        let now = cursor.and_then(|one| one.since).unwrap_or_else(|| api.view(&asked).at());
+        let want = match parameters.one("suggest")? {
+            Some(typed) => Want::Suggestions(label(
+                "suggest",
+                Some(typed.trim()).filter(|text| !text.is_empty()),
+            )?),
+            None => Want::Page {
+                after: cursor.map(|one| one.key.clone()).unwrap_or_default(),
+                limit: paging.limit,
+            },
+        };
+        let query = ListQuery::read(&api.view(&asked), listing, &parameters, now, want)
+            .map_err(within_query)?;
+        let mut meta = fresh.meta(&api.view(&asked));
+        if listing == Listing::Exposures {
+            meta = with_coverage(&api, &asked, &query, meta).await?;
+        }
+        let named = Vec::from_iter(
+            query.terms.iter().flat_map(|term| term.named(Type::Device)).flat_map(str::parse),
+        );
+        let listed = api.list(&asked, query).await?;
+        let mut list =
+            List { data: listed.rows, page: paging.page(listed.last, Some(now), None), meta };
+        let wrap =
+            |List { data, page, meta }| ListPage { data, summary: listed.summary, page, meta };
+        if parameters.read("nested")? != Some(true) {
+            return Ok(fresh.list_with(&asked, list, wrap));
+        }
+        api.read_pinned(asked, move |state, asked| {
+            for row in &mut list.data {
+                let finding = row.id.parse().ok().and_then(|id| state.finding(id));
+                row.finding = finding.and_then(|(one, _)| {
+                    serde_json::to_value(FindingView::for_devices(state, &one, &named)).ok()
+                });
+            }
+            Ok(fresh.list_with(asked, list, wrap))
+        })
+        .await
+    })
+}
+
+/// The route has checked its own parameters, so an unknown one stands in the value of `query`.
+fn within_query(error: Error) -> Error {
+    match error.kind {
+        ErrorKind::UnknownParameter => Error {
+            hint: error.hint,
+            ..Error::parameter("query", error.detail.trim_end_matches('.'))
+        },
+        _ => error,
+    }
+}
+
+/// An empty list of exposures clears only the devices that were checked.
+async fn with_coverage(
+    api: &Api,
+    asked: &Asked,
+    query: &ListQuery,
+    meta: Meta,
+) -> Result<Meta, Problem> {
+    let asking =
+        query.terms.iter().filter(|term| term.asks_for("advisory") || term.asks_for("cve"));
+    let advisories = asking.flat_map(|term| term.named(Type::Text)).map(str::to_owned).collect();
+    let selection =
+        Selection { advisories, sites: Vec::from_iter(query.site.clone()), ..Selection::default() };
+    let survey = api.survey(asked).await?;
+    let api = api.clone();
+    let principal = asked.principal.clone();
+    Ok(aside(move || {
+        meta.covering(super::exposures::coverage(&api, &principal, &survey, &selection))
+    })
+    .await?)
+}

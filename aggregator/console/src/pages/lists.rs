@@ -1,0 +1,224 @@
+//! The one component that draws every list of `/lists`. A page adds its heading and its bulk actions.
+//!
+//! The API reads and words the filter, so nothing here knows a list's fields.
+
+use axum::http::header::CONTENT_TYPE;
+use axum::response::IntoResponse;
+
+use super::views;
+use crate::page::ROWS_PER_PAGE;
+use crate::prelude::*;
+
+mod bar;
+mod cells;
+pub(crate) mod export;
+mod kinds;
+mod table;
+
+pub(crate) use kinds::*;
+
+/// The parameters of a list's address that are no part of its query.
+const OF_THE_PAGE: [&str; 8] = ["add", "all", "edit", "open", "suggest", "typed", "view", "watch"];
+
+pub(super) fn routes() -> Router {
+    Router::new()
+        .route("/console/lists/{list}", get(show))
+        .route("/console/lists/{list}/export", get(export::download))
+}
+
+/// One page of a list.
+pub(super) struct List<'a> {
+    page: &'a Page,
+    kind: &'static Kind,
+    /// Null after a mistake.
+    pub(super) answer: Value,
+    /// The answer of `/lists`.
+    schemas: Value,
+    /// The address that was asked for.
+    asked: Link,
+    mistake: Option<Failure>,
+    is_corrected: bool,
+}
+
+/// A list's address with the terms that were just typed. A term about the default's field replaces the default.
+fn address(page: &Page, kind: &Kind) -> Link {
+    let here = page.here();
+    let pairs = here.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
+    let link = pairs.fold(Link::console(kind.path), |link, (name, value)| link.and(name, value));
+    let typed = format!("{} {}", page.query("add"), page.query("typed"));
+    if typed.trim().is_empty() {
+        return link;
+    }
+    let field = kind.default_term.split_inclusive(':').next();
+    let is_replaced =
+        field.is_some_and(|field| typed.split([' ', '-']).any(|word| word.starts_with(field)));
+    let kept =
+        page.query("filter").split(' ').filter(|term| !(is_replaced && *term == kind.default_term));
+    let kept = Vec::from_iter(kept).join(" ");
+    link.with(
+        "filter",
+        filter_of([&*kept, page.query("add")].into_iter().filter(|part| *part != "*")),
+    )
+}
+
+/// Without a term, the list's default would apply.
+fn filter_of<'t>(terms: impl Iterator<Item = &'t str>) -> String {
+    let text = Vec::from_iter(terms.filter(|term| !term.is_empty())).join(" ");
+    if text.is_empty() { "*".to_owned() } else { text }
+}
+
+/// Reads a list in the zone of its address, which a saved view has, or else in the reader's.
+async fn fetch(
+    page: &Page,
+    kind: &Kind,
+    address: &Link,
+    further: impl FnOnce(Link) -> Link,
+) -> Result<Value, Failure> {
+    let zone = if address.value("tz").is_empty() { page.zone() } else { "" };
+    page.get(further(kind.source(address).with("tz", zone).with("max_age", kind.max_age))).await
+}
+
+/// Names the device in each term that has one device ID. An unknown ID stays.
+async fn name_devices(page: &Page, answer: &mut Value) {
+    let terms = answer.pointer_mut("/summary/terms").and_then(Value::as_array_mut);
+    for term in terms.into_iter().flatten() {
+        let words = term["words"].text().to_owned();
+        if let [id] =
+            words.split(' ').filter(|word| word.starts_with("dev_")).collect::<Vec<_>>()[..]
+            && let Ok(device) = page.get(Link::api("/devices").join(id)).await
+        {
+            term["words"] = words.replace(id, device["display_name"].or(id)).into();
+            term["label"] = term["label"].text().trim_end_matches(" ID").into();
+        }
+    }
+}
+
+impl<'a> List<'a> {
+    pub(super) async fn read(page: &'a Page, kind: &'static Kind) -> Result<Self, Failure> {
+        let rows = |link: Link| {
+            link.with("with", kind.further_fields)
+                .with("limit", ROWS_PER_PAGE)
+                .with("cursor", page.query("cursor"))
+        };
+        let mut asked = address(page, kind);
+        let (mut answer, mistake) = match fetch(page, kind, &asked, rows).await {
+            Err(failure) if failure.code == "invalid-parameter" => (Value::Null, Some(failure)),
+            answer => (answer?, None),
+        };
+        let corrected = answer["summary"]["corrected"].as_str().map(str::to_owned);
+        if let Some(filter) = &corrected {
+            asked = normalised(kind, &asked, &answer).with("filter", filter);
+            answer = fetch(page, kind, &asked, rows).await?;
+        }
+        name_devices(page, &mut answer).await;
+        let schemas = page.get(Link::api("/lists")).await?;
+        Ok(Self { page, kind, answer, schemas, asked, mistake, is_corrected: corrected.is_some() })
+    }
+
+    fn summary(&self) -> &Value {
+        &self.answer["summary"]
+    }
+
+    pub(super) fn total(&self) -> u64 {
+        self.summary()["total"].number()
+    }
+
+    fn terms(&self) -> &[Value] {
+        self.summary()["terms"].items()
+    }
+
+    fn filters_by(&self, field: &str) -> bool {
+        self.terms().iter().any(|term| term["field"] == field)
+    }
+
+    /// Its address, with released parameters as terms.
+    fn here(&self) -> Link {
+        normalised(self.kind, &self.asked, &self.answer)
+    }
+
+    /// Its address with some terms instead of those that `is_dropped` picks.
+    pub(super) fn refined(&self, is_dropped: impl Fn(&Value) -> bool, added: &str) -> Link {
+        let kept =
+            self.terms().iter().filter(|term| !is_dropped(term)).map(|term| term["text"].text());
+        self.here().with("filter", filter_of(kept.chain([added])))
+    }
+
+    /// Adds the parameters that select its rows.
+    pub(super) fn selection(&self, link: Link) -> Link {
+        let here = self.here();
+        link.with("filter", here.value("filter"))
+            .with("site", here.value("site"))
+            .with("tz", self.summary()["tz"].text())
+    }
+
+    /// The menus for views, watches and exports.
+    pub(super) async fn actions(&self, shortcuts: &[(&str, Link)]) -> Result<Markup, Failure> {
+        if self.mistake.is_some() {
+            return Ok(Markup::default());
+        }
+        let zoned = self.here().with("tz", self.summary()["tz"].text());
+        // An address with released parameters can be saved before the cluster's upgrade too.
+        let stored = match (self.kind.name, self.asked.value("filter")) {
+            ("devices", "") => super::devices::with_listed(self.asked.clone()),
+            ("findings", "") => self.asked.clone(),
+            _ => zoned.clone(),
+        };
+        let own =
+            self.kind.shortcuts.iter().map(|(label, filter)| {
+                (*label, self.page.link(self.kind.path).with("filter", filter))
+            });
+        let shortcuts = Vec::from_iter(shortcuts.iter().cloned().chain(own));
+        Ok(
+            html! { (views::menus(self.page, self.kind.name, &stored, &shortcuts).await?) (self.export_menu(&zoned)) },
+        )
+    }
+
+    /// The filter bar and the rows, for a list without bulk actions.
+    pub(super) fn whole(&self) -> Markup {
+        html! { (self.bar()) (self.tools("")) (self.table(None)) }
+    }
+
+    /// Gives a page with a mistake that status.
+    pub(super) fn reply(&self, page: Reply) -> Reply {
+        match &self.mistake {
+            Some(mistake) => Ok((mistake.status, page?).into_response()),
+            None => page,
+        }
+    }
+}
+
+fn normalised(kind: &Kind, asked: &Link, answer: &Value) -> Link {
+    let summary = &answer["summary"];
+    let names = |fields: &Value| {
+        Vec::from_iter(fields.items().iter().map(|field| field["name"].text())).join(",")
+    };
+    let if_asked =
+        |name, value: String| if asked.value(name).is_empty() { String::new() } else { value };
+    // Several sites are a term.
+    let has_one_site = asked.pairs().filter(|(name, _)| *name == "site").count() == 1;
+    Link::console(kind.path)
+        .with("filter", filter_of(summary["terms"].items().iter().map(|term| term["text"].text())))
+        .with("site", if has_one_site { asked.value("site") } else { "" })
+        .with("group", names(&summary["group"]))
+        .with("sort", if_asked("sort", summary["sort"].plain()))
+        .with("columns", if_asked("columns", names(&summary["columns"])))
+        .with("tz", asked.value("tz"))
+}
+
+async fn show(page: Page, Path(name): Path<String>) -> Reply {
+    let kind = Kind::named(&name)?;
+    if !page.query("suggest").is_empty() {
+        let answer = fetch(&page, kind, &address(&page, kind), |link| {
+            link.with("suggest", format!("{} ", page.query("typed")))
+        })
+        .await?;
+        return Ok((
+            [(CONTENT_TYPE, "application/json")],
+            answer["summary"]["suggestions"].to_string(),
+        )
+            .into_response());
+    }
+    let Some(frame) = kind.frame else { return Ok(page.redirect(Link::console(kind.path))) };
+    let list = List::read(&page, kind).await?;
+    list.reply(frame(&page, &list, list.actions(&[]).await?))
+}

@@ -1,0 +1,157 @@
+//! The controls above a list: the filter's chips, the count, and the choice of groups and columns.
+
+use maud::Render;
+
+use super::List;
+use crate::prelude::*;
+
+/// Fields whose filter cannot know everything, each with its limit.
+const CAVEATS: [(&str, &str); 5] = [
+    ("service", "Only traffic that reached a sensor counts."),
+    ("internet", "Only traffic that reached a sensor counts."),
+    ("firmware", "Devices whose firmware is unknown may have this version too."),
+    ("seen", "A device is also silent if no sensor sees its network."),
+    ("support_ends", "Only systems and models with a known end of support have this date."),
+];
+
+/// The fields of a row, or of one of its related devices: each name with its label.
+struct FieldSet<'a> {
+    title: &'a str,
+    fields: Vec<(String, &'a str)>,
+}
+
+/// A form that leads to an address, with the parameters that its controls add.
+fn form(to: &Link, class: &str, body: Markup) -> Markup {
+    html! { form.(class) method="get" action=(to.path()) { @for (name, value) in to.pairs() { (ui::hidden(name, value)) } (body) } }
+}
+
+impl List<'_> {
+    pub(in crate::pages) fn bar(&self) -> Markup {
+        let here = if self.mistake.is_some() { self.asked.clone() } else { self.here() };
+        let is_text = self.mistake.is_some() || !self.page.query("edit").is_empty();
+        let base = if is_text { here.clone().with("filter", "*") } else { here.clone() };
+        let suggestions = base.at(Link::console("/lists").join(self.kind.name));
+        let text = Some(here.value("filter")).filter(|text| is_text && *text != "*");
+        html! {
+            (form(&base, "filter-bar", html! {
+                (ui::icon("M4 6h16M7 12h10M10 18h4"))
+                @for term in self.terms().iter().filter(|_| !is_text) {
+                    a.chip.negated[term["negated"].flag()] href=(self.refined(|one| one == term, "")) {
+                        span.sr-only { "Remove filter " } (term["label"].text()) " " b { (term["words"].text()) }
+                    }
+                }
+                div.entry {
+                    input #filter name="add" value=[text] autofocus[is_text] autocomplete="off" autocapitalize="off" spellcheck="false"
+                        aria-label="Add a filter" aria-keyshortcuts="f" placeholder="Add a filter, or search" data-suggestions=(suggestions.with("suggest", 1));
+                }
+                button.quiet.small { "Apply" }
+                a.button.quiet.small href=(crate::manual::address("reference/filters.md")) { "Syntax" }
+            }))
+            @if let Some(mistake) = &self.mistake { (mistake) p { a href=(self.page.link(self.kind.path)) { "Start again" } } }
+        }
+    }
+
+    /// `extra` stands beside the count.
+    pub(in crate::pages) fn tools(&self, extra: impl Render) -> Markup {
+        self.tools_with(&extra.render())
+    }
+
+    fn tools_with(&self, extra: &Markup) -> Markup {
+        if self.mistake.is_some() {
+            return Markup::default();
+        }
+        let here = self.here();
+        let sets = self.field_sets();
+        let mut caveats = Vec::from_iter(
+            CAVEATS
+                .iter()
+                .filter(|(field, _)| self.kind.name == "devices" && self.filters_by(field))
+                .map(|(_, text)| text),
+        );
+        caveats.dedup();
+        html! {
+            div.list-tools {
+                h2 { (ui::plural(self.total(), self.kind.noun)) }
+                (extra)
+                @if !self.terms().is_empty() { a.as-text href=(here.clone().with("edit", 1)) title="Edit the filter as text" { code { (here.value("filter")) } } }
+                div.row { (self.group_menu(&sets)) (self.column_menu(&sets)) }
+            }
+            @if self.is_corrected { p role="status" { "Nothing has those words, so this list has the nearest ones." } }
+            @if self.filters_by("exposed") { p { (ui::gap(self.page.link("/coverage"), "Unchecked devices may be vulnerable too")) } }
+            @for text in caveats { small { (text) } }
+        }
+    }
+
+    fn field_sets(&self) -> Vec<FieldSet<'_>> {
+        let fields = |list: &str| {
+            self.schemas
+                .items()
+                .iter()
+                .find(|one| one["name"] == list)
+                .map_or(&[][..], |one| one["fields"].items())
+        };
+        let own = fields(self.kind.name);
+        let related = own.iter().filter(|field| field["type"] == "device").map(|head| {
+            let all = fields("devices").iter().map(|field| {
+                (format!("{}.{}", head["name"].text(), field["name"].text()), field["label"].text())
+            });
+            FieldSet {
+                title: head["label"].text(),
+                fields: all
+                    .filter(|(name, _)| own.iter().all(|field| field["name"] != **name))
+                    .collect(),
+            }
+        });
+        let first = FieldSet {
+            title: self.kind.title,
+            fields: own
+                .iter()
+                .map(|field| (field["name"].plain(), field["label"].text()))
+                .collect(),
+        };
+        [first].into_iter().chain(related).collect()
+    }
+
+    fn group_menu(&self, sets: &[FieldSet<'_>]) -> Markup {
+        let chosen = self.summary()["group"].items();
+        let selects = html! {
+            @for (at, label) in ["Group by", "Then by"].into_iter().enumerate() {
+                label.field { span { (label) } select name="group" {
+                    option value="" { "Nothing" }
+                    @for set in sets { optgroup label=(set.title) { @for (name, label) in &set.fields {
+                        option value=(name) selected[chosen.get(at).is_some_and(|one| one["name"] == **name)] { (label) }
+                    } } }
+                } }
+            }
+            button { "Group" }
+        };
+        html! { details.menu.panel {
+            summary.button.quiet { (ui::icon("M4 6h16M9 10h11M4 15h16M9 19h11")) "Group by" @for field in chosen { " " b { (field["label"].text()) } } }
+            div { (form(&self.here().without("group"), "form", selects)) }
+        } }
+    }
+
+    fn column_menu(&self, sets: &[FieldSet<'_>]) -> Markup {
+        let shown = self.summary()["columns"].items();
+        let others = |set: &FieldSet<'_>| {
+            html! {
+                @for (name, label) in set.fields.iter().filter(|(name, _)| shown.iter().all(|one| one["name"] != **name)) {
+                    (Field::new("columns", label).value(name).checkbox(false))
+                }
+            }
+        };
+        let boxes = html! {
+            button { "Show columns" }
+            fieldset.choices {
+                legend.sr-only { "Columns" }
+                @for one in shown.iter().skip(1) { (Field::new("columns", one["label"].text()).value(one["name"].text()).checkbox(true)) }
+                (others(&sets[0]))
+            }
+            @for set in &sets[1..] { fieldset.choices { legend { (set.title) } (others(set)) } }
+        };
+        html! { details.menu.panel.columns {
+            summary.button.quiet { (ui::icon("M4 5h16v14H4zM9.5 5v14M14.5 5v14")) span { "Columns" } }
+            div { (form(&self.here().without("columns"), "form", boxes)) }
+        } }
+    }
+}

@@ -1,0 +1,180 @@
+//! Each list's place in the console.
+
+use super::List;
+use crate::pages::{findings, segmentation, vulnerabilities, work};
+use crate::prelude::*;
+
+/// Draws the page around a list and its menus.
+type Frame = fn(&Page, &List<'_>, Markup) -> Reply;
+
+pub(crate) struct Kind {
+    /// As the API has it.
+    pub(crate) name: &'static str,
+    pub(crate) path: &'static str,
+    pub(crate) title: &'static str,
+    pub(super) noun: &'static str,
+    /// The term that the API adds by default.
+    pub(super) default_term: &'static str,
+    /// The fields that its cells need beside the columns.
+    pub(super) further_fields: &'static str,
+    /// Of an earlier result, if a new one is slow. Empty for the console's default.
+    pub(super) max_age: &'static str,
+    /// `None` for a list with a handler of its own.
+    pub(super) frame: Option<Frame>,
+    /// Where its rows come from, for an empty list.
+    pub(super) origin: &'static str,
+    /// Filters that need no saved view.
+    pub(super) shortcuts: &'static [(&'static str, &'static str)],
+}
+
+impl Kind {
+    pub(crate) fn named(name: &str) -> Result<&'static Self, Failure> {
+        let all = [
+            &DEVICES,
+            &FINDINGS,
+            &CONNECTIONS,
+            &EXPOSURES,
+            &WORK_UNITS,
+            &PEOPLE,
+            &DETECTION_RULES,
+            &POLICY_RULES,
+        ];
+        all.into_iter()
+            .find(|kind| kind.name == name)
+            .ok_or_else(|| Failure::not_found("There is no such list."))
+    }
+
+    /// The API's list for one of its addresses.
+    pub(super) fn source(&self, address: &Link) -> Link {
+        let link = Link::api("/lists").join(self.name).with("query", address.query());
+        if self.name == FINDINGS.name { link.with("nested", true) } else { link }
+    }
+}
+
+pub(crate) static DEVICES: Kind = Kind {
+    name: "devices",
+    path: "/devices",
+    title: "Devices",
+    noun: "device",
+    default_term: "",
+    further_fields: "class,vendor,assessment,service_state",
+    max_age: "",
+    frame: None,
+    origin: "Devices appear when a sensor sees their traffic, or when you upload a CMMS export.",
+    shortcuts: &[
+        ("New this week", "first_seen:<7d"),
+        ("To approve", "lifecycle:discovered has:seen"),
+        ("Support ends within a year", "support_ends:<365d"),
+        ("Silent for 30 days", "seen:>30d service_state:in-service"),
+        ("Listed, but never seen", "no:seen"),
+        ("Out of service or leaving", "service_state:out-of-service,leaving"),
+    ],
+};
+
+pub(crate) static FINDINGS: Kind = Kind {
+    name: "findings",
+    path: "/findings",
+    title: "Findings",
+    noun: "finding",
+    default_term: "status:pending",
+    further_fields: "",
+    max_age: "",
+    frame: None,
+    origin: "Findings appear when a rule detects something in the traffic that reaches a sensor.",
+    shortcuts: &[
+        ("Unassigned", "status:pending no:assignee"),
+        ("Resolved this week", "resolved:<7d"),
+    ],
+};
+
+pub(crate) static CONNECTIONS: Kind = Kind {
+    name: "connections",
+    path: "/segmentation/hosts",
+    title: "Connections",
+    noun: "connection",
+    default_term: "time:<24h",
+    further_fields: "",
+    max_age: "1h",
+    frame: None,
+    origin: "Only traffic that reached a sensor counts.",
+    shortcuts: &[
+        ("Medical devices to the internet", "client.category:medical internet:outbound"),
+        ("Patient data in clear", "clear_patient_data:yes"),
+        ("Remote administration at night", "port:22,23,3389,5900 -hour:6..21 time:<7d"),
+    ],
+};
+
+pub(crate) static EXPOSURES: Kind = Kind {
+    name: "exposures",
+    path: "/lists/exposures",
+    title: "Exposures",
+    noun: "exposure",
+    default_term: "state:open",
+    further_fields: "title,exploited",
+    max_age: "",
+    frame: Some(vulnerabilities::exposures),
+    origin: "Imported advisories are matched to the model and software of each device.",
+    shortcuts: &[
+        ("Known exploited", "state:open exploited:yes"),
+        ("Without a fixed version", "state:open no:fixed_in"),
+        ("On life support", "state:open device.vital:yes"),
+    ],
+};
+
+pub(crate) static WORK_UNITS: Kind = Kind {
+    name: "work-units",
+    path: "/lists/work-units",
+    title: "Units",
+    noun: "unit",
+    default_term: "state:open",
+    further_fields: "item,late",
+    max_age: "",
+    frame: Some(work::units::frame),
+    origin: "Each work item has a unit for each of its devices.",
+    shortcuts: &[("Due within a week", "state:open due:<7d"), ("Overdue", "state:open late:yes")],
+};
+
+pub(crate) static PEOPLE: Kind = Kind {
+    name: "people",
+    path: "/admin/people",
+    title: "People",
+    noun: "person",
+    default_term: "",
+    further_fields: "",
+    max_age: "",
+    frame: None,
+    origin: "Invite people here. Those from single sign-on appear at their first sign-in.",
+    shortcuts: &[
+        ("No sign-in for 90 days", "state:active -last_sign_in:<90d"),
+        ("Without a second factor", "state:active -second_factor:yes"),
+    ],
+};
+
+pub(crate) static DETECTION_RULES: Kind = Kind {
+    name: "detection-rules",
+    path: "/lists/detection-rules",
+    title: "Rules",
+    noun: "rule",
+    default_term: "",
+    further_fields: "",
+    max_age: "",
+    frame: Some(findings::rules),
+    origin: "The counts cover the stored findings.",
+    shortcuts: &[("With false positives", "false_positives:>0")],
+};
+
+pub(crate) static POLICY_RULES: Kind = Kind {
+    name: "policy-rules",
+    path: "/lists/policy-rules",
+    title: "Rules",
+    noun: "rule",
+    default_term: "",
+    further_fields: "",
+    max_age: "1h",
+    frame: Some(segmentation::rules),
+    origin: "Rules come from the latest revision of each policy.",
+    shortcuts: &[
+        ("Unused for 30 days", "action:allow -last_used:<30d"),
+        ("Review due within 30 days", "review:<30d"),
+    ],
+};

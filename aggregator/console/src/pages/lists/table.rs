@@ -1,0 +1,135 @@
+//! A list's rows under their groups.
+
+use super::List;
+use crate::prelude::*;
+
+fn is_number(column: &Value) -> bool {
+    matches!(column["type"].text(), "number" | "bytes")
+}
+
+impl List<'_> {
+    /// With `checkbox`, each row has one of that name.
+    pub(in crate::pages) fn table(&self, checkbox: Option<&str>) -> Markup {
+        let rows = self.answer.items();
+        let columns = self.summary()["columns"].items();
+        let next = self.answer["page"]["next"].as_str();
+        let is_later = !self.page.query("cursor").is_empty();
+        let is_paged = is_later || next.is_some();
+        // A cursor belongs to the query as it was asked.
+        let pager = html! {
+            @if is_later { a.button.small href=(self.asked) { "First page" } }
+            @if let Some(next) = next { a.button.small rel="next" href=(self.asked.clone().with("cursor", next)) { "Next page" } }
+        };
+        html! {
+            @if is_paged { (self.largest_groups()) }
+            @if self.mistake.is_none() { div.rows.chosen[!self.asked.value("columns").is_empty()] {
+                @if rows.is_empty() { (self.empty()) } @else {
+                    div.scroll tabindex="0" role="group" aria-label=(self.kind.title) { table {
+                        thead { tr {
+                            @if checkbox.is_some() { th.select scope="col" { label { input type="checkbox" data-select-all; span.sr-only { "Select all rows" } } } }
+                            @for column in columns { (self.heading(column)) }
+                        } }
+                        @for group in rows.chunk_by(|a, b| a["group"] == b["group"]) { tbody {
+                            (self.group_row(&group[0], checkbox.is_some()))
+                            @for row in group { (self.row(row, checkbox)) }
+                        } }
+                    } }
+                }
+                @if is_paged { div.table-foot { span {} div.row { (pager) } } }
+            } }
+        }
+    }
+
+    fn empty(&self) -> Markup {
+        let advice = html! {
+            (self.kind.origin) " "
+            @if !self.terms().is_empty() { a href=(self.refined(|_| true, "")) { "Clear the filters" } }
+        };
+        if self.kind.name != "people"
+            && self.page.sites.items().iter().all(|site| site["last_event"].is_null())
+            && self.terms().iter().all(|term| term["text"] == self.kind.default_term)
+        {
+            return ui::empty(
+                "No traffic has arrived yet",
+                html! { (self.kind.origin) " " a href=(self.page.link("/coverage")) { "Check the sensors" } },
+            );
+        }
+        ui::empty(
+            &format!(
+                "No {} {}",
+                self.kind.noun,
+                if self.terms().is_empty() { "yet" } else { "matches" }
+            ),
+            advice,
+        )
+    }
+
+    fn heading(&self, column: &Value) -> Markup {
+        let name = column["name"].text();
+        let current = self.summary()["sort"].text().split(',').next().unwrap_or_default();
+        let descends_first =
+            is_number(column) || matches!(column["type"].text(), "score" | "level" | "time");
+        let (order, descends) = match current.strip_suffix(name) {
+            Some("") => (Some("ascending"), true),
+            Some("-") => (Some("descending"), false),
+            _ => (None, descends_first),
+        };
+        let link = self.here().with("sort", format!("{}{name}", if descends { "-" } else { "" }));
+        html! { th.num[is_number(column)] scope="col" aria-sort=[order] { a.sort href=(link) { (column["label"].text()) } } }
+    }
+
+    fn row(&self, row: &Value, checkbox: Option<&str>) -> Markup {
+        let columns = self.summary()["columns"].items();
+        let words = |column: &Value| row["cells"][column["name"].text()].plain();
+        html! { tr {
+            @if let Some(name) = checkbox {
+                @if row["finding"]["read_only"] == true { td.select {} } @else { (ui::select_cell(name, row["id"].text(), &words(&self.summary()["columns"][0]))) }
+            }
+            @for (at, column) in columns.iter().enumerate() {
+                td.first[at == 0].num[is_number(column)] title=[(at > 0).then(|| words(column))] data-label=(column["label"].text()) { (ui::or_dash(self.cell(row, column))) }
+            }
+        } }
+    }
+
+    fn group_name(&self, group: &Value) -> String {
+        let fields = group["words"].items().iter().zip(self.summary()["group"].items());
+        let names = fields.map(|(words, field)| match (words.text(), field["type"].text()) {
+            ("", _) => format!("{}: none", field["label"].text()),
+            (words, "number" | "flag") => format!("{}: {words}", field["label"].text()),
+            (words, _) => words.to_owned(),
+        });
+        Vec::from_iter(names).join(" · ")
+    }
+
+    fn group_link(&self, group: &Value) -> Link {
+        self.refined(|_| false, group["filter"].text()).without("group")
+    }
+
+    fn group_row(&self, first: &Value, is_selectable: bool) -> Markup {
+        let Some(group) =
+            self.summary()["groups"].items().iter().find(|one| one["filter"] == first["group"])
+        else {
+            return Markup::default();
+        };
+        let name = self.group_name(group);
+        html! { tr.group {
+            @if is_selectable { td.select { input type="checkbox" data-select-all aria-label={ "Select " (name) }; } }
+            th scope="rowgroup" colspan=(self.summary()["columns"].items().len()) {
+                (name) " " a href=(self.group_link(group)) { (ui::plural(group["count"].number(), self.kind.noun)) }
+                @if let Some(bytes) = group["bytes"].as_u64() { " " small.inline { (ui::bytes(bytes)) } }
+            }
+        } }
+    }
+
+    /// The groups at a glance, if their rows take several pages.
+    fn largest_groups(&self) -> Markup {
+        let groups = self.summary()["groups"].items();
+        let others = self.summary()["group_count"].number().saturating_sub(groups.len() as u64);
+        html! { @if !groups.is_empty() { nav.groups aria-label="Largest groups" {
+            @for group in groups {
+                a href=(self.group_link(group)) { (self.group_name(group)) " " strong { (group["bytes"].as_u64().map_or_else(|| ui::number(group["count"].number()), ui::bytes)) } }
+            }
+            @if others > 0 { small { "and " (ui::plural(others, "smaller group")) } }
+        } } }
+    }
+}

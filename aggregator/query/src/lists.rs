@@ -1,0 +1,108 @@
+//! Lists of any kind of row, within a caller's scope.
+//!
+//! ```text
+//! parameters, a stored query ─► request ─► a kind's rows ─► answer: a page, suggestions, or a watch's new rows
+//! ```
+//!
+//! Each kind is one file with its table of fields. A new field needs only its line there.
+
+use futures::future::BoxFuture;
+use wardmesh_analysis::lists::Schema;
+use wardmesh_analysis::search::{DEVICES, Filter, Search};
+use wardmesh_domain::state::views::Listing;
+
+use crate::requester::Requester;
+use crate::view::Pinned;
+use crate::{Error, QueryApi, aside, device_filter};
+
+mod answer;
+mod connections;
+mod detection_rules;
+mod exposures;
+mod findings;
+mod people;
+mod policy_rules;
+mod released;
+mod request;
+mod suggestions;
+mod work_units;
+
+pub use answer::{ListField, ListRow, ListSummary, Listed};
+pub use people::may_list_people;
+pub(crate) use released::with_default_seen;
+pub use request::{ListQuery, Want};
+
+/// `None` for the report, which has no rows.
+pub fn schema(listing: Listing) -> Option<&'static Schema> {
+    Some(match listing {
+        Listing::Devices => &DEVICES,
+        Listing::Findings => &findings::SCHEMA,
+        Listing::Connections => &connections::SCHEMA,
+        Listing::Exposures => &exposures::SCHEMA,
+        Listing::WorkUnits => &work_units::SCHEMA,
+        Listing::People => &people::SCHEMA,
+        Listing::DetectionRules => &detection_rules::SCHEMA,
+        Listing::PolicyRules => &policy_rules::SCHEMA,
+        Listing::Report => return None,
+    })
+}
+
+/// Gathers a kind's rows and answers a query. Blocks.
+type Job = Box<dyn FnOnce(&ListQuery, Option<&Search<'_>>) -> Result<Listed, Error> + Send>;
+
+impl QueryApi {
+    /// Boxed, so that this crate compiles it.
+    pub fn list<'a>(
+        &'a self,
+        requester: &'a Requester,
+        query: ListQuery,
+    ) -> BoxFuture<'a, Result<Listed, Error>> {
+        Box::pin(async move {
+            let job = match query.listing {
+                Listing::Devices | Listing::Report => {
+                    return self
+                        .search(requester, move |found| devices(&query, &found.index))
+                        .await?;
+                }
+                Listing::Findings => self.pinned_job(requester, findings::list),
+                Listing::WorkUnits => self.pinned_job(requester, work_units::list),
+                Listing::DetectionRules => self.pinned_job(requester, detection_rules::list),
+                Listing::Connections => connections::job(self, requester, &query).await?,
+                Listing::Exposures => exposures::job(self.survey(requester).await?),
+                Listing::People => people::job(self, requester)?,
+                Listing::PolicyRules => policy_rules::job(self, requester, &query).await?,
+            };
+            // A list that needs no device does not wait for the index.
+            match query.needs_devices() {
+                true => {
+                    self.search(requester, move |found| job(&query, Some(&found.index))).await?
+                }
+                false => aside(move || job(&query, None)).await?,
+            }
+        })
+    }
+
+    fn pinned_job(
+        &self,
+        requester: &Requester,
+        list: fn(&ListQuery, &Pinned<'_>, Option<&Search<'_>>) -> Result<Listed, Error>,
+    ) -> Job {
+        let api = self.clone();
+        let requester = Requester {
+            moment: requester.moment.clone(),
+            ..Requester::new(requester.principal.clone())
+        };
+        Box::new(move |query, devices| list(query, &api.pinned_for(&requester), devices))
+    }
+}
+
+fn devices(query: &ListQuery, index: &Search<'_>) -> Result<Listed, Error> {
+    let terms = query.all_terms();
+    let filter = Filter {
+        external: device_filter::external(&terms),
+        with_unseen: true,
+        terms,
+        ..Filter::default()
+    };
+    query.answer(index.source(), index.population(&filter), &|_| {})
+}

@@ -1,0 +1,273 @@
+//! Selects a table's rows, and words them once for the console, the command line, exports and mail.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+use serde_json::json;
+use wardmesh_analysis::lists::{Group, Path, Row, Source, Term, Type, Value};
+use wardmesh_analysis::search::Search;
+
+use super::suggestions::ListSuggestion;
+use super::{ListQuery, Want};
+use crate::format::time;
+use crate::{Error, ToSchema};
+
+/// The largest groups that an answer names, beside those on its page.
+const GROUPS_MAX: usize = 100;
+
+#[derive(Debug, Default)]
+pub struct Listed {
+    pub rows: Vec<ListRow>,
+    pub summary: ListSummary,
+    /// The cursor's key, if more rows follow.
+    pub last: Option<Vec<u8>>,
+    /// Sorted. Only [`Want::Keys`] fills it.
+    pub keys: Vec<u128>,
+}
+
+/// A list's query as it was understood, and its totals.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub struct ListSummary {
+    /// Number of rows that pass the filter.
+    pub total: usize,
+    /// The terms in effect, with defaults and translated parameters.
+    terms: Vec<ListTerm>,
+    /// The columns in order.
+    pub columns: Vec<ListField>,
+    /// The sort keys, as `sort` takes them.
+    sort: String,
+    /// The fields that group the rows.
+    group: Vec<ListField>,
+    /// The 100 largest groups and those on this page, the largest first.
+    groups: Vec<ListGroup>,
+    /// Number of all groups.
+    group_count: usize,
+    /// The time zone of the filter and of the cells.
+    pub tz: String,
+    /// If no row passes: the filter with typing errors in its words corrected, which some rows pass.
+    corrected: Option<String>,
+    /// The terms that complete `suggest`.
+    suggestions: Vec<ListSuggestion>,
+}
+
+/// A field of a list.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ListField {
+    /// Its name in filters, columns, sort keys and groups.
+    pub name: String,
+    /// Its heading.
+    pub label: String,
+    /// Such as `text`, `number`, `time` or `device`.
+    #[serde(rename = "type")]
+    pub(crate) kind: &'static str,
+    /// Its closed set of values, if it has one.
+    choices: Vec<&'static str>,
+}
+
+impl From<&Path> for ListField {
+    fn from(Path { name, label, kind, .. }: &Path) -> Self {
+        Self {
+            name: name.clone(),
+            label: label.clone(),
+            kind: kind.as_str(),
+            choices: kind.choices().to_vec(),
+        }
+    }
+}
+
+/// One term of a filter.
+#[derive(Debug, Serialize, ToSchema)]
+struct ListTerm {
+    /// The term as a filter spells it.
+    text: String,
+    /// Its field; `q` for a search.
+    field: String,
+    /// That field's heading.
+    label: String,
+    /// Its condition in words.
+    words: String,
+    /// Whether it excludes rows.
+    negated: bool,
+}
+
+/// The rows that share some values.
+#[derive(Debug, Serialize, ToSchema)]
+struct ListGroup {
+    /// The terms that select these values.
+    filter: String,
+    /// The value of each field in words; empty for none.
+    words: Vec<String>,
+    /// Number of rows.
+    count: usize,
+    /// The sum of their bytes, if the list has that field.
+    bytes: Option<u64>,
+}
+
+/// One row of a list.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub struct ListRow {
+    /// Its ID.
+    pub id: String,
+    /// The `filter` of its group; empty without groups.
+    group: String,
+    /// The values of each column, and of the fields in `group` and `with`.
+    #[schema(value_type = Object)]
+    values: BTreeMap<String, Vec<serde_json::Value>>,
+    /// The same as people read them.
+    pub cells: BTreeMap<String, Vec<String>>,
+    /// The IDs of the devices in each column of the type `device`.
+    devices: BTreeMap<String, Vec<String>>,
+    /// With `nested`, the finding as `/findings` has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub finding: Option<serde_json::Value>,
+}
+
+fn raw(value: &Value<'_>) -> serde_json::Value {
+    match value {
+        Value::Text(text) | Value::Alias(text) => json!(text),
+        Value::Number(number) if number.fract() == 0.0 => json!(*number as u64),
+        Value::Number(number) => json!(number),
+        Value::Time(at) => json!(time(*at)),
+        Value::Device(id) => json!(id.to_string()),
+    }
+}
+
+impl ListQuery {
+    pub(super) fn answer_from<R: Row>(
+        &self,
+        rows: &Vec<R>,
+        devices: Option<&Search<'_>>,
+    ) -> Result<Listed, Error> {
+        self.answer(Source { table: rows, devices }, Vec::from_iter(0..rows.len() as u32), &|_| {})
+    }
+
+    /// `fold` removes the selected rows for which another one stands.
+    pub(super) fn answer(
+        &self,
+        source: Source<'_>,
+        all: Vec<u32>,
+        fold: &dyn Fn(&mut Vec<u32>),
+    ) -> Result<Listed, Error> {
+        let mut listed = Listed { summary: self.summary(), ..Listed::default() };
+        let terms = self.all_terms();
+        let mut rows = all.clone();
+        source.narrow(&mut rows, &terms);
+        let (after, limit, by) = match &self.want {
+            Want::Suggestions(typed) => {
+                listed.summary.total = rows.len();
+                listed.summary.suggestions = self.suggestions(source, &rows, typed, fold);
+                return Ok(listed);
+            }
+            Want::Keys { known, limit } => {
+                listed.keys = rows.iter().map(|row| source.table.key(*row)).collect();
+                listed.keys.sort_unstable();
+                rows.retain(|row| known.binary_search(&source.table.key(*row)).is_err());
+                (&[][..], *limit, &[][..])
+            }
+            Want::Page { after, limit } => {
+                let words = rows.is_empty().then(|| source.corrected(all, &terms)).flatten();
+                listed.summary.corrected = words.map(|words| {
+                    Vec::from_iter(
+                        self.terms
+                            .iter()
+                            .map(|term| words.get(&term.text).unwrap_or(&term.text).as_str()),
+                    )
+                    .join(" ")
+                });
+                fold(&mut rows);
+                (&after[..], *limit, &self.group[..])
+            }
+        };
+        listed.summary.total = rows.len();
+        let groups = source
+            .group(rows, by, &self.context)
+            .map_err(|cause| Error::parameter("group", cause))?;
+        let page = source.page(&groups, &self.sort, after, limit);
+        listed.rows =
+            page.rows.iter().map(|(group, row)| self.row(source, *row, &groups[*group])).collect();
+        if !by.is_empty() {
+            listed.summary.group_count = groups.len();
+            listed.summary.groups =
+                self.largest(source, groups, &listed.rows.iter().map(|row| &*row.group).collect());
+        }
+        Ok(Listed { last: page.last, ..listed })
+    }
+
+    fn summary(&self) -> ListSummary {
+        let term = |term: &Term| ListTerm {
+            text: term.text.clone(),
+            field: term.name().to_owned(),
+            label: term.path().map_or("Text", |path| &path.label).to_owned(),
+            words: term.words.clone(),
+            negated: term.is_negated,
+        };
+        let sort = self
+            .sort
+            .iter()
+            .map(|key| format!("{}{}", if key.is_descending { "-" } else { "" }, key.path.name));
+        ListSummary {
+            terms: self.terms.iter().map(term).collect(),
+            columns: self.columns.iter().map(ListField::from).collect(),
+            sort: Vec::from_iter(sort).join(","),
+            group: self.group.iter().map(ListField::from).collect(),
+            tz: self.context.zone.iana_name().unwrap_or("UTC").to_owned(),
+            ..ListSummary::default()
+        }
+    }
+
+    fn row(&self, source: Source<'_>, at: u32, group: &Group) -> ListRow {
+        let id = source
+            .table
+            .cell(at, 0)
+            .shown()
+            .map(|id| Type::Text.words(id, &self.context))
+            .collect();
+        let mut row = ListRow { id, group: group.filter.clone(), ..ListRow::default() };
+        for path in self.columns.iter().chain(&self.group).chain(&self.extra) {
+            let cell = source.cell(at, path);
+            row.values.insert(path.name.clone(), cell.shown().map(raw).collect());
+            row.cells.insert(
+                path.name.clone(),
+                cell.shown().map(|value| path.kind.words(value, &self.context)).collect(),
+            );
+            if path.kind == Type::Device {
+                let ids = source.cell(at, &path.to_related_ids());
+                row.devices.insert(
+                    path.name.clone(),
+                    ids.shown().map(|id| Type::Text.words(id, &self.context)).collect(),
+                );
+            }
+        }
+        row
+    }
+
+    fn largest(
+        &self,
+        source: Source<'_>,
+        groups: Vec<Group>,
+        shown: &BTreeSet<&str>,
+    ) -> Vec<ListGroup> {
+        let volume = self.schema.fields.iter().position(|field| field.kind == Type::Bytes);
+        let bytes = |row: u32, field| {
+            if let [Value::Number(bytes)] = *source.table.cell(row, field) { bytes } else { 0.0 }
+        };
+        let mut all =
+            Vec::from_iter(groups.into_iter().map(|Group { filter, words, rows, .. }| {
+                ListGroup {
+                    filter,
+                    words,
+                    count: rows.len(),
+                    bytes: volume
+                        .map(|field| rows.iter().map(|row| bytes(*row, field)).sum::<f64>() as u64),
+                }
+            }));
+        all.sort_by_key(|group| Reverse((group.bytes, group.count)));
+        let kept = all
+            .into_iter()
+            .enumerate()
+            .filter(|(rank, group)| *rank < GROUPS_MAX || shown.contains(&*group.filter));
+        kept.map(|(_, group)| group).collect()
+    }
+}

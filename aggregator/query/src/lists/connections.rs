@@ -1,0 +1,329 @@
+//! The list of connections: the traffic of one client, server and port in a period, summed from the rollups.
+//!
+//! The terms `time`, `hour` and `weekday` choose the hours that are summed. The others choose among the sums.
+
+use std::collections::hash_map::Entry;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use wardmesh_analysis::flows::TOTALS_MAX;
+use wardmesh_analysis::flows::matrix::{Axis, Place};
+use wardmesh_analysis::flows::services::CLINICAL;
+use wardmesh_analysis::lists::{Cell, Mistake, Row, Schema, Term, Test};
+use wardmesh_analysis::local_time::local;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::net::Transport;
+use wardmesh_store::rollups::{self, End, Grain, Query};
+
+use super::{Job, ListQuery};
+use crate::requester::Requester;
+use crate::scans::Weighed;
+use crate::traffic::rebuilding;
+use crate::view::View;
+use crate::{Error, QueryApi};
+
+/// The term of a filter that names no period.
+pub(super) const PERIOD: &str = "time:<24h";
+
+/// The rollups' index is used for up to this many devices.
+const INDEXED_DEVICES_MAX: usize = 1_000;
+
+const WEEKDAYS: &[&str] = &["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+
+/// The fields that no further hour changes. Their terms apply while the hours are summed.
+const FIXED: [&str; 10] = [
+    "site",
+    "port",
+    "transport",
+    "client.ip",
+    "server.ip",
+    "host.ip",
+    "internet",
+    "from",
+    "to",
+    "either",
+];
+
+pub(super) static SCHEMA: Schema = Schema {
+    name: "connections",
+    fields: FIELDS,
+    filter: "",
+    sort: "-bytes",
+    columns: "client,service,server,server.class,site,answered,flows,bytes,time",
+};
+
+wardmesh_analysis::fields! { for<'a> |row: &'a Connection|
+    "id" "Connection ID" Text => row.id();
+    "client" "Client" Device => Cell::from(row.sum.initiator.device).and([row.sum.initiator.ip.to_string()]);
+    "server" "Server" Device => row.server();
+    "host" "Either host" Device => Cell::from_iter(row.devices()).and(row.addresses());
+    "client.ip" "Client · IP" Address => row.sum.initiator.ip.to_string();
+    "server.ip" "Server · IP" Address => row.sum.responder.ip.to_string();
+    "host.ip" "Either host · IP" Address => Cell::from_iter(row.addresses());
+    "domain" "Internet name" Text => row.domain();
+    "service" "Service" Text => Cell::from(row.service()).also(row.sum.protocol.as_deref()).also([row.port()]);
+    "transport" "Transport" Keyword => row.sum.transport.to_string();
+    "port" "Port" Number => row.sum.port;
+    "site" "Site" Site => row.sum.site.as_str();
+    "internet" "Internet" Choice(&["inbound", "outbound"]) =>
+        row.sum.initiator.external.then_some("inbound").or(row.sum.responder.external.then_some("outbound"));
+    "clear_patient_data" "Patient data in clear" Flag => row.sum.protocol.as_deref().is_some_and(|one| CLINICAL.contains(&one));
+    "answered" "Answered" Flag => row.is_answered;
+    "flows" "Flows" Number => row.sum.counts.flows;
+    "bytes" "Volume" Bytes => row.sum.counts.total_bytes();
+    "sent" "Sent by the client" Bytes => row.sum.counts.bytes;
+    "received" "Sent by the server" Bytes => row.sum.counts.peer_bytes;
+    "time" "Seen" Time => row.sum.counts.last;
+    "first_seen" "First seen in the period" Time => row.sum.counts.first;
+    "hour" "Hour of the day" Number => Cell::from_iter((0..24_u16).filter(|hour| row.hours & 1 << hour != 0));
+    "weekday" "Weekday" Choice(WEEKDAYS) => Cell::from_iter((0..7).filter(|day| row.weekdays & 1 << day != 0).map(|day| WEEKDAYS[day]));
+    "from" "From the group" Keyword => groups(Cell::Empty, &row.from);
+    "to" "To the group" Keyword => groups(Cell::Empty, &row.to);
+    "either" "From or to the group" Keyword => groups(groups(Cell::Empty, &row.from), &row.to);
+}
+
+struct Connection {
+    sum: rollups::Row,
+    is_answered: bool,
+    /// Bits, in the reader's zone.
+    hours: u32,
+    weekdays: u8,
+    /// Each end's group on each axis of the matrix.
+    from: Arc<[Place]>,
+    to: Arc<[Place]>,
+}
+
+/// The group by class is shown. Those of the other axes match as `zone=clinical`.
+fn groups<'a>(cell: Cell<'a>, places: &'a [Place]) -> Cell<'a> {
+    let others = Axis::ALL
+        .iter()
+        .zip(places)
+        .skip(1)
+        .map(|((axis, _), place)| format!("{axis}={}", place.group()));
+    cell.and(places.first().map(Place::group)).also(others)
+}
+
+impl Connection {
+    fn ends(&self) -> [End; 2] {
+        [self.sum.initiator, self.sum.responder]
+    }
+
+    fn addresses(&self) -> [String; 2] {
+        self.ends().map(|end| end.ip.to_string())
+    }
+
+    fn id(&self) -> String {
+        let ends = self.ends().map(|end| {
+            end.device.map_or_else(|| end.ip.to_string(), |id| format!("{id}@{}", end.ip))
+        });
+        format!("{}~{}~{}", self.sum.site, ends.join("~"), self.port())
+    }
+
+    fn domain(&self) -> Option<&str> {
+        self.sum.peer_name.as_deref().filter(|_| self.sum.responder.external)
+    }
+
+    fn server(&self) -> Cell<'_> {
+        let End { ip, device, .. } = self.sum.responder;
+        Cell::from(device)
+            .and([self.domain().map_or_else(|| ip.to_string(), str::to_owned)])
+            .also([ip.to_string()])
+    }
+
+    fn port(&self) -> String {
+        let transport = self.sum.transport;
+        self.sum.port.map_or_else(|| transport.to_string(), |port| format!("{transport}/{port}"))
+    }
+
+    fn service(&self) -> String {
+        format!("{} {}", self.sum.protocol.as_deref().unwrap_or_default(), self.port())
+            .trim_start()
+            .to_uppercase()
+    }
+
+    fn add(&mut self, other: Self) {
+        self.sum.counts.add(&other.sum.counts);
+        self.sum.protocol = self.sum.protocol.take().max(other.sum.protocol);
+        self.sum.peer_name = self.sum.peer_name.take().or(other.sum.peer_name);
+        self.is_answered |= other.is_answered;
+        self.hours |= other.hours;
+        self.weekdays |= other.weekdays;
+    }
+}
+
+impl Row for Connection {
+    fn cell(&self, field: usize) -> Cell<'_> {
+        read(self, field)
+    }
+
+    fn text(&self) -> String {
+        [&self.addresses().join("\n"), self.domain().unwrap_or_default(), &self.service()]
+            .join("\n")
+    }
+
+    fn devices(&self) -> Vec<DeviceId> {
+        self.ends().iter().filter_map(|end| end.device).collect()
+    }
+}
+
+impl Weighed for Vec<Connection> {
+    fn bytes(&self) -> usize {
+        size_of_val(&self[..])
+    }
+}
+
+/// A term that applies to each row of the rollups.
+struct Early {
+    term: Term,
+    field: usize,
+    /// The devices that match it, if it is about a related device.
+    devices: Option<HashSet<DeviceId>>,
+}
+
+impl Early {
+    fn accepts(&self, connection: &Connection) -> bool {
+        let cell = connection.cell(self.field);
+        match &self.devices {
+            Some(wanted) => cell.devices().any(|id| wanted.contains(&id)) != self.term.is_negated,
+            None => self.term.accepts(&cell),
+        }
+    }
+}
+
+#[derive(PartialEq, Eq, Hash)]
+struct Key {
+    site: SiteId,
+    ends: [End; 2],
+    transport: Transport,
+    port: Option<u16>,
+}
+
+struct Sums {
+    query: ListQuery,
+    early: Vec<Early>,
+    needs_places: bool,
+    places: HashMap<(SiteId, End, Option<u16>), Arc<[Place]>>,
+    found: HashMap<Key, Connection>,
+}
+
+impl Sums {
+    fn places(&mut self, view: &View<'_>, row: &rollups::Row, end: End) -> Arc<[Place]> {
+        if !self.needs_places {
+            return Arc::default();
+        } else if self.places.len() > TOTALS_MAX {
+            self.places.clear();
+        }
+        let find = || Axis::ALL.map(|(_, axis)| view.place_of(axis, row, &end)).into();
+        Arc::clone(self.places.entry((row.site.clone(), end, row.vlan)).or_insert_with(find))
+    }
+
+    fn add(&mut self, row: &rollups::Row, view: &View<'_>) {
+        if self.found.len() > TOTALS_MAX {
+            return;
+        }
+        let began = local(&self.query.context.zone, row.counts.first);
+        let new = Connection {
+            sum: row.clone(),
+            is_answered: row.is_answered(),
+            hours: 1 << began.hour(),
+            weekdays: 1 << began.weekday().to_monday_zero_offset(),
+            from: self.places(view, row, row.initiator),
+            to: self.places(view, row, row.responder),
+        };
+        if self.early.iter().all(|term| term.accepts(&new)) {
+            match self.found.entry(Key {
+                site: row.site.clone(),
+                ends: new.ends(),
+                transport: row.transport,
+                port: row.port,
+            }) {
+                Entry::Occupied(known) => known.into_mut().add(new),
+                Entry::Vacant(free) => _ = free.insert(new),
+            }
+        }
+    }
+}
+
+/// The sites, the period and the grain to read.
+fn extent(requester: &Requester, query: &ListQuery) -> Result<Query, Mistake> {
+    let mut extent = Query::all(requester.principal.tenant.clone());
+    extent.sites = query.site.clone().map(|site| vec![site]);
+    extent.grain =
+        if query.uses("hour") || query.uses("weekday") { Grain::Hour } else { Grain::Day };
+    for term in query.terms.iter().filter(|term| term.name() == "time") {
+        let ([Test::Times(period)], false) = (&term.tests[..], term.is_negated) else {
+            return Err(Mistake::new(
+                term.position,
+                "'time' takes one period, such as <7d, and cannot be negated",
+            ));
+        };
+        extent.since = extent.since.max(Some(period.start));
+        extent.until = extent
+            .until
+            .into_iter()
+            .chain(Some(period.end).filter(|end| end.as_nanos() < u64::MAX))
+            .min();
+    }
+    Ok(extent)
+}
+
+async fn sum(
+    api: QueryApi,
+    requester: Requester,
+    query: ListQuery,
+    mut extent: Query,
+    needs_places: bool,
+) -> Result<Vec<Connection>, Error> {
+    if extent.since.zip(extent.until).is_some_and(|(since, until)| since >= until) {
+        return Ok(Vec::new());
+    }
+    let terms = query.all_terms();
+    let early = api.search(&requester, move |found| {
+        Vec::from_iter(terms.into_iter().filter_map(|term| {
+            let devices = found.index.related(&term);
+            let is_early = devices.is_some()
+                || FIXED.contains(&term.name())
+                || matches!(term.name(), "hour" | "weekday");
+            is_early.then_some(Early { field: term.path()?.own, term, devices })
+        }))
+    });
+    let early = early.await?;
+    let needed =
+        early.iter().filter(|one| !one.term.is_negated).filter_map(|one| one.devices.as_ref());
+    let fewest = needed.min_by_key(|ids| ids.len()).filter(|ids| ids.len() <= INDEXED_DEVICES_MAX);
+    extent.devices = fewest.map(|ids| ids.iter().copied().collect());
+    let sums = Sums { query, early, needs_places, places: HashMap::new(), found: HashMap::new() };
+    match api.fold_traffic(&requester.principal, extent, sums, Sums::add).await? {
+        (_, scanned) if scanned.is_rebuilding => Err(rebuilding()),
+        (sums, _) if sums.found.len() > TOTALS_MAX => {
+            let cause = format!(
+                "more than {TOTALS_MAX} connections match; add a site, a port, a shorter time or a term such as client.name:NAME"
+            );
+            Err(Error::parameter("filter", cause))
+        }
+        (sums, _) => Ok(sums.found.into_values().collect()),
+    }
+}
+
+pub(super) async fn job(
+    api: &QueryApi,
+    requester: &Requester,
+    query: &ListQuery,
+) -> Result<Job, Error> {
+    let extent = extent(requester, query)?;
+    let needs_places = ["from", "to", "either"].iter().any(|field| query.uses(field));
+    let filter = Vec::from_iter(query.terms.iter().map(|term| &term.text));
+    let key = format!(
+        "connections {:?}",
+        (filter, &query.site, query.context.zone.iana_name(), extent.grain, needs_places)
+    );
+    let scan = sum(
+        api.clone(),
+        Requester::new(requester.principal.clone()),
+        query.clone(),
+        extent,
+        needs_places,
+    );
+    let rows = api.reuse(requester, &key, scan).await?;
+    Ok(Box::new(move |query, devices| query.answer_from(&rows, devices)))
+}

@@ -1,0 +1,165 @@
+//! The list of findings.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use wardmesh_analysis::findings::{began, has_parts};
+use wardmesh_analysis::lists::{Cell, Row, Schema, Source};
+use wardmesh_analysis::search::Search;
+use wardmesh_common::id::{DeviceId, FindingId, MintedId, SiteId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::finding_devices::Role;
+use wardmesh_domain::state::findings::{Finding, Status};
+use wardmesh_domain::state::handling::Handling;
+use wardmesh_domain::state::views::Listing;
+
+use super::{ListQuery, Listed, Want};
+use crate::parameters::Parameters;
+use crate::requester::Requester;
+use crate::view::{Pinned, View};
+use crate::{Error, QueryApi};
+
+pub(super) static SCHEMA: Schema = Schema {
+    name: "findings",
+    fields: FIELDS,
+    filter: "status:pending",
+    sort: "-severity",
+    columns: "title,severity,status,assignee,seen",
+};
+
+pub(super) const SEVERITIES: &[&str] = &["informational", "low", "medium", "high", "critical"];
+
+wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
+    "id" "Finding ID" Text => row.finding.id.to_string();
+    "title" "Finding" Text => row.view.display_title(&row.finding);
+    "rule" "Rule" Rule => &row.finding.rule;
+    "severity" "Severity" Level(SEVERITIES) => row.finding.severity.as_str();
+    "status" "Status" Choice(&["pending", "open", "ack", "in_progress", "suppressed", "resolved"]) => row.status();
+    "verdict" "Verdict" Choice(&["true_positive", "benign", "false_positive"]) => row.handling().and_then(|one| Some(one.verdict?.as_str()));
+    "assignee" "Assignee" Text => owner(row.view, &row.finding.assignee);
+    "site" "Site" Site => Cell::from_iter(row.finding.sites.iter().map(SiteId::as_str));
+    "count" "Times seen" Number => row.finding.count;
+    "technique" "ATT&CK technique" Host => Cell::from_iter(row.view.finding_facts(&row.finding).techniques);
+    "port" "Port" Number => Cell::from_iter(row.view.finding_traffic(&row.finding).ports);
+    "began" "Began" Time => began(&row.finding);
+    "raised" "Raised" Time => row.finding.raised_at;
+    "seen" "Last seen" Time => row.finding.last_seen;
+    "active" "Raised or last seen" Time => row.finding.last_seen.max(row.finding.raised_at);
+    "acknowledged" "Acknowledged" Time => row.handling().map(|one| one.acknowledged_at);
+    "resolved" "Resolved" Time => row.handling().and_then(|one| one.resolved_at);
+    "minutes_to_acknowledge" "Minutes to acknowledge" Number => row.handling().map(|one| row.minutes_until(one.acknowledged_at));
+    "minutes_to_resolve" "Minutes to resolve" Number => row.handling().and_then(|one| Some(row.minutes_until(one.resolved_at?)));
+    "device" "Device" Device => distinct(row.members(Role::Affected).chain(row.members(Role::Reached)));
+    "acting" "Acting" Device => distinct(row.ends("acting"));
+    "reached" "Reached" Device => distinct(row.ends("reached").chain(row.members(Role::Reached)));
+}
+
+struct Shown<'a> {
+    view: &'a Pinned<'a>,
+    finding: Cow<'a, Finding>,
+}
+
+/// A person's or team's name, which the stored text matches too.
+pub(super) fn owner<'a>(view: &View<'_>, stored: &'a str) -> Cell<'a> {
+    view.owner_name(stored).map_or_else(|| stored.into(), |name| Cell::from(name).also([stored]))
+}
+
+pub(super) const fn is_pending(status: Status) -> bool {
+    matches!(status, Status::Open | Status::Ack | Status::InProgress)
+}
+
+fn distinct<'a>(devices: impl Iterator<Item = DeviceId>) -> Cell<'a> {
+    Cell::from_iter(BTreeSet::from_iter(devices))
+}
+
+impl Shown<'_> {
+    fn status(&self) -> Cell<'_> {
+        let status = self.view.status_of(&self.finding);
+        Cell::from(status.as_str()).also(is_pending(status).then_some("pending"))
+    }
+
+    fn handling(&self) -> Option<&Handling> {
+        self.view.handling(&self.finding)
+    }
+
+    fn minutes_until(&self, at: Timestamp) -> u64 {
+        at.since(self.finding.raised_at).as_secs() / 60
+    }
+
+    fn members(&self, role: Role) -> impl Iterator<Item = DeviceId> {
+        self.view.members_of(&self.finding, role).into_keys()
+    }
+
+    fn ends(&self, wanted: &'static str) -> impl Iterator<Item = DeviceId> {
+        self.view
+            .ends_of(&self.finding)
+            .into_iter()
+            .filter(move |(_, part)| *part == wanted)
+            .map(|(id, _)| id)
+    }
+}
+
+impl Row for Shown<'_> {
+    fn cell(&self, field: usize) -> Cell<'_> {
+        read(self, field)
+    }
+
+    /// The newest first.
+    fn key(&self) -> u128 {
+        !self.finding.id.0.0
+    }
+
+    fn text(&self) -> String {
+        self.view.searchable(&self.finding)
+    }
+}
+
+pub(super) fn list(
+    query: &ListQuery,
+    view: &Pinned<'_>,
+    devices: Option<&Search<'_>>,
+) -> Result<Listed, Error> {
+    let all = Vec::from_iter(view.findings().rev().map(|finding| Shown { view, finding }));
+    let fold = |rows: &mut Vec<u32>| {
+        if query.is_nested && query.group.is_empty() {
+            let finding = |row: &u32| &*all[*row as usize].finding;
+            let wholes = rows.iter().map(finding).filter(|one| has_parts(one));
+            let parts: BTreeSet<_> = wholes.flat_map(|whole| view.linked(whole)).collect();
+            rows.retain(|row| has_parts(finding(row)) || !parts.contains(&finding(row).id));
+        }
+    };
+    query.answer(Source { table: &all, devices }, Vec::from_iter(0..all.len() as u32), &fold)
+}
+
+impl QueryApi {
+    /// The findings that pass the parameter `filter`, if it is given.
+    pub async fn filtered_findings(
+        &self,
+        requester: &Requester,
+        parameters: &Parameters<'_>,
+    ) -> Result<Option<BTreeSet<FindingId>>, Error> {
+        if parameters.all("filter").next().is_none() {
+            return Ok(None);
+        }
+        let pairs = Vec::from_iter(
+            parameters.0.iter().filter(|(name, _)| name == "filter" || name == "tz").cloned(),
+        );
+        let want = Want::Keys { known: Vec::new(), limit: 0 };
+        let now = self.view(requester).at();
+        let query = ListQuery::read(
+            &self.view(requester),
+            Listing::Findings,
+            &Parameters(&pairs),
+            now,
+            want,
+        )?;
+        Ok(Some(
+            self.list(requester, query)
+                .await?
+                .keys
+                .into_iter()
+                .map(|key| FindingId(MintedId(!key)))
+                .collect(),
+        ))
+    }
+}

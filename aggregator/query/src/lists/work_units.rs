@@ -1,0 +1,101 @@
+//! The list of the units of all work items.
+
+use wardmesh_analysis::exposures::Unseen;
+use wardmesh_analysis::lists::{Cell, Row, Schema};
+use wardmesh_analysis::search::Search;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::state::work::{Progress, Unit, WorkItem};
+
+use super::findings::{SEVERITIES, owner};
+use super::{ListQuery, Listed};
+use crate::Error;
+use crate::view::Pinned;
+
+pub(super) static SCHEMA: Schema = Schema {
+    name: "work-units",
+    fields: FIELDS,
+    filter: "state:open",
+    sort: "due,device",
+    columns: "device,state,work,device.location,site,owner,due",
+};
+
+wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
+    "id" "Unit ID" Text => format!("{}~{}", row.item.number, row.reference());
+    "device" "Device" Device => Cell::from_iter(row.devices()).and([&row.unit.name]);
+    "work" "Work" Text => &row.item.title;
+    "item" "Work number" Number => row.item.number;
+    "kind" "Kind of work" Keyword => row.item.task.origin.as_str();
+    "state" "State" Choice(&["open", "deferred", "closed", "done", "fixed", "removed"]) => row.state();
+    "severity" "Severity" Level(SEVERITIES) => row.item.task.severity.as_str();
+    "site" "Site" Site => row.unit.site.as_ref().map(SiteId::as_str);
+    "owner" "Work owner" Text => row.owner.clone();
+    "due" "Due" Deadline => row.item.due;
+    "late" "Late" Flag => row.is_late();
+    "ticket" "Ticket" Text => &row.item.ticket;
+    "fixed_in" "Fixed in" Text => &row.item.task.fixed_version;
+    "created" "Created" Time => row.item.created.0;
+    "changed" "State changed" Time => row.unit.at;
+    "by" "Changed by" Text => owner(row.view, &row.unit.by);
+    "reason" "Reason" Text => &row.unit.reason;
+}
+
+struct Shown<'a> {
+    view: &'a Pinned<'a>,
+    item: &'a WorkItem,
+    owner: &'a Cell<'a>,
+    unit: &'a Unit,
+}
+
+impl Shown<'_> {
+    fn reference(&self) -> String {
+        if self.unit.is_seen {
+            self.unit.device.to_string()
+        } else {
+            Unseen::reference_to(self.unit.device)
+        }
+    }
+
+    /// A unit that its closed item left open is nobody's work.
+    fn state(&self) -> &'static str {
+        match self.unit.progress {
+            Progress::Open if self.item.closed_at.is_some() => "closed",
+            other => other.as_str(),
+        }
+    }
+
+    fn is_late(&self) -> bool {
+        let ended = if self.unit.progress == Progress::Open {
+            self.item.closed_at
+        } else {
+            Some(self.unit.at)
+        };
+        ended.unwrap_or_else(|| self.view.at()) > self.item.due
+    }
+}
+
+impl Row for Shown<'_> {
+    fn cell(&self, field: usize) -> Cell<'_> {
+        read(self, field)
+    }
+
+    fn text(&self) -> String {
+        [&*self.item.title, &self.item.task.subject, &self.item.ticket, &self.unit.name].join("\n")
+    }
+
+    fn devices(&self) -> Vec<DeviceId> {
+        vec![self.view.whole_of(self.unit.device)]
+    }
+}
+
+pub(super) fn list(
+    query: &ListQuery,
+    view: &Pinned<'_>,
+    devices: Option<&Search<'_>>,
+) -> Result<Listed, Error> {
+    let items = Vec::from_iter(view.work_items());
+    let owners = Vec::from_iter(items.iter().map(|item| owner(view, &item.owner)));
+    let rows = items.iter().zip(&owners).flat_map(|(item, owner)| {
+        item.units.iter().map(move |unit| Shown { view, item, owner, unit })
+    });
+    query.answer_from(&rows.collect(), devices)
+}

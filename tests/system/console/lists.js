@@ -1,0 +1,201 @@
+// The questions of a quarter, asked through the list component.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+
+import { DESKTOP, PHONE, follow } from "./browser.js";
+
+const LISTS = ["devices", "findings", "connections", "exposures", "work-units", "people", "detection-rules", "policy-rules"];
+
+const menu = (page, name) => page.locator("main summary", { hasText: name }).click();
+const total = async (page) => parseInt(await page.locator(".list-tools h2").innerText());
+const column = (page, heading) => page.locator(`.rows td[data-label="${heading}"]`).allInnerTexts();
+
+async function filter(page, terms) {
+  await page.locator("#filter").fill(terms);
+  const [response] = await Promise.all([page.waitForNavigation(), page.locator("#filter").press("Enter")]);
+  return response.status();
+}
+
+async function groupBy(page, field) {
+  await menu(page, "Group by");
+  await page.locator("select[name=group]").first().selectOption(field);
+  await follow(page, "button", "Group");
+}
+
+/** Runs with the cookies of `page` in a browser with other settings. */
+async function elsewhere(page, settings, run) {
+  const context = await page.context().browser().newContext({ baseURL: new URL(page.url()).origin, viewport: DESKTOP, ...settings });
+  await context.addCookies(await page.context().cookies());
+  await run(await context.newPage()).finally(() => context.close());
+}
+
+/** Registers the scenarios for the untouched demo. */
+export function listLooks({ scenario, shows, tab }) {
+  scenario("every list fits the screen, and has two lines a row on a phone", async () => {
+    const page = tab();
+    for (const list of LISTS) {
+      await page.goto(`/console/lists/${list}`);
+      await page.evaluate(() => document.fonts.ready);
+      assert.equal(await page.locator(".rows .scroll").evaluate((one) => one.scrollWidth - one.clientWidth), 0, list);
+    }
+    assert.ok(await page.evaluate(() => [...document.fonts].some((font) => font.family === "Inter" && font.status === "loaded")));
+    await page.setViewportSize(PHONE);
+    await page.goto("/console/devices");
+    const { y, height } = await page.locator(".rows tbody tr").first().boundingBox();
+    await page.setViewportSize(DESKTOP);
+    assert.ok(y < PHONE.height * 0.4 && height < 70, `at ${y}, ${height} high`);
+  });
+
+  scenario("a phone shows the report's summary, and its other parts on request", async () => {
+    await elsewhere(tab(), { viewport: PHONE }, async (phone) => {
+      await phone.goto("/console/report");
+      const height = () => phone.evaluate(() => document.documentElement.scrollHeight);
+      const folded = await height();
+      await phone.locator(".report .toggle").first().click();
+      assert.ok(folded < 4 * PHONE.height && (await height()) > folded, `${folded}`);
+    });
+  });
+
+  scenario("the traffic's legend is on the first screen, above level column names", async () => {
+    const page = tab();
+    await page.goto("/console/segmentation/traffic");
+    assert.ok((await page.locator(".legend").boundingBox()).y < (await page.locator(".matrix").boundingBox()).y);
+    assert.ok((await page.locator(".matrix thead").boundingBox()).height < 60);
+    assert.equal(await page.locator(".legend .info", { hasText: "in clear" }).count(), 0);
+  });
+
+  scenario("search takes several words and forgives a typing error", async () => {
+    const page = tab();
+    for (const words of ["icu pumps", "fluxpmup"]) {
+      for (const path of ["search?q", "devices?filter"]) {
+        await page.goto(`/console/${path}=${words}`);
+        await shows(page, "FluxPump 4");
+      }
+    }
+  });
+}
+
+/** Registers the scenarios that need a mail server and people. */
+export function listTasks({ scenario, demo, shows, inspect, download, tab }) {
+  const task = (name, run) => scenario(name, () => run(tab()));
+
+  task("every list is accessible when grouped, and exports its columns", async (page) => {
+    for (const { name, columns } of await demo.list("/lists")) {
+      await page.goto(`/console/lists/${name}?filter=*&group=${columns.split(",")[2]}`);
+      await inspect(page);
+      await menu(page, "Export");
+      const [head] = readFileSync(await download("CSV"), "utf8").split("\n");
+      assert.equal(head.replace(/\ufeff|"|,Vulnerability check| \((UTC|bytes)\)/g, ""), (await page.locator(".rows thead a").allTextContents()).join());
+    }
+  });
+
+  task("a suggestion has the count of its list, and Shift excludes it", async (page) => {
+    await page.goto("/console/devices");
+    const all = await total(page);
+    await page.keyboard.type("fclass:vent");
+    const count = Number(await page.getByRole("option", { name: /Class is Ventilator/ }).locator("small").innerText());
+    await inspect(page);
+    await page.keyboard.press("ArrowDown");
+    await Promise.all([page.waitForNavigation(), page.keyboard.press("Shift+Enter")]);
+    await shows(page, "Class is not Ventilator");
+    assert.deepEqual([count, await total(page)], [(await demo.list("/devices?class=ventilator&seen=any")).length, all - count]);
+    await Promise.all([page.waitForNavigation(), page.keyboard.press("Backspace")]);
+    assert.equal(await total(page), all);
+    assert.equal(await filter(page, "has:ip vendr:Acme"), 400);
+    await shows(page, "at position 8, 'vendr' is no field of devices; the nearest is 'vendor'");
+    assert.equal(await page.locator("#filter").inputValue(), "has:ip vendr:Acme");
+  });
+
+  task("devices with static addresses are grouped by VLAN, without script", (page) =>
+    elsewhere(page, { javaScriptEnabled: false }, async (plain) => {
+      await plain.goto("/console/devices?columns=vlan");
+      await filter(plain, "-service:dhcp has:seen");
+      await groupBy(plain, "vlan");
+      const count = async (query) => (await demo.list(`/devices?limit=500&external=false&${query}`)).length;
+      assert.equal(await total(plain), (await count("")) - (await count("service=dhcp")));
+      await follow(plain, "link", /^Remove filter Protocol or port/);
+      await filter(plain, "vlan:10");
+      assert.deepEqual([...new Set(await column(plain, "VLAN"))], ["10"]);
+      await shows(plain, `VLAN: 10 ${await count("vlan=10")} devices`);
+    }));
+
+  task("a PC's medical peers are listed for two hours of local time", (page) =>
+    elsewhere(page, { timezoneId: "Asia/Tokyo" }, async (local) => {
+      const [scan] = await demo.list("/findings?rule=host-scan&site=harbour");
+      const hour = (offset) => `${new Date(Date.parse(scan.first_seen) + (9 + offset) * 3_600_000).toISOString().slice(0, 13)}:00`;
+      for (const [from, isFound] of [[0, true], [-9, false]]) {
+        await local.goto("/console/segmentation/hosts?site=harbour");
+        await filter(local, `client:${scan.source.ip} server.category:medical time:${hour(from)}..${hour(from + 2)}`);
+        assert.equal((await column(local, "Server · Class")).includes("Infusion pump"), isFound, local.url());
+      }
+    }));
+
+  task("the noisiest rules come first, with their share of false positives", async (page) => {
+    const [finding] = await demo.list("/findings?rule=legacy-protocol");
+    await demo.api("POST", "/findings/triage", { ids: [finding.id], status: "resolved", verdict: "false_positive" });
+    await page.goto("/console/findings");
+    await filter(page, "status:resolved rule:legacy-protocol");
+    await shows(page, "False positive");
+    await follow(page, "link", "Rules");
+    const counts = (await column(page, "Findings")).map(Number);
+    assert.deepEqual(counts, counts.toSorted((a, b) => b - a));
+    await filter(page, "name:legacy-protocol");
+    assert.deepEqual(await column(page, "False, % of verdicts"), ["100"]);
+  });
+
+  task("a missing pump and silent home ventilators are watched", async (page) => {
+    const watch = async (name) => {
+      await page.getByLabel("Name of the watch").fill(name);
+      await page.getByLabel("Recipients").fill("biomed@example.org");
+      await follow(page, "button", "Start watching");
+      const { notify, query, error } = await demo.api("GET", `/views/${name}`);
+      assert.deepEqual([notify, error], [true, null]);
+      return new URLSearchParams(query).get("filter");
+    };
+    const [pump] = await demo.list("/devices?class=infusion-pump");
+    await page.goto(`/console/devices/${pump.id}`);
+    await menu(page, "Watch this device");
+    await follow(page, "link", "When it returns");
+    assert.equal(await watch("Missing"), `id:${pump.id} seen:<1h`);
+    await page.goto("/console/devices");
+    await filter(page, "class:ventilator tag:home seen:>3d");
+    await menu(page, "Watch");
+    assert.equal(await watch("Home"), "class:ventilator tag:home seen:>3d");
+  });
+
+  task("a ward round lists the open work by room, and marks it done", async (page) => {
+    await demo.api("POST", "/devices/labels?filter=class:ventilator+site:harbour", { labels: { care_area: "Burns unit", location: "Room 3" } });
+    const item = await demo.api("POST", "/work-items", { title: "Check the filters", filter: "filter=class:ventilator" });
+    await page.goto("/console/work-items/all");
+    await follow(page, "link", "Units");
+    await filter(page, `device.care_area:"Burns unit" item:${item.id}`);
+    await groupBy(page, "device.location");
+    const count = await total(page);
+    await page.getByLabel("Select Room 3").check();
+    await inspect(page);
+    await follow(page, "button", "Mark done");
+    assert.ok(count > 0 && count < item.total);
+    assert.equal((await demo.api("GET", `/work-items/${item.id}`)).done, count);
+  });
+
+  task("a bulletin, a maker's notice, a server move and a budget need only terms", async (page) => {
+    const ask = async (list, terms, columns, heading) => {
+      await page.goto(`/console/lists/${list}?${new URLSearchParams({ filter: terms, columns })}`);
+      return [...new Set(await column(page, heading))].sort();
+    };
+    assert.deepEqual(await ask("connections", "host.ip:198.51.100.45,192.0.2.1 time:<30d", "server,client", "Client"), ["SAG-ADM-PC-01"]);
+    assert.deepEqual(await ask("devices", 'model:"FluxPump 4" -firmware:>=2.5.0', "name,firmware", "Firmware"), ["2.4.1", "–"]);
+    assert.ok((await ask("connections", "server.class:pacs time:<30d", "client,client.care_area", "Client · Care area")).includes("Radiology"));
+    assert.ok((await ask("devices", "category:medical end_of_life:<today -lifecycle:retired", "name,class", "Class")).includes("Imaging workstation"));
+  });
+
+  task("unused rules and dormant accounts are found", async (page) => {
+    await page.goto("/console/lists/policy-rules");
+    await filter(page, "policy:pumps no:last_used review:<400d");
+    assert.equal(await total(page), (await demo.list("/policies/pumps/rules")).filter((rule) => !rule.last_used).length);
+    await page.goto("/console/admin/people");
+    const all = await total(page);
+    await filter(page, "-last_sign_in:<90d");
+    assert.equal(await total(page), all - (await demo.list("/people")).filter((one) => one.last_sign_in).length);
+  });
+}
