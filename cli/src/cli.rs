@@ -101,7 +101,12 @@ enum Top {
     /// Revoke and forget the token that login stored
     #[command(after_help = "Example:\n  wardmesh logout")]
     Logout,
-    /// Save, share and schedule views of devices and the report
+    /// Filter, sort and group any list: devices, findings, connections and more
+    List(crate::commands::lists::Args),
+    /// Print the version
+    #[command(hide = true)]
+    Version,
+    /// Save, share, watch and schedule lists and the report
     Views(crate::commands::views::Args),
     /// Review a model: units, advisories, recalls and what newer firmware adds
     Model(crate::commands::models::Args),
@@ -268,7 +273,12 @@ impl Ask {
 /// The whole tree of commands, with its help.
 pub(crate) fn program() -> clap::Command {
     let lists_all = std::env::args_os().nth(1).is_some_and(|first| first == "--help-all");
-    crate::help::grouped(commands(), lists_all)
+    let program = crate::help::grouped(commands(), lists_all);
+    let asks_help = std::env::args_os().any(|one| one == "--help" || one == "-h");
+    match asks_help && std::io::IsTerminal::is_terminal(&std::io::stdout()) {
+        true => crate::help::without_field_flags(program),
+        false => program,
+    }
 }
 
 pub(crate) fn commands() -> clap::Command {
@@ -359,6 +369,12 @@ pub fn run() -> ExitCode {
             return exit(printed(|out| crate::commands::login::run(&args, out))).into();
         }
         Top::Logout => return exit(printed(crate::commands::login::logout)).into(),
+        Top::List(args) => {
+            return exit(printed(|out| crate::commands::lists::run(&args, out))).into();
+        }
+        Top::Version => {
+            return exit(printed(|out| Ok(write!(out, "{}", commands().render_version())?))).into();
+        }
         Top::Views(args) => {
             return exit(printed(|out| crate::commands::views::run(&args, out))).into();
         }

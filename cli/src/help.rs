@@ -9,7 +9,7 @@ use clap::{Arg, ArgAction, Command};
 #[rustfmt::skip]
 const GROUPS: [(&str, &[&str], &[&str]); 6] = [
     ("Get started", &["demo", "analyze", "serve"], &["simulate"]),
-    ("Inventory", &["overview", "devices", "questions", "risks", "flows"], &["model", "models", "fields", "utilisation", "impact", "events", "pack"]),
+    ("Inventory", &["overview", "list", "devices", "questions", "risks"], &["flows", "model", "models", "fields", "utilisation", "impact", "events", "pack"]),
     ("Detect", &["findings", "hunts", "exceptions"], &["suppressions", "detection", "guides", "drills", "contacts"]),
     ("Protect", &["exposures", "advisories", "policies"], &["sboms", "scans", "recalls", "groups", "remote-access"]),
     ("Work", &["work", "report"], &["activity", "views", "undo"]),
@@ -46,6 +46,20 @@ pub(crate) fn grouped(program: Command, lists_all: bool) -> Command {
     program.arg(all).help_template(template)
 }
 
+/// Hides the flags that repeat a term of `--filter`. `wardmesh help COMMAND` and redirected help list them.
+pub(crate) fn without_field_flags(command: Command) -> Command {
+    let repeats_a_term = |flag: &Arg| {
+        flag.get_help_heading().is_some_and(|heading| heading.starts_with("Filters by "))
+    };
+    if !command.get_arguments().any(repeats_a_term) {
+        return command.mut_subcommands(without_field_flags);
+    }
+    let examples = command.get_after_help().map(|text| text.ansi().to_string()).unwrap_or_default();
+    command
+        .mut_args(|flag| if repeats_a_term(&flag) { flag.hide(true) } else { flag })
+        .after_help(format!("Most fields also have a flag, such as --vlan. `wardmesh help COMMAND` lists them.\n\n{examples}"))
+}
+
 #[cfg(all(test, feature = "sensor"))]
 mod tests {
     use std::collections::BTreeSet;
@@ -72,6 +86,22 @@ mod tests {
             (listed(true).len(), BTreeSet::from_iter(listed(true))),
             (visible.len(), visible)
         );
+    }
+
+    #[test]
+    fn a_terminal_gets_one_filter_flag_in_place_of_one_for_each_field() {
+        let program = without_field_flags(crate::cli::commands());
+        let help = program
+            .try_get_matches_from(["wardmesh", "devices", "list", "--help"])
+            .unwrap_err()
+            .to_string();
+        assert!(
+            help.contains("--filter <TERMS>")
+                && help.contains("Examples:")
+                && !help.contains("--ssid"),
+            "{help}"
+        );
+        assert!(help.lines().count() < 110, "{help}");
     }
 
     #[test]

@@ -135,7 +135,10 @@ impl Fetched {
     pub(crate) fn explain(&self, out: &mut dyn Write) -> Result<(), Failure> {
         out.flush()?;
         if self.rows == 0 {
-            let is_filter = |name| !["sort", "by", "expand", "since", "group"].contains(&name);
+            let is_filter = |name| {
+                !["sort", "by", "expand", "since", "group", "tz", "columns", "max_age", "nested"]
+                    .contains(&name)
+            };
             let filters = self.query.iter().filter(|(name, _)| is_filter(*name));
             let since = self.query.iter().find(|(name, _)| *name == "since");
             let since = self.meta["since"].as_str().or(since.map(|(_, time)| time.as_str()));

@@ -151,6 +151,12 @@ const SECTIONS: &[(&str, &str)] = &[
 /// The filters that listing and bulk triage share.
 #[derive(clap::Args, Debug)]
 struct Selection {
+    /// Filter by terms, such as 'severity:>=high -rule:host-scan'; see 'list --fields'
+    #[arg(long, value_name = "TERMS", allow_hyphen_values = true)]
+    filter: Vec<String>,
+    /// Read the terms' times in this zone, as a saved view does
+    #[arg(long, hide = true, requires = "filter")]
+    filter_tz: Option<String>,
     /// Filter by site (repeatable)
     #[arg(long)]
     site: Vec<String>,
@@ -171,6 +177,7 @@ struct Selection {
 impl Selection {
     fn query(&self) -> Query {
         let mut query = list::query([("since", &self.since)]);
+        query.extend(super::lists::terms_query(&self.filter, self.filter_tz.as_ref()));
         query.extend(repeated("site", &self.site));
         query.extend(repeated("device", &self.device));
         query.extend(repeated("severity", &self.severity));
@@ -273,6 +280,8 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         asked.push(("sort", "severity".to_owned()));
     }
     let is_terminal = output::is_for_terminal(access.output);
+    // As in the console, an incident stands for its parts.
+    asked.extend(is_terminal.then(|| ("nested", "true".to_owned())));
     let columns = if is_terminal { BRIEF } else { LIST };
     let mut lister = Lister::new(access.output, columns, out);
     let fetched =

@@ -2,6 +2,7 @@
 
 use clap::ArgGroup;
 
+use crate::commands::lists::{released_pair, terms_pair, zone_pair};
 use crate::commands::policies::Reason;
 use crate::commands::prelude::*;
 use crate::list;
@@ -26,7 +27,7 @@ const LIST: &[Column] = &[
 #[derive(clap::Args, Debug)]
 #[command(after_help = "Examples:\n  \
     wardmesh groups create pumps --policy pumps --site north\n  \
-    wardmesh groups create imaging --filter class=ct-scanner --filter class=mr-scanner\n  \
+    wardmesh groups create imaging --filter class:ct-scanner,mr-scanner\n  \
     wardmesh groups feed imaging --format ise")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -51,8 +52,8 @@ enum Verb {
         /// List the approved devices of this policy or patch
         #[arg(long, value_name = "NAME", requires = "site")]
         policy: Option<String>,
-        /// List the devices that match this filter of 'devices list' (repeatable)
-        #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
+        /// List the devices that match these terms, or NAME=VALUE (repeatable)
+        #[arg(long, value_name = "FILTER", allow_hyphen_values = true, value_parser = pair)]
         filter: Vec<(String, String)>,
         /// List only this site's devices [default: all]
         #[arg(long)]
@@ -95,8 +96,7 @@ enum Verb {
 }
 
 fn pair(text: &str) -> Result<(String, String), String> {
-    let (name, value) =
-        text.split_once('=').ok_or("expected NAME=VALUE, such as class=infusion-pump")?;
+    let Some((name, value)) = released_pair(text) else { return Ok(terms_pair(text)?) };
     Ok((name.replace('-', "_"), value.to_owned()))
 }
 
@@ -117,8 +117,10 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
     match verb {
         Verb::List => list::print_all(access, PATH, LIST, out),
         Verb::Create { name, policy, filter, site, ttl, reason } => {
-            let filter =
-                url::form_urlencoded::Serializer::new(String::new()).extend_pairs(filter).finish();
+            let filter = url::form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(filter)
+                .extend_pairs(zone_pair(filter))
+                .finish();
             let body = json!({"name": name, "policy": policy, "filter": filter, "site": site, "ttl": ttl, "reason": reason.text});
             show(&client.post(PATH, &body)?, access, out)
         }

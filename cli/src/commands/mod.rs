@@ -27,6 +27,7 @@ pub mod flows;
 pub(crate) mod groups;
 pub(crate) mod guides;
 pub mod hunts;
+pub(crate) mod lists;
 pub(crate) mod login;
 pub mod manual;
 pub(crate) mod models;

@@ -91,7 +91,12 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     {
         return Err(gathered.missing.swap_remove(0).1);
     }
-    let status = Value::Object(std::mem::take(&mut gathered.parts));
+    let mut status = Value::Object(std::mem::take(&mut gathered.parts));
+    if output::is_for_terminal(args.access.output)
+        && let Ok(pending) = pending_findings(&client)
+    {
+        status["findings_open"] = pending;
+    }
     match args.access.output {
         Format::Table => screen::write(&status, out)?,
         format => output::json(&status, format, out)?,
@@ -185,6 +190,13 @@ fn gather(client: &Client) -> Gathered {
     }
     gathered.add("blind_spots", networks::blind_spots(client).map(Value::Array));
     gathered
+}
+
+/// Counts as the overview does: acknowledged findings too, and an incident without its parts.
+fn pending_findings(client: &Client) -> Result<Value, Failure> {
+    let query =
+        [("status", "open"), ("status", "ack"), ("status", "in_progress"), ("nested", "true")];
+    client.get("/api/v1/findings/counts", &query.map(|(name, value)| (name, value.to_owned())))
 }
 
 /// How many there are, and how many of each kind.

@@ -43,7 +43,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Save or replace a view of devices, or a schedule for the report
+    /// Save or replace a view of a list, or a schedule for the report
     #[command(
         after_help = "Example:\n  wardmesh views save new-in-icu --care-area ICU --notify --sink biomed"
     )]
@@ -69,6 +69,12 @@ struct Save {
     /// Save the posture report, which takes only --site
     #[arg(long)]
     report: bool,
+    /// Save a view of this list; all but devices take only --filter and --site
+    #[arg(long, value_parser = super::lists::KINDS, conflicts_with = "report")]
+    list: Option<String>,
+    /// Group by up to two fields
+    #[arg(long, value_name = "FIELDS", requires = "filter")]
+    group: Option<String>,
     /// Show these columns, such as name,serial,firmware
     #[arg(long, value_name = "FIELDS")]
     columns: Option<String>,
@@ -90,19 +96,14 @@ struct Save {
     /// Read the hour in this IANA time zone [default: UTC]
     #[arg(long, value_name = "ZONE", requires = "every")]
     tz: Option<String>,
-    /// Notify when a device enters the view
+    /// Notify when a row enters the view
     #[arg(long, requires = "sink")]
     notify: bool,
     #[command(flatten)]
     filter: Filter,
 }
 
-/// A saved view of a list, as that list's own flags.
-pub(crate) fn flags<T: clap::Args + clap::FromArgMatches>(
-    client: &Client,
-    name: &str,
-    list: &str,
-) -> Result<T, Failure> {
+fn stored_query(client: &Client, name: &str, list: &str) -> Result<String, Failure> {
     let view = client.get(&format!("{PATH}/{}", segment(name)), &[])?;
     if view["list"] != list {
         return Err(Failure::Usage(format!(
@@ -111,11 +112,41 @@ pub(crate) fn flags<T: clap::Args + clap::FromArgMatches>(
             at(&view, "/list")
         )));
     }
-    let query = at(&view, "/query");
-    let pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
+    Ok(at(&view, "/query"))
+}
+
+/// A saved view's query for `/lists`. Without a `filter`, a view has only seen devices by default.
+pub(crate) fn list_query(client: &Client, name: &str, list: &str) -> Result<String, Failure> {
+    let query = stored_query(client, name, list)?;
+    let chooses = form_urlencoded::parse(query.as_bytes())
+        .any(|(name, _)| name == "filter" || name == "seen");
+    Ok(if list == "devices" && !chooses { format!("{query}&seen=true") } else { query })
+}
+
+/// A saved view of a list, as that list's own flags.
+pub(crate) fn flags<T: clap::Args + clap::FromArgMatches>(
+    client: &Client,
+    name: &str,
+    list: &str,
+) -> Result<T, Failure> {
+    let query = stored_query(client, name, list)?;
+    let mut pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
+    if pairs.iter().any(|(name, _)| name == "filter") {
+        if pairs.extract_if(.., |(name, _)| matches!(&**name, "columns" | "sort" | "group")).count()
+            > 0
+        {
+            note(&format!(
+                "note: 'wardmesh list {list} --view' also has this view's columns, order and groups"
+            ));
+        }
+        pairs.extend(
+            pairs.iter().all(|(name, _)| name != "tz").then(|| ("tz".into(), "UTC".into())),
+        );
+    }
     let has = |wanted: &str| pairs.iter().any(|(name, _)| name == wanted);
     // The console's queue shows pending findings unless it is told otherwise.
-    let is_pending = list == "findings" && !["status", "q", "verdict"].into_iter().any(has);
+    let is_pending =
+        list == "findings" && !["status", "q", "verdict", "filter"].into_iter().any(has);
     let pending = ["open", "ack", "in_progress"]
         .into_iter()
         .filter(|_| is_pending)
@@ -123,11 +154,13 @@ pub(crate) fn flags<T: clap::Args + clap::FromArgMatches>(
     let own = pairs.iter().filter(|(name, value)| (&**name, &**value) != ("status", "any")).map(
         |(name, value)| match (&**name, &**value) {
             ("q", text) => format!("--search={text}"),
+            ("tz", zone) => format!("--filter-tz={zone}"),
             ("sort", "risk") => "--sort=risk:asc".to_owned(),
             (name, value) => format!("--{}={value}", name.replace('_', "-")),
         },
     );
-    let inside = (list == "devices" && !has("external")).then(|| "--external=false".to_owned());
+    let inside = (list == "devices" && !has("external") && !has("filter"))
+        .then(|| "--external=false".to_owned());
     let command = T::augment_args(clap::Command::new("view").no_binary_name(true));
     let matches =
         command.try_get_matches_from(own.chain(pending).chain(inside).map(OsString::from));
@@ -146,18 +179,31 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
             (json!({"name": name, "removed": true}), format!("Removed view {name}."))
         }
         Verb::Save(save) => {
-            let Save { name, report, columns, sort, shared, sink, every, hour, tz, notify, filter } =
-                &**save;
+            let Save {
+                name,
+                report,
+                columns,
+                sort,
+                shared,
+                sink,
+                every,
+                hour,
+                tz,
+                notify,
+                filter,
+                ..
+            } = &**save;
             let sort = sort
                 .as_ref()
                 .map(|key| if key == "risk" { "-risk".to_owned() } else { key.clone() });
-            let pairs = filter
-                .query()
-                .into_iter()
-                .chain(list::query([("columns", columns), ("sort", &sort)]));
+            let pairs = filter.query().into_iter().chain(list::query([
+                ("columns", columns),
+                ("sort", &sort),
+                ("group", &save.group),
+            ]));
             let query =
                 form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-            let list = if *report { "report" } else { "devices" };
+            let list = if *report { "report" } else { save.list.as_deref().unwrap_or("devices") };
             let body = json!({"list": list, "query": query, "shared": shared, "sink": sink, "every": every, "hour": hour, "tz": tz, "notify": notify});
             let view = client.put(&path(name), &body)?;
             let schedule = view["schedule"]

@@ -216,8 +216,8 @@ struct Create {
     #[arg(long = "device", value_name = "DEVICE", requires = "title")]
     #[serde(skip)]
     devices: Vec<String>,
-    /// Work on the devices that a filter selects now, such as 'class=infusion-pump&location=ICU'
-    #[arg(long, value_name = "QUERY", requires = "title")]
+    /// Work on the devices that a filter selects now, such as 'class:infusion-pump location:ICU'
+    #[arg(long, value_name = "FILTER", requires = "title", allow_hyphen_values = true, value_parser = super::lists::query_string)]
     #[serde(skip_serializing_if = "Option::is_none")]
     filter: Option<String>,
     /// Limit it to this site (repeatable)

@@ -7,6 +7,7 @@ use std::io;
 use serde::Serialize;
 use wardmesh_aggregator::correlate::Severity;
 use wardmesh_common::text::{visible, visible_json};
+use wardmesh_common::wording::counted;
 
 use crate::commands::devices::columns::{LIST, ip, name, primary_ip};
 use crate::commands::prelude::*;
@@ -14,6 +15,9 @@ use crate::commands::{exposures, risks};
 
 /// Devices in the printed ranking.
 const RISKS_MAX: usize = 10;
+
+/// Devices that a terminal shows, so that the findings stay in sight.
+const TERMINAL_DEVICES_MAX: usize = 40;
 
 /// Devices listed under one finding.
 const FINDING_DEVICES_MAX: usize = 10;
@@ -76,16 +80,43 @@ impl Report {
             Format::Csv => output::csv(LIST, &self.devices, true, out),
             Format::Table => {
                 let by_id = self.devices.iter().map(|device| (&device["id"], device)).collect();
-                self.write_devices(out)?;
+                let is_terminal = output::is_for_terminal(output::Format::Table);
+                if is_terminal {
+                    self.write_summary(out)?;
+                } else {
+                    self.write_devices(usize::MAX, out)?;
+                }
                 self.write_findings(&by_id, out)?;
                 self.write_exposures(&by_id, out)?;
-                self.write_risks(out)
+                self.write_risks(out)?;
+                if is_terminal {
+                    writeln!(out)?;
+                    self.write_devices(TERMINAL_DEVICES_MAX, out)?;
+                }
+                Ok(())
             }
         }
     }
 
-    fn write_devices(&self, out: &mut dyn Write) -> io::Result<()> {
-        writeln!(out, "Devices: {}", self.devices.len())?;
+    fn write_summary(&self, out: &mut dyn Write) -> io::Result<()> {
+        let medical = self.devices.iter().filter(|device| device["category"] == "medical").count();
+        let severe = self
+            .findings
+            .iter()
+            .filter(|one| one["severity"] == "high" || one["severity"] == "critical")
+            .count();
+        let devices = counted(self.devices.len() as u64, "device");
+        let findings = counted(self.findings.len() as u64, "finding");
+        writeln!(out, "{devices} ({medical} medical), {findings} ({severe} high or critical)")
+    }
+
+    fn write_devices(&self, most: usize, out: &mut dyn Write) -> io::Result<()> {
+        match self.devices.len() {
+            count if count > most => {
+                writeln!(out, "Devices: the first {most} of {count} (all in -o csv)")?
+            }
+            count => writeln!(out, "Devices: {count}")?,
+        }
         if self.devices.is_empty() {
             return Ok(());
         }
@@ -94,7 +125,7 @@ impl Report {
             self.devices.iter().any(|device| at(device, "/sites") != super::DEFAULT_SITE);
         let columns = headings.len() - usize::from(!has_sites);
         let mut table = Table::new(&headings[..columns]);
-        for device in &self.devices {
+        for device in self.devices.iter().take(most) {
             let cells = [
                 at(device, "/macs/0"),
                 ip(device),

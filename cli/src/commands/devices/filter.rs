@@ -13,6 +13,12 @@ const TIME: &str = "Filters by time";
 #[group(id = "filters")]
 #[command(next_help_heading = "Filters (repeat one for OR; different ones combine with AND)")]
 pub(crate) struct Filter {
+    /// Filter by terms, such as 'site:a,b -tag:spare seen:>3d'; see 'list --fields'
+    #[arg(long = "filter", id = "filter", value_name = "TERMS", allow_hyphen_values = true)]
+    terms: Vec<String>,
+    /// Read the terms' times in this zone, as a saved view does
+    #[arg(long, hide = true)]
+    filter_tz: Option<String>,
     /// Search any part of a name, address, serial, tag, AE title, vendor or model
     #[arg(short = 'q', long, value_name = "TEXT", allow_hyphen_values = true)]
     search: Option<String>,
@@ -198,6 +204,7 @@ impl Filter {
             ("first_seen_since", &self.first_seen_since),
         ]);
         query.extend(lists.into_iter().flat_map(|(name, values)| repeated(name, values)));
+        query.extend(crate::commands::lists::terms_query(&self.terms, self.filter_tz.as_ref()));
         let flags = [
             ("end_of_life", self.end_of_life),
             ("listed", self.listed),

@@ -3,6 +3,7 @@
 use clap::{ArgGroup, Args};
 
 use crate::api::patch;
+use crate::commands::lists::{released_pair, terms_pair, zone_pair};
 use crate::commands::prelude::*;
 use crate::resolve;
 
@@ -21,8 +22,8 @@ pub(super) struct Label {
     /// Label every device at this site (repeatable)
     #[arg(long, conflicts_with_all = ["devices", "view"])]
     site: Vec<String>,
-    /// Label every device that passes a filter of `devices list`, such as class=infusion-pump (repeatable)
-    #[arg(long, value_name = "NAME=VALUE", conflicts_with_all = ["devices", "view"], value_parser = pair)]
+    /// Label every device that matches these terms, or NAME=VALUE (repeatable)
+    #[arg(long, value_name = "FILTER", allow_hyphen_values = true, conflicts_with_all = ["devices", "view"], value_parser = pair)]
     filter: Vec<(String, String)>,
     /// Set the display name
     #[arg(long)]
@@ -75,8 +76,9 @@ pub(super) struct Label {
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
-    let (name, value) =
-        text.split_once('=').filter(|(_, value)| !value.is_empty()).ok_or("expected NAME=VALUE")?;
+    let Some((name, value)) = released_pair(text).filter(|(_, value)| !value.is_empty()) else {
+        return terms_pair(text);
+    };
     Ok((super::columns::field_name(name), value.to_owned()))
 }
 
@@ -120,6 +122,7 @@ impl Label {
             let query = url::form_urlencoded::Serializer::new(String::new())
                 .extend_pairs(filters)
                 .extend_pairs(&self.filter)
+                .extend_pairs(zone_pair(&self.filter))
                 .finish();
             let answer = client.post(
                 &format!("/api/v1/devices/labels?{query}"),

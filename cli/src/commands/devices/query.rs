@@ -14,9 +14,7 @@ pub(super) struct List {
     /// Use the filters, order and columns of a saved view
     #[arg(long, value_name = "NAME", conflicts_with_all = ["filters", "sort", "columns", "at"])]
     view: Option<String>,
-    /// Sort by a filter's name, first_seen or last_seen; add :asc or :desc
-    ///
-    /// Only risk descends by default. A leading - means :desc. A terminal sorts by risk.
+    /// Sort by a filter's name, first_seen or last_seen; add :asc or :desc (risk descends)
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
     sort: Option<String>,
     /// Print these fields, such as name,serial,firmware,risk, or all of them with 'all'

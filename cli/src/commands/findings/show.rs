@@ -125,6 +125,10 @@ fn summary(finding: &Value, members: &[&str], out: &mut dyn Write) -> io::Result
     for member in members {
         let (value, transport) = (&finding[*member], at(finding, "/transport"));
         let text = match *member {
+            "subject" | "revision" if output::is_for_terminal(Format::Table) => continue,
+            "title" if output::is_for_terminal(Format::Table) => {
+                wardmesh_console::finding_title(finding)
+            }
             "source" | "peer" => {
                 let parts = ["/name", "/ip", "/mac", "/class", "/device", "/attachment"]
                     .map(|part| at(value, part));
