@@ -33,6 +33,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "netflow", run: netflow::run },
     Target { name: "documents", run: |bytes| _ = fuzzing::documents(bytes) },
     Target { name: "packs", run: |bytes| _ = fuzzing::packs(bytes) },
+    Target { name: "filters", run: |bytes| _ = fuzzing::filters(bytes) },
     Target { name: "phrases", run: |bytes| _ = fuzzing::phrases(bytes) },
     Target { name: "tables", run: |bytes| _ = fuzzing::tables(bytes) },
     Target { name: "scans", run: |bytes| _ = fuzzing::scans(bytes) },

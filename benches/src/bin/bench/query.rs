@@ -47,6 +47,10 @@ const KINDS: u64 = 20;
 /// How long classification may take after the devices are introduced.
 const CLASSIFIED_WITHIN: Duration = Duration::from_mins(5);
 
+/// Each term passes nearly every device, so that none spares the others their work.
+const TEN_TERMS: &str = "lists/devices?group=vendor&filter=-class:printer+-category:building+has:site+risk:0..99+seen:7d+-lifecycle:retired\
+    +no:owner+-service:telnet+-vlan:4000..4095+-firmware:9.*&";
+
 /// Address blocks (IEEE OUI) of makers, in turn.
 const BLOCKS: [[u8; 3]; 4] = [[0, 9, 0xfb], [0, 0x50, 0x56], [0, 0x1b, 0x21], [0, 0x04, 0xac]];
 
@@ -170,6 +174,8 @@ fn searches() -> Vec<(&'static str, String, Aim)> {
         ("two words", "devices?q=ward+ct_77&"),
         ("a part of every name", "devices?q=ward&"),
         ("the top 100 by risk", "risks?"),
+        ("the console's device list", "lists/devices?"),
+        ("ten terms and a grouping", TEN_TERMS),
     ];
     searches.map(|(what, path)| (what, format!("/api/v1/{path}limit={PAGE}"), Aim::Search)).into()
 }

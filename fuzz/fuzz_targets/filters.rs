@@ -1,0 +1,7 @@
+//! Fuzzes the filter language of the lists.
+
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    wardmesh_aggregator::fuzzing::filters(bytes);
+});
