@@ -94,7 +94,7 @@ pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
                     (policy::form(&page, &policy, policy::link(&page, &policy, "deploy"), html! {
                         div.filters {
                             (choice)
-                            (Field::new("format", "Loaded format").placeholder("Not stated").select(export::FORMATS.map(|(name, label, _)| (name, label))))
+                            (Field::new("format", "Loaded format").placeholder("Choose a format").required().select(export::FORMATS.map(|(name, label, _)| (name, label))))
                             (Field::new("networks", "Networks in the export").value(page.query("network")).placeholder("The whole site").text())
                             (parts::reason().text())
                             button.primary { "Confirm deployment" }
