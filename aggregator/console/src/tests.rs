@@ -63,7 +63,7 @@ async fn without_a_leader_a_page_waits_once_and_warns() {
         .failing("GET /sites", 503, "No leader.")
         .on("GET /sites?consistency=local", json!({ "data": [] }));
     api.get("/console/devices").await.assert_has("The cluster has no leader");
-    assert_eq!(api.calls("GET /devices?consistency=local").len(), 1);
+    assert_eq!(api.calls("GET /lists/devices?consistency=local").len(), 1);
 }
 
 #[tokio::test]
@@ -72,7 +72,7 @@ async fn a_view_waits_for_the_leader_once() {
     assert!(!api.get("/console/devices").await.body.contains("may be outdated"));
     assert_eq!(api.get("/console/report").await.status, 200);
     assert!(api.calls("GET /sites?consistency=local").is_empty());
-    assert_eq!(api.calls("GET /devices?consistency=local").len(), 1);
+    assert_eq!(api.calls("GET /lists/devices?consistency=local").len(), 1);
 }
 
 #[test]

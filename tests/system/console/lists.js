@@ -131,15 +131,15 @@ export function listTasks({ scenario, demo, shows, inspect, download, tab }) {
     }));
 
   task("the noisiest rules come first, with their share of false positives", async (page) => {
-    const [finding] = await demo.list("/findings?rule=legacy-protocol");
+    const [finding] = await demo.list("/findings?rule=identity-moved");
     await demo.api("POST", "/findings/triage", { ids: [finding.id], status: "resolved", verdict: "false_positive" });
     await page.goto("/console/findings");
-    await filter(page, "status:resolved rule:legacy-protocol");
+    await filter(page, "status:resolved rule:identity-moved");
     await shows(page, "False positive");
     await follow(page, "link", "Rules");
     const counts = (await column(page, "Findings")).map(Number);
     assert.deepEqual(counts, counts.toSorted((a, b) => b - a));
-    await filter(page, "name:legacy-protocol");
+    await filter(page, "name:identity-moved");
     assert.deepEqual(await column(page, "False, % of verdicts"), ["100"]);
   });
 
@@ -183,7 +183,7 @@ export function listTasks({ scenario, demo, shows, inspect, download, tab }) {
       await page.goto(`/console/lists/${list}?${new URLSearchParams({ filter: terms, columns })}`);
       return [...new Set(await column(page, heading))].sort();
     };
-    assert.deepEqual(await ask("connections", "host.ip:198.51.100.45,192.0.2.1 time:<30d", "server,client", "Client"), ["SAG-ADM-PC-01"]);
+    assert.deepEqual(await ask("connections", "host.ip:198.51.100.45,192.0.2.1 time:<30d", "client.ip", "Client · IP"), ["10.20.3.5"]);
     assert.deepEqual(await ask("devices", 'model:"FluxPump 4" -firmware:>=2.5.0', "name,firmware", "Firmware"), ["2.4.1", "–"]);
     assert.ok((await ask("connections", "server.class:pacs time:<30d", "client,client.care_area", "Client · Care area")).includes("Radiology"));
     assert.ok((await ask("devices", "category:medical end_of_life:<today -lifecycle:retired", "name,class", "Class")).includes("Imaging workstation"));

@@ -207,10 +207,9 @@ fn answer(api: Api, request: ListRequest, listing: Listing) -> BoxFuture<'static
 /// The route has checked its own parameters, so an unknown one stands in the value of `query`.
 fn within_query(error: Error) -> Error {
     match error.kind {
-        ErrorKind::UnknownParameter => Error {
-            hint: error.hint,
-            ..Error::parameter("query", error.detail.trim_end_matches('.'))
-        },
+        ErrorKind::UnknownParameter => {
+            Error::parameter("query", error.detail.trim_end_matches('.'))
+        }
         _ => error,
     }
 }

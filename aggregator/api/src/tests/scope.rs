@@ -27,6 +27,7 @@ const NEVER_EMPTY: &[&str] = &[
     "drills/exercises",
     "figures",
     "guides",
+    "lists",
     "lists/detection-rules",
 ];
 

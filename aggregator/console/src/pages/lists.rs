@@ -87,7 +87,7 @@ async fn name_devices(page: &Page, answer: &mut Value) {
             words.split(' ').filter(|word| word.starts_with("dev_")).collect::<Vec<_>>()[..]
             && let Ok(device) = page.get(Link::api("/devices").join(id)).await
         {
-            term["words"] = words.replace(id, device["display_name"].or(id)).into();
+            term["words"] = words.replace(id, ui::device_name(&device)).into();
             term["label"] = term["label"].text().trim_end_matches(" ID").into();
         }
     }

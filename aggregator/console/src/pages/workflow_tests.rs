@@ -6,7 +6,7 @@ use crate::testing::{FakeApi, MARKUP};
 /// Console paths and the API resource that each shows.
 #[rustfmt::skip]
 const VIEWS: &[(&str, &str)] = &[
-    ("findings", "findings"), ("findings/x", "findings/x"), ("findings/x/evidence/e", "events/e"),
+    ("findings", "lists/findings"), ("findings/x", "findings/x"), ("findings/x/evidence/e", "events/e"),
     ("findings/exceptions", "exceptions"), ("findings/suppressions?finding=x", "findings/x"),
     ("findings/x/record", "findings/x"), ("findings?open=x", "findings/x"), ("coverage/networks", "networks"),
     ("addresses/10.0.0.1", "devices"), ("hunts", "hunts"), ("hunts/1", "hunts/1"),
@@ -28,6 +28,9 @@ fn answering(resource: &str) -> FakeApi {
     ];
     let mut one: Value = texts.into_iter().map(|name| (name, MARKUP)).collect();
     one["status"] = "open".into();
+    if resource == "lists/findings" {
+        one = json!({ "finding": one, "summary": { "columns": [{ "name": "title" }] } });
+    }
     one["data"] = json!([one]);
     FakeApi::new()
         .on("GET /policies/x", json!({ "name": "x" }))
@@ -255,7 +258,6 @@ async fn released_addresses_lead_to_their_new_pages() {
 async fn every_traffic_page_takes_the_same_period() {
     for (path, list) in [
         ("segmentation/traffic?", "flows/matrix"),
-        ("segmentation/hosts?", "flows/pairs"),
         ("segmentation/remote-access?", "remote-access"),
         ("addresses/10.0.0.1?", "flows/pairs"),
         ("devices/x?tab=peers&", "flows"),
@@ -270,6 +272,10 @@ async fn every_traffic_page_takes_the_same_period() {
         );
         assert_eq!(api.calls(&request).len(), 1, "{path}");
     }
+    // The list of connections reads the period as a term.
+    let api = FakeApi::new();
+    api.get("/console/segmentation/hosts?start=2026-03-01").await;
+    assert_eq!(api.calls("GET /lists/connections?query=start%3D2026-03-01").len(), 1);
 }
 
 #[test]
