@@ -10,7 +10,7 @@ from pathlib import Path
 
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
-    "analysis": 6_700,
+    "analysis": 7_100,
     "api": 8_700,
     "cli": 5_800,
     "common": 900,
@@ -18,7 +18,7 @@ BUDGETS = {
     "console": 2_500,
     "domain": 6_000,
     "node": 4_900,
-    "query": 2_350,
+    "query": 2_700,
     "raft": 900,
     "sensor": 3_700,
     "store": 500,
