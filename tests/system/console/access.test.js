@@ -115,10 +115,10 @@ scenario("the printed link creates the administrator, who invites a clinical eng
   await follow(admin, "link", "Administration");
   await follow(admin, "link", "People");
   await shows(admin, "it@example.org", "http.require_mfa");
-  await admin.getByLabel("Name", { exact: true }).fill(`Biomed lead${MARKUP}`);
-  await admin.getByLabel("E-mail address").fill(ENGINEER);
+  await admin.getByRole("textbox", { name: "Name", exact: true }).fill(`Biomed lead${MARKUP}`);
+  await admin.getByRole("textbox", { name: "E-mail address" }).fill(ENGINEER);
   await admin.getByRole("combobox", { name: "Role" }).selectOption("clinical-engineer");
-  await admin.getByLabel("Teams").fill("Biomed");
+  await admin.locator("[name=teams]").fill("Biomed");
   await follow(admin, "button", "Create invitation");
   const link = await admin.locator("pre").innerText();
   [engineer, recovery] = await enrol(link);
@@ -160,7 +160,8 @@ scenario("work is assigned to a team, whose member gets a mail and sees who did 
   await follow(admin, "button", "Add notification");
   await admin.goto("/console/devices?class=infusion-pump");
   await admin.locator("[data-select]").first().check();
-  await admin.getByLabel("Or work to do").fill("Change the Wi-Fi key");
+  await admin.locator("main summary", { hasText: "Create work" }).click();
+  await admin.getByLabel("Work to do").fill("Change the Wi-Fi key");
   await follow(admin, "button", "Create work item");
   await admin.getByRole("combobox", { name: "Owner" }).selectOption({ label: "Biomed (team)" });
   await follow(admin, "button", "Save");
