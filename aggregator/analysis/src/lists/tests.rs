@@ -1,4 +1,4 @@
-//! The meaning of terms, and the wording of mistakes. `tests/golden/network/work/lists.rs` has the properties of whole lists.
+//! The meaning of terms, and the wording of mistakes. The golden tests have the properties of whole lists.
 
 #![allow(clippy::unwrap_used)]
 
