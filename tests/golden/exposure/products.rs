@@ -361,3 +361,34 @@ fn answers_settle_each_kind_of_other_name() {
         assert_eq!(status(&hospital, "U"), "checked", "{row}");
     }
 }
+
+#[test]
+fn a_list_that_includes_the_family_of_a_linked_model_is_asked_about() {
+    let list = "single-phase supplies with the second network card including ventis aurora and borealis 3500";
+    let records = [
+        record(1, "o:example:nc9631_firmware", "2.0"),
+        record(2, &format!("o:example:{}", list.replace(' ', "_")), "2.0"),
+    ];
+    let model = "Ventis 3000 w/ NC9631";
+    let hospital = fleet(&format!("U,Example,{model},1.0"), &records);
+    hospital.write(
+        "POST",
+        "models/links",
+        &json!({"vendor": "Example", "model": model, "is": ["example:nc9631"]}),
+    );
+    update(&hospital, &records);
+    assert_eq!(status(&hospital, "U"), "partly_checked similar_product");
+    answer(&hospital, &question(&hospital, model).unwrap(), &[&format!("example:{list}")]);
+    update(&hospital, &records);
+    assert_eq!(hospital.states("CVE-2099-0002"), ["U affected"]);
+}
+
+#[test]
+fn a_range_of_models_opens_its_flaws_and_settles_no_number_within_it() {
+    let Some(csaf) = shared("csaf", "cisa-ot-changes.csv") else { return };
+    let hospital =
+        fleet("U,Philips,IntelliVue MX625,M.04.00", &[record(1, "o:example:ventis", "2.0")]);
+    hospital.import(&csaf.join("icsma"));
+    assert_eq!(hospital.states("ICSMA-20-254-01").len(), 1);
+    assert_eq!(status(&hospital, "U"), "partly_checked similar_product");
+}

@@ -17,6 +17,12 @@ const MODEL_SHARE: f32 = 0.6;
 /// A word from this weight on tells one product from another.
 const DISTINCTIVE: f32 = 0.6;
 
+/// A name with this many words is a sentence or a list, whose other words say nothing against a model.
+const LIST_TERMS_MIN: usize = 10;
+
+/// A number within this many words after a family's name is that of a model.
+const MODEL_NUMBER_WITHIN: usize = 3;
+
 /// The weight of a word of two letters.
 const SHORT_WORD: f32 = 0.35;
 
@@ -143,6 +149,24 @@ impl Terms {
     pub(crate) fn wanted_stems(&self) -> impl Iterator<Item = Stem> {
         let numbers = self.stems.iter().filter(|stem| stem[0] == b'#');
         self.stems.iter().copied().chain(numbers.map(|stem| [b'#', stem[1], b'x']))
+    }
+
+    /// The words before a model's first number, if they are distinctive: `smart ups`.
+    pub(crate) fn family(&self) -> Option<String> {
+        let words =
+            self.terms.iter().take_while(|term| !term.is_number()).filter(|term| term.weight > 0.0);
+        let is_distinctive = words.clone().any(|term| term.weight >= DISTINCTIVE);
+        is_distinctive.then(|| Vec::from_iter(words.map(|term| term.text.as_str())).join(" "))
+    }
+
+    /// Whether this name is a list that includes a whole family: `including Smart-UPS, Symmetra and Galaxy 3500`.
+    pub(crate) fn lists(&self, family: &str) -> bool {
+        let begins_at = |start: usize| {
+            let mut rest = self.terms[start..].iter();
+            family.split(' ').all(|word| rest.next().is_some_and(|term| term.text == word))
+                && !rest.take(MODEL_NUMBER_WITHIN).any(Term::is_number)
+        };
+        self.terms.len() >= LIST_TERMS_MIN && (1..self.terms.len()).any(begins_at)
     }
 
     /// The score of a source's product for this model.

@@ -82,10 +82,11 @@ impl Variants {
         self.names.iter().any(|name| name.is_model(own))
     }
 
-    /// Whether one of the names is that model, or has the number of that catalogued model.
+    /// Whether one of the names is that model, or has the number of that catalogued model. A range also covers numbers of no model.
     pub(crate) fn settles(&self, own: &Name) -> bool {
         let has_number = |name: &Name| {
-            !name.codes.is_empty() && name.likeness(own, &Name::default()) == Some(Likeness::Same)
+            name.codes.iter().any(|named| own.codes.iter().any(|code| code.number == named.number))
+                && name.likeness(own, &Name::default()) == Some(Likeness::Same)
         };
         self.is_model(own)
             || self.abbreviations.contains(&own.folded())

@@ -118,13 +118,10 @@ impl Catalogue {
         let hardware = Vec::from_iter(exact.chain(linked));
         let mut all = by_name.to_vec();
         all.extend(hardware.iter().flat_map(|name| self.codes_of(name)));
-        all.extend(
-            model
-                .linked
-                .iter()
-                .filter(|_| !model.is_proposed)
-                .flat_map(|name| self.spellings_of(model, name)),
-        );
+        for name in model.linked.iter().filter(|_| !model.is_proposed) {
+            all.extend(self.spellings_of(model, name));
+            all.extend(self.lists_of_family(model, name));
+        }
         if model.appliance_of.is_some() {
             for system in present.own().filter(|one| one.known == model.appliance_of) {
                 let keys = similar::other_names(self, &self.part(system), &[]);

@@ -377,6 +377,19 @@ impl Catalogue {
             .collect()
     }
 
+    /// The names of a linked product's vendor that list the model's whole family among other equipment.
+    pub(super) fn lists_of_family(&self, model: &Software, product: &str) -> Vec<Candidate> {
+        let own = Terms::read(&model.vendors.join(" "), &model.installed.name);
+        let Some(family) = own.family() else { return Vec::new() };
+        let mut query = Query { name: family, ..Query::of(model, Vec::new()) };
+        query.vendors.push(split_product(product).0.to_owned());
+        let all = self.resembling(&query);
+        let strong = all.iter().filter(|one| one.ground > Ground::Weak);
+        let entries = strong.filter_map(|one| self.entries_of(&one.product).next());
+        let lists = entries.filter(|entry| entry.terms().lists(&query.name));
+        lists.map(|entry| Candidate::of(entry, STRONG, Ground::Brand)).collect()
+    }
+
     /// A vendor's products that are named by one code of a longer name: `w1a52a` beside `laserjet pro m404 w1a52a`.
     pub(super) fn codes_of(&self, product: &str) -> Vec<Candidate> {
         let (vendor, name) = split_product(product);
