@@ -36,6 +36,8 @@ pub enum Test {
     /// The lower-case parts around each `*`.
     Like(Vec<String>),
     Texts(Box<Bounds<Key>>),
+    /// The same from the first digit on, so that `Rev 1.0` is below `2.5`.
+    Versions(Box<Bounds<Key>>),
     Numbers(Bounds<f64>),
     Times(Range<Timestamp>),
 }
@@ -67,7 +69,11 @@ impl Test {
                 _ => false,
             },
             Self::Texts(bounds) => !text.is_empty() && bounds.contains(&version_key(text)),
-            Self::Numbers(_) | Self::Times(_) => false,
+            Self::Versions(bounds) => text
+                .find(is_digit)
+                .is_some_and(|start| bounds.contains(&version_key(&text[start..]))),
+            Self::Numbers(bounds) => text.parse().is_ok_and(|number: f64| bounds.contains(&number)),
+            Self::Times(_) => false,
         }
     }
 
@@ -95,12 +101,17 @@ fn has_in_order(text: &str, parts: &[String]) -> bool {
     }
 }
 
-/// `V2.4` is below `2.5`.
+const fn is_digit(letter: char) -> bool {
+    letter.is_ascii_digit()
+}
+
+fn without_v(text: &str) -> &str {
+    text.strip_prefix(['v', 'V']).filter(|rest| rest.starts_with(is_digit)).unwrap_or(text)
+}
+
+/// `V2.4` is below `2.5`, which equals `2.5.0`.
 fn version_key(text: &str) -> Key {
-    let number = text
-        .strip_prefix(['v', 'V'])
-        .filter(|rest| rest.starts_with(|one: char| one.is_ascii_digit()));
-    natural_key(number.unwrap_or(text))
+    natural_key(without_v(text).trim_end_matches(".0"))
 }
 
 /// The tests of which a cell must pass one, and their wording.
@@ -147,6 +158,11 @@ impl Condition {
         let text = literal.text.trim();
         let compared = comparison(text).filter(|_| !literal.is_quoted);
         let ends = compared.unwrap_or((Included(text), Included(text)));
+        let all_ends = |passes: fn(&str) -> bool| {
+            [ends.0, ends.1]
+                .iter()
+                .all(|end| !matches!(end, Included(text) | Excluded(text) if !passes(text)))
+        };
         let tests = match kind {
             _ if text.eq_ignore_ascii_case(UNKNOWN) => vec![Test::Is(UNKNOWN.to_owned())],
             Type::Time | Type::Deadline => return period(kind, text, ends, context),
@@ -158,6 +174,11 @@ impl Condition {
                 levels[wanted].iter().map(|word| Test::Is((*word).to_owned())).collect()
             }
             Type::Choice(_) | Type::Flag | Type::Address | Type::Site => equal(kind, text)?,
+            Type::Custom
+                if compared.is_some() && all_ends(|end| numbers(Type::Custom, end).is_ok()) =>
+            {
+                vec![Test::Numbers(resolved(ends, |end| numbers(kind, end))?)]
+            }
             _ if compared.is_some() => {
                 let key = |end: &str| {
                     if end.is_empty() {
@@ -166,7 +187,17 @@ impl Condition {
                         Ok([version_key(end); 2])
                     }
                 };
-                vec![Test::Texts(Box::new(resolved(ends, key)?))]
+                let is_numbered = all_ends(|end| without_v(end).starts_with(is_digit));
+                let bounds = Box::new(resolved(ends, key)?);
+                vec![if is_numbered { Test::Versions(bounds) } else { Test::Texts(bounds) }]
+            }
+            Type::Mac if text.contains('*') => {
+                if text.split(['*', ':', '-']).any(|octet| octet.len() > 2) {
+                    return Err(format!(
+                        "'{text:.80}' is not a pattern of octets, such as 00:1b:21*"
+                    ));
+                }
+                vec![Test::Like(text.replace('-', ":").split('*').map(str::to_lowercase).collect())]
             }
             _ if !literal.is_quoted && text.contains('*') => {
                 vec![Test::Like(text.split('*').map(str::to_lowercase).collect())]
@@ -324,7 +355,9 @@ fn period(
     let (period, words) = match ends {
         (Included(from), Included(to)) if from != to => {
             let mut both = [read(from)?, read(to)?];
-            both.sort_by_key(|one| one.instants.start);
+            if both[0].instants.start >= both[1].instants.end {
+                both.reverse();
+            }
             let [from, to] = both;
             (from.instants.start..to.end_of_range(), format!("{} to {}", from.words, to.words))
         }

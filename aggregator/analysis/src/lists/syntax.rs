@@ -117,8 +117,12 @@ impl<'a> Reader<'a> {
             return Err(Mistake::new(self.position(), "a space must follow the closing quote"));
         }
         let text = &start[..start.len() - self.rest.len()];
-        if OPERATORS.contains(&text)
-            || text.trim_start_matches('-').starts_with('(') && text.contains(':')
+        let joins_terms =
+            self.rest.split_whitespace().next().is_some_and(|next| next.contains(':'));
+        if OPERATORS
+            .iter()
+            .any(|word| *word == text || joins_terms && word.eq_ignore_ascii_case(text))
+            || text.trim_start_matches('-').starts_with(['(', '!']) && text.contains(':')
         {
             let advice = "operators and parentheses are not supported: a space means AND, a comma OR, and a leading '-' NOT";
             return Err(Mistake::new(position, advice));
