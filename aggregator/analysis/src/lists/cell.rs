@@ -17,6 +17,12 @@ pub enum Value<'a> {
     Device(DeviceId),
 }
 
+impl Value<'_> {
+    fn is_empty(&self) -> bool {
+        matches!(self, Self::Text(text) | Self::Alias(text) if text.is_empty())
+    }
+}
+
 /// Most cells have one value, which needs no allocation.
 #[derive(Clone, Debug, Default)]
 pub enum Cell<'a> {
@@ -29,7 +35,7 @@ pub enum Cell<'a> {
 impl<'a> Cell<'a> {
     fn push(&mut self, value: Value<'a>) {
         match self {
-            _ if matches!(&value, Value::Text(text) | Value::Alias(text) if text.is_empty()) => {}
+            _ if value.is_empty() => {}
             Self::Empty => *self = Self::One(value),
             Self::One(first) => *self = Self::Many(vec![first.clone(), value]),
             Self::Many(all) => all.push(value),
@@ -79,8 +85,9 @@ impl<'a, V: Into<Value<'a>>> FromIterator<V> for Cell<'a> {
 }
 
 impl<'a, V: Into<Value<'a>>> From<Option<V>> for Cell<'a> {
+    #[inline]
     fn from(value: Option<V>) -> Self {
-        Self::from_iter(value)
+        value.map(Into::into).filter(|value| !value.is_empty()).map_or(Self::Empty, Self::One)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Divides rows by the values of some fields. A row with several values is in each of their groups.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::ops::Range;
 
 use wardmesh_common::wording;
@@ -99,8 +99,10 @@ impl Source<'_> {
         let mut by_code: Vec<Option<Range<usize>>> =
             vec![None; codes.as_ref().map_or(0, |codes| codes.count)];
         let mut divided = Vec::new();
+        // The rows of each value in the current group.
+        let mut members = Vec::<Vec<u32>>::new();
         for group in groups {
-            let mut parts = BTreeMap::<usize, Vec<u32>>::new();
+            let mut parts = Vec::new();
             for &row in &group.rows {
                 let mut read = || {
                     let start = positions.len();
@@ -116,8 +118,14 @@ impl Source<'_> {
                     }
                     None => read(),
                 };
-                for position in &positions[own] {
-                    let rows = parts.entry(*position).or_default();
+                if members.len() < values.all.len() {
+                    members.resize_with(values.all.len(), Vec::new);
+                }
+                for &position in &positions[own] {
+                    let rows = &mut members[position];
+                    if rows.is_empty() {
+                        parts.push(position);
+                    }
                     if rows.last() != Some(&row) {
                         rows.push(row);
                     }
@@ -129,7 +137,8 @@ impl Source<'_> {
                     ));
                 }
             }
-            divided.extend(parts.into_iter().map(|(position, rows)| {
+            divided.extend(parts.into_iter().map(|position| {
+                let rows = std::mem::take(&mut members[position]);
                 let value = &values.all[position];
                 Group {
                     filter: format!("{} {}", group.filter, value.filter).trim_start().to_owned(),

@@ -82,7 +82,17 @@ impl Source<'_> {
     fn first(self, rows: &[u32], sort: &[Sort], after: &[u8], count: usize) -> Vec<(Vec<u8>, u32)> {
         let mut best = BinaryHeap::<(Vec<u8>, u32)>::new();
         let mut key = Vec::new();
+        let codes = sort
+            .first()
+            .filter(|_| sort.len() == 1)
+            .and_then(|only| self.codes(&only.path, rows.len()));
+        // For each code, a row's key from which on its rows are behind the page.
+        let mut late_from = vec![u128::MAX; codes.as_ref().map_or(0, |codes| codes.count)];
         for &row in rows {
+            let late = codes.as_ref().map(|codes| &mut late_from[(codes.of)(row) as usize]);
+            if late.as_ref().is_some_and(|from| **from == 0 || **from < self.table.key(row)) {
+                continue;
+            }
             key.clear();
             for Sort { path, is_descending } in sort {
                 append_key(
@@ -97,10 +107,14 @@ impl Source<'_> {
             };
             // A row's own key may be slow to compute.
             if is_late(&key) {
+                late.into_iter().for_each(|from| *from = 0);
                 continue;
             }
-            key.extend(self.table.key(row).to_be_bytes());
-            if !is_late(&key) && *key > *after {
+            let own = self.table.key(row);
+            key.extend(own.to_be_bytes());
+            if is_late(&key) {
+                late.into_iter().for_each(|from| *from = own);
+            } else if *key > *after {
                 let spare = if best.len() == count { best.pop() } else { None };
                 best.push((std::mem::replace(&mut key, spare.unwrap_or_default().0), row));
             }

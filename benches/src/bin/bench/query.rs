@@ -308,7 +308,7 @@ impl Run {
                 report.target("answer, p99", p99, "ms", Target::AtMost(10.0));
             }
             Aim::Search => {
-                report.figure("answer, p50", p50, "ms");
+                report.target("answer, p50", p50, "ms", Target::AtMost(50.0));
                 report.target("answer, p99", p99, "ms", Target::AtMost(100.0));
             }
             Aim::Device => {
