@@ -57,7 +57,7 @@ export async function signInWithToken(page, token) {
   await follow(page, "button", "Sign in");
 }
 
-/** The page's serious and critical axe violations in both themes, and any overflow on a tablet or a phone. */
+/** The page's axe violations in both themes, and any overflow on a tablet or a phone. */
 export async function audit(page) {
   const faults = [];
   await page.evaluate(AXE);
@@ -69,9 +69,7 @@ export async function audit(page) {
       async (options) => (await globalThis.axe.run(options)).violations,
       { runOnly, resultTypes: ["violations"], preload: false },
     );
-    for (const { id, impact, nodes } of violations) {
-      if (["serious", "critical"].includes(impact)) faults.push(`${colorScheme}: ${id}: ${nodes[0].html}`);
-    }
+    for (const { id, nodes } of violations) faults.push(`${colorScheme}: ${id}: ${nodes[0].html}`);
   }
   for (const size of [TABLET, PHONE]) {
     await page.setViewportSize(size);

@@ -115,7 +115,7 @@ pub(super) fn warnings(title: &str, texts: &Value) -> Markup {
 
 /// Titled lists for one notice. Empty ones are left out.
 pub(super) fn sections(lists: &[(&str, &Value)]) -> Markup {
-    html! { @for (title, texts) in lists { @if !texts.items().is_empty() { h3 { (title) } (bullets(texts)) } } }
+    html! { @for (title, texts) in lists { @if !texts.items().is_empty() { p.part { strong { (title) } } (bullets(texts)) } } }
 }
 
 /// The coverage of a list of exposures.
