@@ -63,6 +63,16 @@ impl Figures {
         }
     }
 
+    /// The note under a count of vulnerable devices: the unchecked ones, or else its change.
+    pub(crate) fn unchecked_or_change(&self, page: &Page, key: &str) -> Markup {
+        match self.value("unchecked") {
+            0 => html! { (self.change(key)) },
+            count => {
+                ui::gap(page.link("/coverage"), &format!("{} not fully checked", ui::number(count)))
+            }
+        }
+    }
+
     pub(crate) fn get(&self, key: &str) -> &Value {
         self.list.items().iter().find(|figure| figure["key"] == key).unwrap_or(&Value::Null)
     }

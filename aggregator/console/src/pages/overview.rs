@@ -66,11 +66,10 @@ fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Markup {
     let stat = |key: &str, tone: Tone, note: Markup| figures.stat(page, key, tone, note);
     let change = |key: &str| html! { (figures.change(key)) };
     let unchecked = match figures.value("unchecked") {
-        0 if coverage["warnings"].items().is_empty() => change("vulnerable"),
-        0 => ui::gap(page.link("/coverage"), "A feed is incomplete"),
-        count => {
-            ui::gap(page.link("/coverage"), &format!("{} not fully checked", ui::number(count)))
+        0 if !coverage["warnings"].items().is_empty() => {
+            ui::gap(page.link("/coverage"), "A feed is incomplete")
         }
+        _ => figures.unchecked_or_change(page, "vulnerable"),
     };
     let vital = match figures.value("vulnerable_life_support") {
         0 => unchecked.clone(),

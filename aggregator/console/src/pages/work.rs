@@ -137,7 +137,7 @@ async fn all(page: Page) -> Reply {
         html! {
             div.stats {
                 (figures.stat(&page, "overdue_work", Tone::High, figures.change("overdue_work")))
-                (figures.stat(&page, "vulnerable", Tone::High, figures.change("vulnerable")))
+                (figures.stat(&page, "vulnerable", Tone::High, figures.unchecked_or_change(&page, "vulnerable")))
                 @if figures.get("days_to_remediate")["value"].is_number() { (figures.stat(&page, "days_to_remediate", Tone::Neutral, "")) }
             }
             (filters) (table(&page, list, &items))
