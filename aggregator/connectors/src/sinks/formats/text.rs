@@ -19,6 +19,9 @@ const HOSTS_MAX: usize = 8;
 const PORTS_MAX: usize = 16;
 const FIELD_BYTES_MAX: usize = 600;
 
+/// Room for every column of a row, whose cells have their own limit.
+const ROW_BYTES_MAX: usize = 64 << 10;
+
 /// Text without line breaks, control characters or bidirectional overrides. Cut text ends in an ellipsis.
 pub(super) fn line(text: &str, bytes_max: usize) -> String {
     let is_unsafe = |letter: char| {
@@ -132,11 +135,15 @@ fn lists(message: &Message) -> String {
         format!("Step {number}: {time}: {}", step.summary)
     });
     let facts = message.facts.as_object().into_iter().flatten();
-    let changes = facts.filter(|(name, _)| {
-        name.split_once('.').is_some_and(|(kind, _)| kind == CHANGE || kind == ROW)
+    let changes = facts.filter_map(|(name, title)| {
+        let bytes_max = match name.split_once('.')?.0 {
+            CHANGE => FIELD_BYTES_MAX,
+            ROW => ROW_BYTES_MAX,
+            _ => return None,
+        };
+        Some(line(&format!("- {}", plain(title)), bytes_max))
     });
-    let changes = changes.map(|(_, title)| format!("- {}", plain(title)));
-    steps.chain(changes).map(|text| line(&text, FIELD_BYTES_MAX) + "\n").collect()
+    steps.map(|text| line(&text, FIELD_BYTES_MAX)).chain(changes).map(|text| text + "\n").collect()
 }
 
 /// The latest message about each subject, the most urgent first.

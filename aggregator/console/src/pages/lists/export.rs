@@ -78,8 +78,11 @@ fn cell(row: &Value, column: &Value) -> String {
 /// All rows at an address, in batches.
 pub(crate) async fn csv(page: &Page, kind: &Kind, address: &Link) -> Result<Csv, Failure> {
     let visitor = Visitor::clone(page);
-    let source =
-        kind.source(address).with("with", kind.further_fields).with("max_age", kind.max_age);
+    let source = kind
+        .source(address)
+        .without("nested")
+        .with("with", kind.further_fields)
+        .with("max_age", kind.max_age);
     let first = visitor.take(source.clone(), BATCH_ROWS).await?;
     let summary = &first["summary"];
     let total = summary["total"].number();
