@@ -146,6 +146,8 @@ pub async fn select(
 ) -> Result<Vec<DeviceId>, Error> {
     let mut filter = read(parameters, api.view(requester).at())?;
     api.view(requester).check_sites(&filter.terms)?;
+    api.view(requester).follow_merges(&mut filter.terms);
+    api.check_keywords(requester, &filter.terms, "filter").await?;
     filter.external = filter.external.or(external(&filter.terms));
     filter.with_unseen &= with_listed;
     let mut ids =

@@ -20,14 +20,17 @@ mod connections;
 mod detection_rules;
 mod exposures;
 mod findings;
+mod names;
 mod people;
 mod policy_rules;
+mod recorded;
 mod released;
 mod request;
 mod suggestions;
 mod work_units;
 
 pub use answer::{ListField, ListRow, ListSummary, Listed};
+pub use names::stored_terms;
 pub use people::may_list_people;
 pub(crate) use released::with_default_seen;
 pub use request::{ListQuery, Want};

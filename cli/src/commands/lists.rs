@@ -156,6 +156,9 @@ pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     }
     let terms =
         Vec::from_iter(items(&summary["terms"]).iter().map(|term| at(term, "/text"))).join(" ");
+    for limit in items(&summary["limits"]) {
+        note(&format!("note: {}", wardmesh_common::text::visible(&at(limit, ""))));
+    }
     if let Some(corrected) = summary["corrected"].as_str() {
         note(&format!("note: did you mean --filter '{corrected}'?"));
     } else if !terms.is_empty() && terms != args.filter.join(" ") {

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::HashSet;
+use std::net::IpAddr;
 
 use memchr::memmem::Finder;
 use sha2::{Digest, Sha256};
@@ -85,6 +86,7 @@ pub struct Source<'a> {
 }
 
 /// The value of the custom field that a path names, or else the whole cell.
+#[inline]
 fn picked<'a>(cell: Cell<'a>, path: &Path) -> Cell<'a> {
     let Some(start) = &path.custom else { return cell };
     let texts = cell.iter().filter_map(|value| {
@@ -105,7 +107,10 @@ impl<'a> Source<'a> {
                 all.and(picked(Table::cell(index, slot, field), path).iter().cloned())
             });
         }
-        let named = slots.fold(Cell::Empty, |all, slot| all.and(index.reference(slot)));
+        // A row with its own address is not about the device's other ones.
+        let has_address = own.iter().any(|value| matches!(value, Value::Text(text) | Value::Alias(text) if text.parse::<IpAddr>().is_ok()));
+        let named =
+            slots.fold(Cell::Empty, |all, slot| all.and(index.reference(slot, !has_address)));
         let has_name = !named.is_empty();
         named.and(own.iter().filter_map(|value| match value {
             Value::Text(text) if has_name => Some(Value::Alias(text.clone())),
@@ -128,37 +133,45 @@ impl<'a> Source<'a> {
             Subject::Phrase(_) => 4,
         });
         for term in terms {
-            let words = match &term.subject {
+            match &term.subject {
                 Subject::Field(path) => {
-                    let accepts = |row| term.accepts(&self.cell(row, path));
+                    let is_own = path.custom.is_none() && !path.needs_devices();
+                    let accepts = |row| match is_own {
+                        true => term.accepts(&self.table.cell(row, path.own)),
+                        false => term.accepts(&self.cell(row, path)),
+                    };
                     match self.codes(path, rows.len()) {
                         Some(codes) => narrow_by_code(rows, codes.count, &*codes.of, accepts),
                         None => keep(rows, accepts),
                     }
-                    continue;
                 }
-                Subject::Word(word) => vec![word.clone()],
-                Subject::Phrase(phrase) => self.phrase_or_words(rows, phrase),
-            };
-            self.search(rows, &words, !term.is_negated);
+                Subject::Word(word) => {
+                    let has = self.finder(word);
+                    keep(rows, |row| has(row) != term.is_negated);
+                }
+                Subject::Phrase(phrase) if term.is_negated => {
+                    let found: HashSet<_> =
+                        self.with_phrase(rows.clone(), phrase).into_iter().collect();
+                    keep(rows, |row| !found.contains(&row));
+                }
+                Subject::Phrase(phrase) => *rows = self.with_phrase(std::mem::take(rows), phrase),
+            }
         }
     }
 
-    /// A phrase or, if no row has it, its words.
-    pub(crate) fn phrase_or_words(self, rows: &[u32], phrase: &str) -> Vec<String> {
-        let words = Vec::from_iter(phrase.split_whitespace().map(str::to_owned));
-        let whole = words.join(" ");
-        if words.len() > 1 && rows.iter().copied().any(self.finder(&whole)) {
-            vec![whole]
-        } else {
-            words
+    /// The rows that have a phrase or, if there is none, those that have each of its words.
+    pub(crate) fn with_phrase(self, mut rows: Vec<u32>, phrase: &str) -> Vec<u32> {
+        let mut words = Vec::from_iter(phrase.split_whitespace());
+        let has_whole = self.finder(&words.join(" "));
+        // The longest word is probably the rarest.
+        words.sort_by_key(|word| std::cmp::Reverse(word.len()));
+        for word in &words {
+            keep(&mut rows, self.finder(word));
         }
-    }
-
-    /// Keeps the rows that have all words, or else the others.
-    pub(crate) fn search(self, rows: &mut Vec<u32>, words: &[String], is_wanted: bool) {
-        let finders = Vec::from_iter(words.iter().map(|word| self.finder(word)));
-        keep(rows, |row| finders.iter().all(|has| has(row)) == is_wanted);
+        if words.len() > 1 && rows.iter().copied().any(&has_whole) {
+            keep(&mut rows, has_whole);
+        }
+        rows
     }
 
     pub(super) fn finder(self, word: &str) -> impl Fn(u32) -> bool + use<'a> {
@@ -170,6 +183,7 @@ impl<'a> Source<'a> {
         }
     }
 
+    #[inline]
     pub(super) fn text(self, row: u32) -> Cow<'a, str> {
         let mut text = self.table.text(row);
         if let Some(index) = self.devices {
@@ -182,6 +196,13 @@ impl<'a> Source<'a> {
 }
 
 impl Search<'_> {
+    /// The devices that a term such as `client:NAME` names.
+    pub fn named_by(&self, term: &Term) -> HashSet<DeviceId> {
+        let is_named =
+            |slot: &u32| self.reference(*slot, false).any(|value| term.matches(&Cell::One(value)));
+        self.all_slots().into_iter().filter(is_named).map(|slot| self.lasting_id(slot)).collect()
+    }
+
     /// The devices that match a term about a related device's field, before its negation.
     /// `None` for any other term, and for one that a row without a device would match.
     pub fn related(&self, term: &Term) -> Option<HashSet<DeviceId>> {

@@ -44,13 +44,14 @@ crate::fields! { for<'a> |device: At<'a>|
     "port" "Port" Port => device.port();
     "access_point" "Access point" Text => device.values(Attribute::AccessPoint);
     "ssid" "SSID" Text => device.values(Attribute::Ssid);
-    "service" "Protocol or port" Text => device.values(Attribute::Service);
+    "service" "Protocol or port" Text => device.values(Attribute::Service).also(device.lines(Attribute::Service).filter_map(|one| Some(one.split_once('/')?.1)));
     "internet" "Internet" Choice(&["inbound", "outbound", "not_seen"]) => device.values(Attribute::Internet);
     "owner" "Owner" Text => device.values(Attribute::Owner);
     "criticality" "Criticality" Level(&["low", "medium", "high", "critical"]) => device.values(Attribute::Criticality);
     "life_support" "Life support" Flag => device.values(Attribute::LifeSupport);
     "vital" "Life support, by label or class" Flag => device.entry().is_vital;
     "lifecycle" "Lifecycle" Choice(&["discovered", "proposed", "approved", "retired"]) => device.values(Attribute::Lifecycle);
+    "retired" "Retired on" Time => device.search.index.retired.get(&device.slot).copied();
     "service_state" "Service state" Choice(&["in-service", "out-of-service", "leaving"]) => device.values(Attribute::ServiceState);
     "tag" "Tags" Text => device.values(Attribute::Tag);
     "field" "Custom fields" Custom => device.values(Attribute::Custom);
@@ -167,11 +168,15 @@ impl Search<'_> {
     }
 
     /// A device as a value of another row: its name, which its ID and its host names match too.
-    pub(crate) fn reference(&self, slot: Slot) -> impl Iterator<Item = Value<'_>> {
+    pub(crate) fn reference(
+        &self,
+        slot: Slot,
+        with_addresses: bool,
+    ) -> impl Iterator<Item = Value<'_>> {
         let device = At { search: self, slot };
         let others = device
             .lines(Attribute::Hostname)
-            .chain(device.lines(Attribute::Ip))
+            .chain(device.lines(Attribute::Ip).filter(move |_| with_addresses))
             .map(|text| Value::Alias(text.into()));
         [self.cell(slot, Attribute::Name).into(), Value::Alias(device.id().into())]
             .into_iter()

@@ -176,8 +176,7 @@ impl Search<'_> {
         }
         self.source().narrow(&mut slots, &filter.terms);
         if let Some(phrase) = &filter.search {
-            let words = self.source().phrase_or_words(&slots, phrase);
-            self.source().search(&mut slots, &words, true);
+            slots = self.source().with_phrase(slots, phrase);
         }
         Selection { index: self, slots }
     }

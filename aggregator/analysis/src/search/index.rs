@@ -10,7 +10,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::identity::Identity;
 use wardmesh_domain::state::networks::Network;
 use wardmesh_domain::state::source::Source;
@@ -91,6 +91,8 @@ pub struct Index {
     pub(super) profiles: Profiles,
     /// In discovery order.
     pub(super) slots: BTreeMap<(DeviceId, Scope), Slot>,
+    /// The time of each label `retired`.
+    pub(super) retired: BTreeMap<Slot, Timestamp>,
     /// The listed unit of each stand-in, and the reverse.
     pub(super) units: BTreeMap<Slot, DeviceId>,
     pub(super) stand_ins: BTreeSet<(DeviceId, Slot)>,
@@ -116,6 +118,7 @@ impl Index {
             texts: Dictionary::new(key),
             profiles: Profiles::default(),
             slots: BTreeMap::new(),
+            retired: BTreeMap::new(),
             units: BTreeMap::new(),
             stand_ins: BTreeSet::new(),
             addresses: BTreeSet::new(),
@@ -163,6 +166,7 @@ impl Index {
             set(&mut self.cells[attribute as usize], slot, cells[attribute as usize]);
         }
         self.slots.insert((device.id, row.scope), slot);
+        self.retired.extend(retired_at(device).map(|at| (slot, at)));
         self.units.extend(row.unseen.map(|unit| (slot, unit.id)));
         self.stand_ins.extend(row.unseen.map(|unit| (unit.id, slot)));
         self.addresses.extend(self.addresses_of(slot));
@@ -234,6 +238,7 @@ impl Index {
         for address in self.addresses_of(slot) {
             self.addresses.remove(&address);
         }
+        self.retired.remove(&slot);
         if let Some(unit) = self.units.remove(&slot) {
             self.stand_ins.remove(&(unit, slot));
         }
@@ -280,6 +285,11 @@ impl Index {
     fn cell(&self, slot: Slot, attribute: Attribute) -> &str {
         self.columns[attribute as usize].get(self.cells[attribute as usize][slot as usize])
     }
+}
+
+fn retired_at(device: &Device) -> Option<Timestamp> {
+    let label = device.best(Field::Lifecycle).filter(|_| !is_stand_in(device.id))?;
+    (*label.value == *Lifecycle::Retired.as_str()).then_some(label.first_seen)
 }
 
 fn has_left_port(around: &Surroundings<'_>) -> bool {

@@ -209,6 +209,7 @@ impl Paging {
     ) -> Result<Filter, Problem> {
         let mut filter = device_filter::read(parameters, view.at())?;
         view.check_sites(&filter.terms).map_err(crate::query::Error::from)?;
+        view.follow_merges(&mut filter.terms);
         if let Some(cursor) = &self.cursor {
             filter.seen_since = cursor.since;
         }

@@ -7,6 +7,7 @@ use wardmesh_domain::state::views::Listing;
 use super::credentials::expiry;
 use crate::access::draw;
 use crate::query::access::origins::group_token_id;
+use crate::query::lists::stored_terms;
 use crate::routes::prelude::*;
 mod feed;
 mod members;
@@ -190,6 +191,7 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
     }
     let filter = new.filter.unwrap_or_default();
     api.view(&asked).check_storable(Listing::Devices, &filter)?;
+    api.check_keywords(&asked, &stored_terms(Listing::Devices, &filter), "/filter").await?;
     match (&new.policy, filter.len(), &new.site) {
         (Some(_), 1.., _) | (None, 0, _) => {
             return Err(Problem::field("", "exactly one of 'policy' and 'filter' is required"));

@@ -1,12 +1,11 @@
 //! `/views`: named filters, and their deliveries.
 
-use wardmesh_analysis::lists::Type;
 use wardmesh_analysis::utilisation::{Calendar, DAYS};
 use wardmesh_domain::state::sinks::Topic;
 use wardmesh_domain::state::views::{Listing, SavedView, Schedule, Settings};
 
 use super::sinks::choice;
-use crate::http::choices::{Listings, Rules};
+use crate::http::choices::Listings;
 use crate::query::lists::{ListQuery, Want, may_list_people};
 use crate::query::parameters::StoredQuery;
 use crate::query::saved_views::deliver;
@@ -141,23 +140,7 @@ async fn check_query(api: &Api, asked: &Asked, settings: &Settings) -> Result<()
         Some("columns" | "sort") => Problem::new(&kinds::INVALID_BODY, error.detail).at("/query"),
         _ => error.into(),
     })?;
-    for term in &read.terms {
-        let known = match term.name().rsplit('.').next() {
-            Some("class") => super::devices::lookup::known_classes(api, asked).await?,
-            Some("rule") => Rules::words().into_iter().map(str::to_owned).collect(),
-            _ => continue,
-        };
-        let mut named = term.named(Type::Keyword).chain(term.named(Type::Rule));
-        if let Some(value) =
-            named.find(|value| !known.contains(&value.to_lowercase().replace(' ', "-")))
-        {
-            return Err(Problem::field(
-                "/query",
-                format!("'{value:.80}' is not valid for {} in a view", term.name()),
-            ));
-        }
-    }
-    Ok(())
+    Ok(api.check_keywords(asked, &read.terms, "/query").await?)
 }
 
 fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings, Problem> {

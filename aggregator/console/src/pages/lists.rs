@@ -37,7 +37,8 @@ pub(super) struct List<'a> {
     /// The address that was asked for.
     asked: Link,
     mistake: Option<Failure>,
-    is_corrected: bool,
+    /// The filter as it was typed, if the rows are those of a corrected one.
+    pub(super) typed: Option<String>,
 }
 
 /// A list's address with the terms that were just typed. A term about the default's field replaces the default.
@@ -106,13 +107,16 @@ impl<'a> List<'a> {
             answer => (answer?, None),
         };
         let corrected = answer["summary"]["corrected"].as_str().map(str::to_owned);
+        let typed = corrected
+            .is_some()
+            .then(|| normalised(kind, &asked, &answer).value("filter").to_owned());
         if let Some(filter) = &corrected {
             asked = normalised(kind, &asked, &answer).with("filter", filter);
             answer = fetch(page, kind, &asked, rows).await?;
         }
         name_devices(page, &mut answer).await;
         let schemas = page.get(Link::api("/lists")).await?;
-        Ok(Self { page, kind, answer, schemas, asked, mistake, is_corrected: corrected.is_some() })
+        Ok(Self { page, kind, answer, schemas, asked, mistake, typed })
     }
 
     fn summary(&self) -> &Value {
@@ -159,6 +163,9 @@ impl<'a> List<'a> {
         let zoned = self.here().with("tz", self.summary()["tz"].text());
         // An address with released parameters can be saved before the cluster's upgrade too.
         let stored = match (self.kind.name, self.asked.value("filter")) {
+            _ if self.typed.is_some() => {
+                zoned.clone().with("filter", self.typed.as_deref().unwrap_or_default())
+            }
             ("devices", "") => super::devices::with_listed(self.asked.clone()),
             ("findings", "") => self.asked.clone(),
             _ => zoned.clone(),

@@ -26,6 +26,13 @@ pub struct Listed {
     pub keys: Vec<u128>,
 }
 
+impl Listed {
+    pub(super) fn limited_by(mut self, limits: Vec<String>) -> Self {
+        self.summary.limits = limits;
+        self
+    }
+}
+
 /// A list's query as it was understood, and its totals.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub struct ListSummary {
@@ -47,6 +54,8 @@ pub struct ListSummary {
     pub tz: String,
     /// If no row passes: the filter with typing errors in its words corrected, which some rows pass.
     corrected: Option<String>,
+    /// The limits of the records behind the rows, in words.
+    limits: Vec<String>,
     /// The terms that complete `suggest`.
     suggestions: Vec<ListSuggestion>,
 }
@@ -163,6 +172,7 @@ impl ListQuery {
             Want::Keys { known, limit } => {
                 listed.keys = rows.iter().map(|row| source.table.key(*row)).collect();
                 listed.keys.sort_unstable();
+                listed.keys.dedup();
                 rows.retain(|row| known.binary_search(&source.table.key(*row)).is_err());
                 (&[][..], *limit, &[][..])
             }

@@ -9,13 +9,13 @@ use std::sync::Arc;
 use wardmesh_analysis::flows::TOTALS_MAX;
 use wardmesh_analysis::flows::matrix::{Axis, Place};
 use wardmesh_analysis::flows::services::CLINICAL;
-use wardmesh_analysis::lists::{Cell, Mistake, Row, Schema, Term, Test};
+use wardmesh_analysis::lists::{Cell, Mistake, Row, Schema, Term, Test, Type, key_of};
 use wardmesh_analysis::local_time::local;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::Transport;
 use wardmesh_store::rollups::{self, End, Grain, Query};
 
-use super::{Job, ListQuery};
+use super::{Job, ListQuery, Want};
 use crate::requester::Requester;
 use crate::scans::Weighed;
 use crate::traffic::rebuilding;
@@ -44,6 +44,9 @@ const FIXED: [&str; 10] = [
     "either",
 ];
 
+/// The fields that a connection has if one of its hours has them. A first pass finds the connections to sum.
+const GATHERED: [&str; 6] = ["client", "server", "host", "domain", "service", "clear_patient_data"];
+
 pub(super) static SCHEMA: Schema = Schema {
     name: "connections",
     fields: FIELDS,
@@ -53,7 +56,7 @@ pub(super) static SCHEMA: Schema = Schema {
 };
 
 wardmesh_analysis::fields! { for<'a> |row: &'a Connection|
-    "id" "Connection ID" Text => row.id();
+    "id" "Connection ID" Text => row.id(true);
     "client" "Client" Device => Cell::from(row.sum.initiator.device).and([row.sum.initiator.ip.to_string()]);
     "server" "Server" Device => row.server();
     "host" "Either host" Device => Cell::from_iter(row.devices()).and(row.addresses());
@@ -88,6 +91,10 @@ struct Connection {
     /// Bits, in the reader's zone.
     hours: u32,
     weekdays: u8,
+    /// Its hours and its weekdays, if the list is grouped by them.
+    part: u32,
+    /// Its key is for a watch, to which a device's new address is no new connection.
+    is_watched: bool,
     /// Each end's group on each axis of the matrix.
     from: Arc<[Place]>,
     to: Arc<[Place]>,
@@ -112,11 +119,14 @@ impl Connection {
         self.ends().map(|end| end.ip.to_string())
     }
 
-    fn id(&self) -> String {
-        let ends = self.ends().map(|end| {
-            end.device.map_or_else(|| end.ip.to_string(), |id| format!("{id}@{}", end.ip))
+    fn id(&self, with_addresses: bool) -> String {
+        let ends = self.ends().map(|end| match end.device {
+            Some(id) if with_addresses => format!("{id}@{}", end.ip),
+            Some(id) => id.to_string(),
+            None => end.ip.to_string(),
         });
-        format!("{}~{}~{}", self.sum.site, ends.join("~"), self.port())
+        let whole = format!("{}~{}~{}", self.sum.site, ends.join("~"), self.port());
+        if self.part == 0 { whole } else { format!("{whole}~{:x}", self.part) }
     }
 
     fn domain(&self) -> Option<&str> {
@@ -156,6 +166,10 @@ impl Row for Connection {
         read(self, field)
     }
 
+    fn key(&self) -> u128 {
+        key_of(&self.id(!self.is_watched))
+    }
+
     fn text(&self) -> String {
         [&self.addresses().join("\n"), self.domain().unwrap_or_default(), &self.service()]
             .join("\n")
@@ -181,9 +195,16 @@ struct Early {
 }
 
 impl Early {
+    fn is_gathered(&self) -> bool {
+        GATHERED.contains(&self.term.name())
+    }
+
     fn accepts(&self, connection: &Connection) -> bool {
         let cell = connection.cell(self.field);
         match &self.devices {
+            Some(named) if self.is_gathered() => {
+                cell.devices().any(|id| named.contains(&id)) || self.term.matches(&cell)
+            }
             Some(wanted) => cell.devices().any(|id| wanted.contains(&id)) != self.term.is_negated,
             None => self.term.accepts(&cell),
         }
@@ -196,11 +217,14 @@ struct Key {
     ends: [End; 2],
     transport: Transport,
     port: Option<u16>,
+    part: u32,
 }
 
 struct Sums {
     query: ListQuery,
     early: Vec<Early>,
+    /// The connections that the first pass found.
+    wanted: Option<HashSet<Key>>,
     needs_places: bool,
     places: HashMap<(SiteId, End, Option<u16>), Arc<[Place]>>,
     found: HashMap<Key, Connection>,
@@ -222,26 +246,50 @@ impl Sums {
             return;
         }
         let began = local(&self.query.context.zone, row.counts.first);
+        let hours = 1 << began.hour();
+        let weekdays = 1 << began.weekday().to_monday_zero_offset();
+        let part = (hours << 7 | u32::from(weekdays)) & parts(&self.query);
+        let key = Key {
+            site: row.site.clone(),
+            ends: [row.initiator, row.responder],
+            transport: row.transport,
+            port: row.port,
+            part,
+        };
+        if self.wanted.as_ref().is_some_and(|wanted| !wanted.contains(&key)) {
+            return;
+        }
         let new = Connection {
             sum: row.clone(),
             is_answered: row.is_answered(),
-            hours: 1 << began.hour(),
-            weekdays: 1 << began.weekday().to_monday_zero_offset(),
+            hours,
+            weekdays,
+            part,
+            is_watched: is_watch(&self.query),
             from: self.places(view, row, row.initiator),
             to: self.places(view, row, row.responder),
         };
         if self.early.iter().all(|term| term.accepts(&new)) {
-            match self.found.entry(Key {
-                site: row.site.clone(),
-                ends: new.ends(),
-                transport: row.transport,
-                port: row.port,
-            }) {
+            match self.found.entry(key) {
                 Entry::Occupied(known) => known.into_mut().add(new),
                 Entry::Vacant(free) => _ = free.insert(new),
             }
         }
     }
+}
+
+const fn is_watch(query: &ListQuery) -> bool {
+    matches!(query.want, Want::Keys { .. })
+}
+
+/// The bits of [`Connection::part`] by which a query's groups divide a connection.
+fn parts(query: &ListQuery) -> u32 {
+    let grouped = query.group.iter().filter(|_| !is_watch(query));
+    grouped.fold(0, |bits, path| match path.name.as_str() {
+        "hour" => bits | !0x7f,
+        "weekday" => bits | 0x7f,
+        _ => bits,
+    })
 }
 
 /// The sites, the period and the grain to read.
@@ -280,28 +328,56 @@ async fn sum(
     let terms = query.all_terms();
     let early = api.search(&requester, move |found| {
         Vec::from_iter(terms.into_iter().filter_map(|term| {
-            let devices = found.index.related(&term);
-            let is_early = devices.is_some()
+            let is_gathered = GATHERED.contains(&term.name()) && !term.is_negated;
+            let devices = match is_gathered && term.path()?.kind == Type::Device {
+                true => Some(found.index.named_by(&term)),
+                false => found.index.related(&term),
+            };
+            let is_early = is_gathered
+                || devices.is_some()
                 || FIXED.contains(&term.name())
                 || matches!(term.name(), "hour" | "weekday");
             is_early.then_some(Early { field: term.path()?.own, term, devices })
         }))
     });
     let early = early.await?;
-    let needed =
-        early.iter().filter(|one| !one.term.is_negated).filter_map(|one| one.devices.as_ref());
+    let needed = early
+        .iter()
+        .filter(|one| !one.term.is_negated && !one.is_gathered())
+        .filter_map(|one| one.devices.as_ref());
     let fewest = needed.min_by_key(|ids| ids.len()).filter(|ids| ids.len() <= INDEXED_DEVICES_MAX);
     extent.devices = fewest.map(|ids| ids.iter().copied().collect());
-    let sums = Sums { query, early, needs_places, places: HashMap::new(), found: HashMap::new() };
+    let mut sums = Sums {
+        query,
+        early,
+        wanted: None,
+        needs_places,
+        places: HashMap::new(),
+        found: HashMap::new(),
+    };
+    if sums.early.iter().any(Early::is_gathered) {
+        sums = scan(&api, &requester, extent.clone(), sums).await?;
+        sums.wanted = Some(std::mem::take(&mut sums.found).into_keys().collect());
+        sums.early.retain(|one| !one.is_gathered());
+    }
+    Ok(scan(&api, &requester, extent, sums).await?.found.into_values().collect())
+}
+
+async fn scan(
+    api: &QueryApi,
+    requester: &Requester,
+    extent: Query,
+    sums: Sums,
+) -> Result<Sums, Error> {
     match api.fold_traffic(&requester.principal, extent, sums, Sums::add).await? {
         (_, scanned) if scanned.is_rebuilding => Err(rebuilding()),
         (sums, _) if sums.found.len() > TOTALS_MAX => {
             let cause = format!(
-                "more than {TOTALS_MAX} connections match; add a site, a port, a shorter time or a term such as client.name:NAME"
+                "more than {TOTALS_MAX} connections would be summed; add a site, a port, a shorter time or a term such as client:NAME"
             );
             Err(Error::parameter("filter", cause))
         }
-        (sums, _) => Ok(sums.found.into_values().collect()),
+        (sums, _) => Ok(sums),
     }
 }
 
@@ -315,7 +391,15 @@ pub(super) async fn job(
     let filter = Vec::from_iter(query.terms.iter().map(|term| &term.text));
     let key = format!(
         "connections {:?}",
-        (filter, &query.site, query.context.zone.iana_name(), extent.grain, needs_places)
+        (
+            filter,
+            &query.site,
+            query.context.zone.iana_name(),
+            extent.grain,
+            needs_places,
+            parts(query),
+            is_watch(query)
+        )
     );
     let scan = sum(
         api.clone(),
@@ -325,5 +409,6 @@ pub(super) async fn job(
         needs_places,
     );
     let rows = api.reuse(requester, &key, scan).await?;
-    Ok(Box::new(move |query, devices| query.answer_from(&rows, devices)))
+    let recorded = super::recorded::extent(api, requester, query).await?;
+    Ok(Box::new(move |query, devices| Ok(query.answer_from(&rows, devices)?.limited_by(recorded))))
 }

@@ -106,7 +106,13 @@ pub(super) async fn job(
             last_used: uses.get(position).copied().flatten(),
         }));
     }
-    Ok(Box::new(move |query, _| query.answer_from(&rules, None)))
+    let recorded = match query.uses("last_used") && !rules.is_empty() {
+        true => super::recorded::extent(api, requester, query).await?,
+        false => Vec::new(),
+    };
+    // A policy belongs to every site, so the site picker only chooses the traffic.
+    let everywhere = ListQuery { site: None, ..query.clone() };
+    Ok(Box::new(move |_, _| Ok(everywhere.answer_from(&rules, None)?.limited_by(recorded))))
 }
 
 async fn last_uses(

@@ -1,7 +1,6 @@
 //! Reads the parameters that every list takes.
 
-use wardmesh_analysis::lists::{Context, Mistake, Path, Schema, Sort, Term, Type, quoted};
-use wardmesh_analysis::search::UNKNOWN;
+use wardmesh_analysis::lists::{Context, Mistake, Path, Schema, Sort, Term, quoted};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::views::Listing;
@@ -94,6 +93,7 @@ impl ListQuery {
             .translated_terms(&stored.terms.join(" "), &context)
             .map_err(|mistake| Error::parameter("query", mistake.message))?;
         terms.extend(own);
+        view.follow_merges(&mut terms);
         if listing == Listing::Connections && terms.iter().all(|term| term.name() != "time") {
             terms.extend(schema.terms(super::connections::PERIOD, &context)?);
         }
@@ -179,26 +179,5 @@ impl ListQuery {
 impl From<Mistake> for Error {
     fn from(mistake: Mistake) -> Self {
         Self::parameter("filter", mistake)
-    }
-}
-
-impl View<'_> {
-    /// Refuses a misspelt site, which a negation would hide. A site beyond the caller's scope is refused alike.
-    pub fn check_sites(&self, terms: &[Term]) -> Result<(), Mistake> {
-        let own = Vec::from_iter(self.sites().map(|site| site.id.as_str()));
-        let is_known = |name: &&str| {
-            own.iter()
-                .chain(&[UNKNOWN, "none", super::people::ALL_SITES])
-                .any(|site| site.eq_ignore_ascii_case(name))
-        };
-        terms.iter().try_for_each(|term| {
-            match term.named(Type::Site).find(|name| !is_known(name)) {
-                Some(name) => Err(Mistake::new(
-                    term.position,
-                    format!("'{name:.80}' is none of your sites: {:.400}", own.join(", ")),
-                )),
-                None => Ok(()),
-            }
-        })
     }
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::lists::{Context, Term, Type};
+use wardmesh_analysis::lists::Type;
 use wardmesh_analysis::risk::Remedy;
 use wardmesh_analysis::summary::display_name;
 use wardmesh_analysis::work::{RECENT, is_for_action};
@@ -23,6 +23,7 @@ use wardmesh_domain::state::work::{Origin, Unit, WorkItem};
 
 use super::View;
 use crate::Error;
+use crate::lists::stored_terms;
 use crate::work::is_at;
 
 /// An expired acceptance stays in the register for this long.
@@ -51,17 +52,6 @@ pub(crate) fn named_sites(settings: &Settings) -> impl Iterator<Item = SiteId> {
         .filter(|(name, _)| name == "site")
         .filter_map(|(_, site)| site.parse().ok())
         .chain(in_terms)
-}
-
-/// The terms of a stored query, for the names in them.
-fn stored_terms(listing: Listing, query: &str) -> Vec<Term> {
-    let filters =
-        url::form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name == "filter");
-    let context = Context::new(Timestamp::from_parts(u32::MAX.into(), 0), None).ok();
-    filters
-        .filter_map(|(_, text)| crate::lists::schema(listing)?.terms(&text, context.as_ref()?).ok())
-        .flatten()
-        .collect()
 }
 
 impl View<'_> {

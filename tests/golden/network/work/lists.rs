@@ -362,3 +362,55 @@ fn labels_work_and_groups_take_the_same_filter() {
         );
     }
 }
+
+#[test]
+fn a_misspelt_class_widens_no_group_label_or_work() {
+    let group = Group::busy();
+    let query = "filter=-class:infusion-pumps";
+    for (line, body) in [
+        ("POST groups", json!({"name": "others", "filter": query})),
+        ("POST work-items", json!({"title": "Round", "filter": query})),
+        (&format!("POST devices/labels?{query}"), json!({"labels": {"owner": "IT"}})),
+    ] {
+        let (_, problem) = group.ask(None, line, body);
+        assert!(text(&problem["detail"]).contains("not valid for class"), "{line}: {problem}");
+    }
+}
+
+#[test]
+fn a_device_is_found_by_a_port_its_retirement_and_its_former_id() {
+    let group = Group::busy();
+    assert!(group.selected("devices", "service:8883").contains(&group.id(1)));
+    group.send(
+        "POST devices/labels?filter=serial:SN004",
+        json!({"labels": {"lifecycle": "retired"}}),
+    );
+    assert_eq!(group.selected("devices", "retired:<1h"), [group.id(4)].into());
+    let [whole, part] = [2, 3].map(|pump| group.id(pump));
+    group.send(
+        "POST devices/merge",
+        json!({"device": whole, "parts": [part], "reason": "One pump"}),
+    );
+    assert_eq!(group.selected("devices", &format!("id:{part}")), [whole].into());
+    assert_eq!(group.selected("connections", &format!("client:{part}")).len(), 2);
+    assert_eq!(group.selected("connections", "client:10.0.0.3").len(), 1);
+}
+
+#[test]
+fn lists_of_traffic_state_their_records_and_count_each_hour_once() {
+    let mut group = Group::busy();
+    group.cluster.add_sensor("west");
+    for kind in ["connections", "policy-rules"] {
+        let limits = json!([
+            "No traffic is recorded at west.",
+            "Traffic at north, south is recorded since 5 Jan 2026."
+        ]);
+        assert_eq!(group.listed(kind, "*", "")["summary"]["limits"], limits);
+    }
+    assert_ne!(group.listed("policy-rules", "*", "site=west")["summary"]["total"], 0);
+    let bytes = |by| -> u64 {
+        let list = group.listed("connections", "*", by);
+        items(&list["summary"]["groups"]).iter().map(|one| one["bytes"].as_u64().unwrap()).sum()
+    };
+    assert_eq!(bytes("group=hour"), bytes("group=site"));
+}

@@ -2,9 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::search::Filter;
-use wardmesh_analysis::search::{Attribute, UNKNOWN};
-
 use crate::query::summary::DeviceSummarySchema;
 use crate::routes::prelude::*;
 
@@ -44,20 +41,6 @@ struct DeviceClasses {
     responses((status = 200, body = DeviceClasses)))]
 async fn classes(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let classes = DeviceClasses { classes: known_classes(&api, &asked).await? };
+    let classes = DeviceClasses { classes: api.known_classes(&asked).await? };
     Ok(fresh.one(api.view(&asked).applied(), classes))
-}
-
-pub(in crate::routes) async fn known_classes(
-    api: &Api,
-    asked: &Asked,
-) -> Result<BTreeSet<String>, Problem> {
-    let packs = api.packs(asked).await?;
-    let classes = api.look_up(asked, move |index| {
-        let counts = index.select(&Filter::default()).counts(&[Attribute::Class]);
-        let used =
-            counts.into_iter().flat_map(|(class, _)| class).filter(|class| !class.is_empty());
-        packs.knowledge.class_names().chain(used).chain([UNKNOWN]).map(str::to_owned).collect()
-    });
-    Ok(classes.await?)
 }

@@ -35,6 +35,7 @@ pub(in crate::routes) async fn matching(
     device_filter::check_only_seen(&stored.parameters(), "groups")?;
     let mut filter =
         device_filter::read(&stored.parameters(), api.view(requester).times().earlier())?;
+    api.view(requester).follow_merges(&mut filter.terms);
     filter.external = Some(false);
     filter.with_unseen = false;
     let mut names = stored.parameters().names();

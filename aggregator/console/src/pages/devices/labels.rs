@@ -39,7 +39,7 @@ pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Markup, Fai
         (ui::hidden("selection", list.selection(Link::api("/devices"))))
         div.bulk.floating {
             strong { span data-selected-count {} " selected" }
-            @if total > list.answer.items().len() as u64 { (Field::new("all", &format!("Select all {}", ui::number(total))).value(&total.to_string()).checkbox(false)) }
+            @if total > list.answer.items().len() as u64 && list.typed.is_none() { (Field::new("all", &format!("Select all {}", ui::number(total))).value(&total.to_string()).checkbox(false)) }
             details.menu { summary.button.quiet { "Label" } div.form {
                 div.fields {
                     @for (name, keywords) in &LABELS[..SHARED] { (control(name, keywords, "", "Keep")) }

@@ -6,7 +6,11 @@ use super::List;
 use crate::prelude::*;
 
 /// Fields whose filter cannot know everything, each with its limit.
-const CAVEATS: [(&str, &str); 5] = [
+const CAVEATS: [(&str, &str); 6] = [
+    (
+        "lifecycle",
+        "A retired device keeps its record. It leaves the rankings and its open work after 30 days off the network, and its traffic raises a finding.",
+    ),
     ("service", "Only traffic that reached a sensor counts."),
     ("internet", "Only traffic that reached a sensor counts."),
     ("firmware", "Devices whose firmware is unknown may have this version too."),
@@ -76,7 +80,8 @@ impl List<'_> {
                 @if !self.terms().is_empty() { a.as-text href=(here.clone().with("edit", 1)) title="Edit the filter as text" { code { (here.value("filter")) } } }
                 div.row { (self.group_menu(&sets)) (self.column_menu(&sets)) }
             }
-            @if self.is_corrected { p role="status" { "Nothing has those words, so this list has the nearest ones." } }
+            @if let Some(typed) = &self.typed { p role="status" { "Nothing matches " code { (typed) } ", so this list has the nearest words. A view or a watch keeps yours." } }
+            @for text in self.summary()["limits"].items() { small { (text.text()) } }
             @if self.filters_by("exposed") { p { (ui::gap(self.page.link("/coverage"), "Unchecked devices may be vulnerable too")) } }
             @for text in caveats { small { (text) } }
         }

@@ -62,6 +62,8 @@ pub(crate) static DEVICES: Kind = Kind {
     frame: None,
     origin: "Devices appear when a sensor sees their traffic, or when you upload a CMMS export.",
     shortcuts: &[
+        ("Active", "-lifecycle:retired"),
+        ("Retired", "lifecycle:retired"),
         ("New this week", "first_seen:<7d"),
         ("To approve", "lifecycle:discovered has:seen"),
         ("Support ends within a year", "support_ends:<365d"),
