@@ -88,7 +88,7 @@ enum Top {
     Utilisation(crate::commands::utilisation::Fleets),
     /// List the medical devices that would lose a server, switch or access point
     Impact(crate::commands::utilisation::Impact),
-    /// Sync with NetBox, or with an equipment list at a URL, on a schedule
+    /// Sync with an inventory, a ticket system or a threat feed
     Connectors(crate::commands::connectors::Args),
     /// Assign updates, recalls and responses, and follow them unit by unit
     Work(crate::commands::work::Args),

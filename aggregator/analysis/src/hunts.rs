@@ -21,6 +21,8 @@ const REPORT_SIZE: usize = 2_000;
 pub struct Scan {
     pub search: Search,
     matcher: Matcher,
+    /// The log index before which the archive is searched.
+    pub before: u64,
     /// The results since the last report, apart from the hits.
     report: SearchReport,
     hits: BTreeMap<(Ioc, SiteId), IndicatorHit>,
@@ -38,6 +40,7 @@ impl Scan {
     pub fn of_archive(search: Search, list: &str) -> Self {
         Self {
             report: SearchReport { hunt: search.id, ..SearchReport::default() },
+            before: search.id,
             search,
             matcher: Matcher::new(list),
             hits: BTreeMap::new(),
@@ -54,6 +57,11 @@ impl Scan {
         let mut scan = Self { position, covered: Some(reported), ..Self::of_archive(search, list) };
         (scan.report.is_live, scan.report.after) = (true, position);
         Some(scan)
+    }
+
+    /// Goes on with a revised list.
+    pub fn revise(&mut self, list: &str) {
+        self.matcher = Matcher::new(list);
     }
 
     pub const fn position(&self) -> EventRef {
@@ -80,7 +88,7 @@ impl Scan {
             scans
                 .iter_mut()
                 .filter(|scan| scan.wants(stored))
-                .for_each(|scan| scan.look(stored, &observed, &peer));
+                .for_each(|scan| scan.look(stored, &observed, now, &peer));
         }
         for scan in scans {
             scan.position = scan.position.max(through);
@@ -92,7 +100,7 @@ impl Scan {
         let options = &self.search.options;
         let is_in_period = match self.report.is_live {
             true => Some(stored.received_at) <= options.watch_until,
-            false => stored.reference.index < self.search.id,
+            false => stored.reference.index < self.before,
         };
         is_in_period
             && stored.reference > self.position
@@ -103,12 +111,18 @@ impl Scan {
         &mut self,
         stored: &StoredEvent,
         observed: &BTreeSet<Indicator>,
+        now: Timestamp,
         peer: impl Fn(&StoredEvent) -> Option<DeviceId>,
     ) {
         let at = stored.event.observed_at;
         self.report.events += 1;
         self.earliest = Some(self.earliest.map_or(at, |earliest| earliest.min(at)));
-        for ioc in self.matcher.matches(observed) {
+        for ioc in self
+            .matcher
+            .matches(observed)
+            .into_iter()
+            .filter(|ioc| self.matcher.is_valid(ioc, at, now))
+        {
             let period = Spell { from: at, to: at, evidence: stored.reference };
             let hit =
                 self.hits.entry((ioc, stored.site.clone())).or_insert_with_key(|(ioc, site)| {

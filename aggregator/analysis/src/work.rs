@@ -148,6 +148,16 @@ fn need_of(rated: &Rated<'_>) -> Need {
     }
 }
 
+/// The instructions for one unit of a task, each followed by its source's words.
+pub fn instructions(task: &Task, advisories: &[u32], risk: &Risk<'_>) -> Vec<String> {
+    let flaws = exposures(task, advisories, risk).unwrap_or_default();
+    let own = risk.steps().into_iter().filter(|step| {
+        step.remedy.is_named(&task.subject)
+            || flaws.iter().any(|flaw| flaw.part.name == step.remedy.subject)
+    });
+    own.flat_map(|step| [Some(step.remedy.instruction(None)), step.detail]).flatten().collect()
+}
+
 /// A device's exposures that a task is about. `None` for a task that is about none.
 fn exposures<'r>(task: &Task, advisories: &[u32], risk: &'r Risk<'_>) -> Option<Vec<Rated<'r>>> {
     match (task.origin, task.subject.split_once(':')) {

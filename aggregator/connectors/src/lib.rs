@@ -3,6 +3,8 @@
 //! ```text
 //! change feed ─► sinks ─► webhook, syslog, e-mail, Splunk, Alertmanager
 //! NetBox, a list at a URL ◄─► inventories
+//! ServiceNow, Jira, Redmine ◄─► tickets
+//! a TAXII collection ─► taxii
 //! events ◄─► clickhouse ◄─► ClickHouse
 //! ```
 //!
@@ -23,6 +25,11 @@
 
 pub mod clickhouse;
 #[allow(missing_docs)]
+pub mod client;
+#[allow(missing_docs)]
 pub mod inventories;
 pub mod outbound;
 pub mod sinks;
+pub mod taxii;
+#[allow(missing_docs)]
+pub mod tickets;

@@ -1,37 +1,21 @@
-//! One sync: read the whole source, import it as an upload would be, and then write to NetBox.
-//!
-//! Each step compares both sides anew, so an interrupted sync can be repeated.
-
-use std::collections::BTreeMap;
-use std::sync::Arc;
+//! One sync of a connector, and its result. Each step compares both sides anew, so an interrupted sync can be repeated.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_analysis::cmms::import::list_name;
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::level;
-use wardmesh_analysis::scans::Format;
-use wardmesh_analysis::summary::{display_name, primary_ip};
-use wardmesh_connectors::inventories::netbox::NetBox;
-use wardmesh_connectors::inventories::plan::{Observed, Plan, merged};
-use wardmesh_connectors::inventories::{Client, Download};
-use wardmesh_domain::classify::{Category, Knowledge};
+use wardmesh_connectors::client::Client;
 use wardmesh_domain::state::connectors::{Connector, Source, Synced};
-use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::networks::{Network, NetworkChange};
+use wardmesh_domain::state::networks::Network;
 
-use super::equipment_import::{self, ImportView, Removals, Request};
-use super::networks;
 use super::requester::Requester;
-use crate::ToSchema;
 use crate::access::principal::Principal;
-use crate::aside;
-use crate::backend::Consistency;
-use crate::format::time;
-use crate::scan_import;
-use crate::scans::visible_devices;
-use crate::table::choices;
-use crate::{Error, QueryApi};
+use crate::{Error, QueryApi, ToSchema, aside};
+
+mod inventory;
+pub mod threat_feed;
+mod tickets;
+
+/// The start of the name under which a connector acts.
+const AUTHOR: &str = "connector:";
 
 /// The examples of each kind in a result.
 const NAMED_MAX: usize = 20;
@@ -42,7 +26,7 @@ const NAMED_MAX: usize = 20;
 pub struct SyncResult {
     /// The counts in words.
     summary: String,
-    /// New entries of the equipment list.
+    /// New entries of the equipment list, or new indicators.
     added: usize,
     /// Entries with changed values.
     updated: usize,
@@ -66,8 +50,18 @@ pub struct SyncResult {
     written_back: usize,
     /// Devices that were created in NetBox.
     staged: usize,
-    /// Changes that NetBox rejected.
+    /// Changes that NetBox or a ticket system rejected.
     rejected: usize,
+    /// New tickets.
+    tickets_made: usize,
+    /// Existing tickets whose state was read.
+    tickets_read: usize,
+    /// Tickets that wait for a later sync.
+    tickets_waiting: usize,
+    /// Comments that were added to tickets.
+    comments: usize,
+    /// ID of a threat feed's hunt.
+    hunt: Option<u64>,
     /// Up to 20 examples of each kind of change.
     changes: Vec<String>,
     /// What was skipped, and up to 20 reasons for refused rows and rejected changes.
@@ -79,7 +73,7 @@ impl SyncResult {
         self.changes.extend(names.take(NAMED_MAX).map(|name| format!("{action} {name}")));
     }
 
-    fn summarised(self) -> Self {
+    fn summarised(self, source: Source) -> Self {
         let counts = [
             (self.added, "entries added"),
             (self.updated, "entries updated"),
@@ -91,6 +85,10 @@ impl SyncResult {
             (self.networks_updated, "networks updated"),
             (self.written_back, "devices written back"),
             (self.staged, "devices staged"),
+            (self.tickets_made, "tickets made"),
+            (self.tickets_read, "tickets read"),
+            (self.tickets_waiting, "tickets waiting"),
+            (self.comments, "comments added"),
             (self.rejected, "changes rejected"),
             (self.unchanged, "entries unchanged"),
         ];
@@ -99,14 +97,19 @@ impl SyncResult {
             .filter(|(count, _)| *count > 0)
             .map(|(count, what)| format!("{what}: {count}"))
             .collect();
-        Self {
-            summary: if counts.is_empty() {
-                "nothing to import".to_owned()
-            } else {
-                counts.join(", ")
-            },
-            ..self
-        }
+        let summary = match source {
+            _ if counts.is_empty() && source.has_tickets() => {
+                "no ticket to make or follow".to_owned()
+            }
+            _ if counts.is_empty() => "nothing to import".to_owned(),
+            Source::Taxii => counts
+                .join(", ")
+                .replace("entries", "indicators")
+                .replace("rows refused", "patterns skipped")
+                .replace("rows with remarks", "patterns widened"),
+            _ => counts.join(", "),
+        };
+        Self { summary, ..self }
     }
 
     /// Why the sync needs a person, although the source was read.
@@ -133,13 +136,15 @@ struct Sync {
     result: SyncResult,
     /// The source's networks, once they are stored.
     networks: Option<Vec<Network>>,
+    /// The reason why a finished sync of tickets or of a feed needs a person.
+    fault: Option<String>,
 }
 
 impl Sync {
     fn new(api: QueryApi, connector: Connector, is_preview: bool) -> Self {
         let principal = Principal {
             tenant: connector.tenant.clone(),
-            ..Principal::admin(&format!("connector:{}", connector.settings.name))
+            ..Principal::admin(&format!("{AUTHOR}{}", connector.settings.name))
         };
         Self {
             api,
@@ -148,6 +153,7 @@ impl Sync {
             is_preview,
             result: SyncResult::default(),
             networks: None,
+            fault: None,
         }
     }
 
@@ -159,258 +165,34 @@ impl Sync {
         );
         let client =
             aside(move || Client::new(&environment, &tenant, &settings)).await.map_err(cause)??;
-        if self.connector.settings.source == Source::NetBox {
-            return self.netbox(Arc::new(NetBox(client))).await;
+        match self.connector.settings.source {
+            Source::NetBox | Source::List => self.inventory(client).await,
+            Source::Taxii => self.threat_feed(client).await,
+            _ => self.tickets(client).await,
         }
-        let download = aside(move || client.download()).await.map_err(cause)??;
-        let (download, is_scan) = aside(move || {
-            let is_scan = Format::of(&download.bytes).is_some();
-            (download, is_scan)
-        })
-        .await
-        .map_err(cause)?;
-        if is_scan {
-            return self.import_scan(download).await;
-        }
-        let columns = self.connector.settings.columns.clone();
-        let list = self.import(download, &columns, &|line| format!("line {line}")).await?;
-        self.result.remarks.extend(
-            list.layout
-                .ignored_columns
-                .iter()
-                .take(NAMED_MAX)
-                .map(|heading| format!("column '{heading:.80}' is not imported")),
-        );
-        if list.matched + list.unmatched == 0 {
-            return Err(format!(
-                "the list has no row that can be imported: {}",
-                self.result.remarks.first().map_or("", String::as_str)
-            ));
-        }
-        Ok(())
     }
-
-    async fn import(
-        &mut self,
-        Download { bytes, is_framed }: Download,
-        columns: &[String],
-        row_name: &(dyn Fn(u64) -> String + std::marker::Sync),
-    ) -> Result<ImportView, String> {
-        let Connector { settings, allows_removals, .. } = &self.connector;
-        let site = settings.site.clone().filter(|_| settings.source == Source::List);
-        let request = Request {
-            dry_run: self.is_preview,
-            list: list_name(site.as_ref(), Some(&format!("connector-{}", settings.name)))?,
-            site,
-            max_rows: usize::MAX,
-            choices: choices(columns.iter().map(String::as_str), settings.sheet.clone())
-                .map_err(cause)?,
-        };
-        let removals = match (allows_removals, is_framed) {
-            (true, _) => Removals::All,
-            (false, true) => Removals::Few,
-            (false, false) => Removals::None,
-        };
-        let (_, list) =
-            equipment_import::run(&self.api, &self.requester, request, bytes.into(), removals)
-                .await
-                .map_err(cause)?;
-        let result = &mut self.result;
-        (result.added, result.updated, result.unchanged, result.removed) =
-            (list.added, list.updated, list.unchanged, list.removed);
-        (result.kept, result.matched, result.refused) = (list.kept, list.matched, list.refused);
-        result.name("remove entry", list.removed_entries.iter());
-        result.remarked = list.remarked;
-        let errors = list.rows.iter().map(|row| (row.line, &row.errors));
-        let doubts = list.rows.iter().map(|row| (row.line, &row.remarks));
-        let named = |(line, texts): (u64, &Vec<String>)| {
-            (!texts.is_empty()).then(|| format!("{}: {}", row_name(line), texts.join("; ")))
-        };
-        result.remarks.extend(errors.filter_map(named).take(NAMED_MAX));
-        result.remarks.extend(doubts.filter_map(named).take(NAMED_MAX));
-        result.remarks.extend(list.layout.remarks.iter().take(NAMED_MAX).cloned());
-        Ok(list)
-    }
-
-    /// A scanner's report only adds and updates results, so one that is cut short loses nothing.
-    async fn import_scan(&mut self, download: Download) -> Result<(), String> {
-        let site = self.connector.settings.site.clone();
-        let request = scan_import::Request { dry_run: self.is_preview, site, ..Default::default() };
-        let imported = scan_import::run(&self.api, &self.requester, request, download.bytes.into());
-        let (_, scan) = imported.await.map_err(cause)?;
-        let result = &mut self.result;
-        (result.added, result.updated, result.unchanged) =
-            (scan.added, scan.updated, scan.unchanged);
-        (result.matched, result.refused, result.remarked) =
-            (scan.matched, scan.refused, scan.unmatched);
-        result.remarks.extend(scan.remarks.into_iter().take(NAMED_MAX));
-        Ok(())
-    }
-
-    async fn import_networks(&mut self, theirs: Vec<Network>) -> Result<(), String> {
-        let mut before: BTreeMap<_, _> =
-            self.connector.networks.iter().map(|one| ((&one.site, one.prefix), one)).collect();
-        let mut change = NetworkChange::default();
-        for network in &theirs {
-            let view = self.api.view(&self.requester);
-            let stored = view
-                .network(&network.site, network.prefix)
-                .filter(|row| row.configured)
-                .map(|row| &row.network);
-            let wanted = merged(network, before.remove(&(&network.site, network.prefix)), stored);
-            if Some(&wanted) != stored {
-                self.result.networks_added += usize::from(stored.is_none());
-                change.set.push(wanted);
-            }
-        }
-        self.result.networks_updated = change.set.len() - self.result.networks_added;
-        self.result.name(
-            "set network",
-            change.set.iter().map(|one| format!("{} at {}", one.prefix, one.site)),
-        );
-        let gone = before.keys().take(NAMED_MAX).map(|(site, prefix)| {
-            format!("network {prefix} at {site} is no longer in NetBox, and stays")
-        });
-        self.result.remarks.extend(gone);
-        networks::commit(&self.api, &self.requester, String::new(), change, self.is_preview)
-            .await
-            .map_err(cause)?;
-        self.networks = Some(theirs).filter(|theirs| *theirs != self.connector.networks);
-        Ok(())
-    }
-
-    async fn netbox(&mut self, netbox: Arc<NetBox>) -> Result<(), String> {
-        let (reader, settings) = (Arc::clone(&netbox), self.connector.settings.clone());
-        let snapshot = aside(move || reader.read()).await.map_err(cause)??;
-        self.api
-            .backend
-            .ready_to_read(Consistency::Linearizable)
-            .await
-            .map_err(|error| cause(self.api.unready(&error)))?;
-        let sites: Vec<_> = self
-            .api
-            .view(&self.requester)
-            .sites()
-            .map(|site| (site.id.clone(), site.title.clone()))
-            .collect();
-        let mut plan = Plan::new(&snapshot, &settings, &sites);
-        let columns = plan.columns()?;
-        self.import_networks(plan.networks()).await?;
-        let (bytes, rows) = plan.equipment();
-        let row = |line: u64| rows.get((line as usize).wrapping_sub(2));
-        let mut matched = BTreeMap::new();
-        if !rows.is_empty() {
-            let name = |line| {
-                format!(
-                    "NetBox device {}",
-                    row(line).map(|device| device["id"].to_string()).unwrap_or_default()
-                )
-            };
-            let list = self.import(Download { bytes, is_framed: true }, &columns, &name).await?;
-            for imported in list.rows.iter().filter(|one| one.errors.is_empty()) {
-                let Some(id) = row(imported.line).and_then(|device| device["id"].as_u64()) else {
-                    continue;
-                };
-                match imported.device.as_ref().and_then(|device| device.parse().ok()) {
-                    Some(device) => _ = matched.insert(id, device),
-                    None => plan.note_unmatched(id),
-                }
-            }
-        }
-        if settings.writes_back || settings.stages {
-            let (api, principal) = (self.api.clone(), self.requester.principal.clone());
-            let packs = api.packs(&self.requester).await.map_err(cause)?;
-            let catalogue = api.catalogue(&self.requester).await.map_err(cause)?;
-            let observed = aside(move || observed(&api, &principal, catalogue, &packs.knowledge))
-                .await
-                .map_err(cause)?;
-            let writes =
-                plan.writes(&observed, &matched, |id| self.api.view(&self.requester).whole_of(id));
-            (self.result.written_back, self.result.staged) =
-                (writes.updated.len(), writes.staged.len());
-            self.result.name("write back to", writes.updated.iter().map(|(name, _)| name));
-            self.result.name("stage", writes.staged.iter().map(|(name, _)| name));
-            if !self.is_preview {
-                // The end of the leader's term drops this future, and with it the last strong reference.
-                let alive = Arc::new(());
-                let watched = Arc::downgrade(&alive);
-                let rejected = aside(move || netbox.write(&writes, || watched.strong_count() > 0))
-                    .await
-                    .map_err(cause)??;
-                self.result.rejected = rejected.len();
-                self.result.remarks.extend(
-                    rejected
-                        .iter()
-                        .take(NAMED_MAX)
-                        .map(|reason| format!("NetBox rejected {reason}")),
-                );
-            }
-        }
-        self.result.remarks.extend(plan.remarks().into_iter().take(5 * NAMED_MAX));
-        Ok(())
-    }
-}
-
-fn observed(
-    api: &QueryApi,
-    principal: &Principal,
-    catalogue: Arc<Catalogue>,
-    knowledge: &Knowledge,
-) -> Vec<Observed> {
-    let assessor = {
-        let view = api.pinned(principal);
-        view.assessor(catalogue, view.open_findings_by_device())
-    };
-    let mut scorer = assessor.scorer();
-    let all = visible_devices(api, principal).filter_map(|device| {
-        let value = |field| device.value(field).unwrap_or_default().to_owned();
-        let risk = scorer.assess(&device, None, |risk| match risk.checked.gap() {
-            Some(gap) => format!("{}, not fully assessed: {}", level(risk.score()), gap.in_words()),
-            None => level(risk.score()).to_string(),
-        });
-        let place = api
-            .view_of(principal)
-            .surroundings(&device)
-            .attachment
-            .filter(|(_, place)| !place.has_ended)
-            .map(|(_, place)| place.to_string());
-        Some(Observed {
-            id: device.id,
-            site: device.sites.iter().max_by_key(|here| here.last_seen)?.site.clone(),
-            name: display_name(&device),
-            serial: value(Field::Serial),
-            is_medical: knowledge.class(&value(Field::Class)).category == Some(Category::Medical),
-            values: [
-                device.macs().next().map(|mac| mac.to_string()).unwrap_or_default(),
-                primary_ip(&device).map(|ip| ip.to_string()).unwrap_or_default(),
-                value(Field::Class),
-                format!("{} {}", value(Field::Vendor), value(Field::Model)).trim().to_owned(),
-                value(Field::Software),
-                risk,
-                place.unwrap_or_default(),
-                format!("{:.10}", time(device.last_seen)),
-            ],
-        })
-    });
-    all.collect()
 }
 
 pub async fn preview(api: QueryApi, connector: Connector) -> Result<SyncResult, String> {
     let mut sync = Sync::new(api, connector, true);
-    sync.run().await.map(|()| sync.result.summarised())
+    sync.run().await?;
+    sync.result.remarks.extend(sync.fault);
+    Ok(sync.result.summarised(sync.connector.settings.source))
 }
 
 /// Runs a connector's sync and records its outcome.
 pub async fn run(api: QueryApi, connector: Connector) {
     let mut sync = Sync::new(api, connector, false);
     let outcome = sync.run().await;
-    let Sync { api, connector, result, networks, .. } = sync;
-    let (name, failure) =
-        (connector.settings.name, outcome.clone().err().or_else(|| result.fault()));
+    let Sync { api, connector, result, networks, fault, .. } = sync;
+    let name = connector.settings.name;
+    let failure = outcome.clone().err().or(fault).or_else(|| result.fault());
     if let Some(cause) = &failure {
         tracing::warn!(connector = name, cause, "the sync failed");
     }
-    let result = outcome.ok().and_then(|()| serde_json::to_string(&result.summarised()).ok());
+    let result = outcome
+        .ok()
+        .and_then(|()| serde_json::to_string(&result.summarised(connector.settings.source)).ok());
     let intent =
         Intent::EndSync(Synced { name, request: connector.request, result, failure, networks });
     if let Err(cause) = api.record(intent.into_action(connector.tenant)).await {

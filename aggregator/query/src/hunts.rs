@@ -9,12 +9,13 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::clickhouse::coverage::Cause;
 use wardmesh_connectors::clickhouse::{KeyFilter, Recalled};
 use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::hunts::Search;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventQuery};
 
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// How often a search reports its progress.
 const REPORT_EVERY: Duration = Duration::from_secs(10);
@@ -44,6 +45,23 @@ pub struct Runner {
 }
 
 impl Runner {
+    /// Compiles a hunt's list, or a part of it.
+    pub async fn prepare(
+        api: &QueryApi,
+        caller: &Principal,
+        hunt: Search,
+        list: String,
+    ) -> Result<(Self, Scan), Error> {
+        let sites = Some(hunt.options.sites.clone()).filter(|sites| !sites.is_empty());
+        let principal = Principal { sites, ..caller.clone() };
+        let api = api.clone();
+        aside(move || {
+            let keys = api.backend.history().map(|_| KeyFilter::new(&list).into());
+            (Self { api, principal, is_v1: false, keys }, Scan::of_archive(hunt, &list))
+        })
+        .await
+    }
+
     pub async fn run(self, mut scan: Scan, _permit: OwnedSemaphorePermit) {
         if let Err(cause) = self.search(&mut scan).await {
             tracing::warn!(
@@ -54,10 +72,11 @@ impl Runner {
         }
     }
 
-    async fn search(&self, scan: &mut Scan) -> Result<(), Error> {
+    pub(crate) async fn search(&self, scan: &mut Scan) -> Result<(), Error> {
         let Self { api, principal, .. } = self;
-        let (since, started, end) =
-            (scan.search.options.since, scan.search.at, end_of(scan.search.id));
+        let since = scan.search.options.since;
+        let started = scan.search.at;
+        let end = end_of(scan.before);
         let (oldest, is_complete) = self.oldest_event(scan).await?;
         let mut query =
             EventQuery { since, ..EventQuery::all(principal.tenant.clone(), EVENTS_PER_PAGE_MAX) };

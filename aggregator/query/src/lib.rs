@@ -81,6 +81,7 @@ pub mod summary;
 pub mod table;
 #[cfg(any(test, feature = "testkit"))]
 pub mod testkit;
+pub mod tickets;
 pub mod traffic;
 pub mod units;
 pub mod upkeep;

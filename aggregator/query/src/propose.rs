@@ -5,6 +5,7 @@ use std::fmt::Display;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::audit::with_credential;
 use wardmesh_domain::state::command::{Action, Signed};
+use wardmesh_domain::state::documents::{Batch, Change};
 use wardmesh_domain::state::intents::{Decision, Intent, Note, REASON_LENGTH_MAX};
 use wardmesh_domain::state::receipt::Receipt;
 
@@ -60,6 +61,20 @@ impl QueryApi {
     ) -> Result<(), Error> {
         let (_, index) = self.record(intent.into_action(tenant.clone())).await?;
         self.applied_here(index, WAIT_DEFAULT).await
+    }
+
+    /// Changes a document of the cluster's own bookkeeping, without an audit entry. Returns its revision.
+    pub(crate) async fn record_document(
+        &self,
+        tenant: &TenantId,
+        change: Change,
+    ) -> Result<u64, Error> {
+        let key = change.key.clone();
+        let batch = Batch { scope: None, changes: vec![change], entry: None };
+        let (receipt, index) =
+            self.record(Intent::WriteDocuments(batch).into_action(tenant.clone())).await?;
+        decided(receipt, "document", key)?;
+        self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
     }
 
     /// Has it remembered what somebody is about to do that is not agreed on in the state; without that it is not done.

@@ -46,6 +46,7 @@ mod risk;
 mod sessions;
 mod sites;
 mod surroundings;
+mod tickets;
 mod traffic;
 mod vulnerabilities;
 pub mod work;

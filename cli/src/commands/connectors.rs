@@ -1,4 +1,4 @@
-//! `wardmesh connectors`: scheduled syncs with NetBox and with equipment lists at a URL.
+//! `wardmesh connectors`: scheduled syncs with inventories, ticket systems and threat feeds.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -36,10 +36,12 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Add NetBox, or an equipment list at a URL
+    /// Add NetBox, an equipment list, a ticket system or a TAXII feed
     #[command(after_help = "Examples:\n  \
         wardmesh connectors add netbox --type netbox --url https://netbox.example.org --secret-file netbox --write-back\n  \
-        wardmesh connectors add cmms --type list --url https://cmms.example.org/export.csv --column serial='Mfr SN' --every 1d\n\n\
+        wardmesh connectors add cmms --type list --url https://cmms.example.org/export.csv --column serial='Mfr SN' --every 1d\n  \
+        wardmesh connectors add desk --type redmine --url https://redmine.example.org --secret-file desk --project biomed --work '*'\n  \
+        wardmesh connectors add isac --type taxii --url https://taxii.example.org/api1/collections/ID/ --secret-file isac\n\n\
         --secret-file and --url-file name a file in the secrets directory of every node, as for sinks.")]
     Add(Box<Add>),
     /// List connectors with their latest sync
@@ -63,7 +65,7 @@ enum Verb {
         #[arg(long)]
         allow_removals: bool,
     },
-    /// Remove a connector; its list and networks stay
+    /// Remove a connector; its list, networks and tickets stay
     #[command(after_help = "Example:\n  wardmesh connectors remove netbox")]
     Remove {
         /// Select the connector by name
@@ -77,7 +79,7 @@ struct Add {
     /// Name the connector
     name: String,
     /// Read this kind of source
-    #[arg(long = "type", value_name = "TYPE", value_parser = ["netbox", "list"])]
+    #[arg(long = "type", value_name = "TYPE", value_parser = ["netbox", "list", "servicenow", "jira", "jira-data-center", "redmine", "taxii"])]
     #[serde(rename = "type")]
     kind: String,
     /// Read from this URL
@@ -93,10 +95,10 @@ struct Add {
     #[arg(long, value_name = "FILE")]
     #[serde(skip)]
     source_ca: Option<PathBuf>,
-    /// Sync this often [default: 1h]
+    /// Sync this often (5m for tickets) [default: 1h]
     #[arg(long, value_name = "SPAN")]
     every: Option<String>,
-    /// Use this site for a list, or for NetBox's objects that match no site
+    /// Set an inventory's default site, or limit tickets or a feed to this site
     #[arg(long)]
     site: Option<String>,
     /// Replace all settings of an existing connector
@@ -119,8 +121,28 @@ struct Add {
     #[arg(long, help_heading = "List")]
     sheet: Option<String>,
     /// Log in as this user, with the password in --secret-file
-    #[arg(long, help_heading = "List")]
+    #[arg(long)]
     username: Option<String>,
+    /// Make tickets in this Jira or Redmine project
+    #[arg(long, help_heading = "Tickets")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    project: Option<String>,
+    /// Use this Jira issue type (default: Task), or this Redmine tracker's number
+    #[arg(long, value_name = "TYPE", help_heading = "Tickets")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issue_type: Option<String>,
+    /// Make a ticket for each work item with such a unit, such as 'severity:>=high'
+    #[arg(long, value_name = "FILTER", allow_hyphen_values = true, help_heading = "Tickets")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    work: Option<String>,
+    /// Make a ticket for each such finding, such as 'rule:incident'
+    #[arg(long, value_name = "FILTER", allow_hyphen_values = true, help_heading = "Tickets")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    findings: Option<String>,
+    /// Set a further field of each ticket, as text or JSON (repeatable)
+    #[arg(long, value_name = "NAME=VALUE", value_parser = assignment, help_heading = "Tickets")]
+    #[serde(skip)]
+    field: Vec<(String, String)>,
 }
 
 fn describe(heading: &str, result: &Value) -> String {
@@ -151,6 +173,10 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
             let mut body = json!(add);
             body["ca"] = add.source_ca.as_deref().map(input::text).transpose()?.into();
             body["site_map"] = add.site_map.iter().cloned().collect();
+            // Older nodes refuse this member.
+            if !add.field.is_empty() {
+                body["fields"] = add.field.iter().cloned().collect();
+            }
             let summary = format!(
                 "Added connector {0}. Preview it with 'wardmesh connectors test {0}', and start it with 'wardmesh connectors sync {0}'.",
                 add.name

@@ -141,6 +141,15 @@ enum Verb {
         #[arg(long)]
         note: Option<String>,
     },
+    /// Create the ticket of a work item or a finding, or show the one that it has
+    #[command(after_help = "Example:\n  wardmesh work ticket 7")]
+    Ticket {
+        /// Select the work item by number, or the finding by ID
+        subject: String,
+        /// Use this ticket connector, if there are several
+        #[arg(long, value_name = "NAME")]
+        connector: Option<String>,
+    },
     /// Show or set the deadlines by urgency, and the share of work done in time
     #[command(
         after_help = "Examples:\n  wardmesh work deadlines\n  wardmesh work deadlines --now 3 --routine 90"
@@ -235,6 +244,14 @@ fn due(item: &Value) -> String {
     format!("{:.10}", at(item, "/due"))
 }
 
+fn tickets(subject: &Value) -> impl Iterator<Item = String> {
+    subject["tickets"].as_array().into_iter().flatten().map(|one| {
+        let parts =
+            ["number", "summary", "error", "url"].iter().filter_map(|member| one[member].as_str());
+        format!("{}: {}", at(one, "/connector"), Vec::from_iter(parts).join("; "))
+    })
+}
+
 fn progress(item: &Value) -> String {
     format!("{} of {}", at(item, "/done"), at(item, "/total"))
 }
@@ -300,7 +317,11 @@ fn show(
                 format!("{:.10} {}: {}", at(one, "/at"), at(one, "/by"), at(one, "/text")),
             )
         });
-        lines.into_iter().chain(notes).try_for_each(|(label, text)| wrapped(label, &text, out))?;
+        lines
+            .into_iter()
+            .chain(tickets(&item).map(|text| ("Connector ", text)))
+            .chain(notes)
+            .try_for_each(|(label, text)| wrapped(label, &text, out))?;
         writeln!(out)?;
         note(
             "note: equipment of unknown model or software is not counted; confirm idle times at the bedside",
@@ -313,6 +334,17 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
     let client = access.client();
     let change = |id: &u64, body: &Value| client.patch(&format!("{PATH}/{id}"), "*", body);
     let (done, item) = match verb {
+        Verb::Ticket { subject, connector } => {
+            let answer = client.post(
+                &format!("/api/v1/tickets/{}", segment(subject)),
+                &json!({"connector": connector}),
+            )?;
+            return match access.output {
+                Format::Table => Ok(tickets(&answer)
+                    .try_for_each(|ticket| writeln!(out, "{}", visible(&ticket)))?),
+                format => Ok(output::thing(&answer, format, out)?),
+            };
+        }
         Verb::List { status, owner, mine, site, limit } => {
             let user =
                 mine.then(|| client.get("/api/v1/whoami", &[])).transpose()?.unwrap_or_default();

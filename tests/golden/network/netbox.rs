@@ -1,34 +1,18 @@
 //! Syncs with a stand-in for NetBox on loopback. The expected results are model-labelled.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::sync::{Arc, Mutex};
-use std::thread::JoinHandle;
-
 use serde_json::{Value, json};
 
 use super::cluster::Cluster;
 use super::field::events;
+use super::stand_in::{Request, StandIn, reply};
 use super::traffic::{CLIENT, Traffic};
 
 /// Serves the lists of an object whose keys are endpoints, and applies changes of custom fields to it.
-struct NetBox {
-    address: String,
-    objects: Arc<Mutex<Value>>,
-    server: Option<JoinHandle<()>>,
-}
+struct NetBox(StandIn<Value>);
 
 impl NetBox {
     fn new(objects: Value) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (address, objects) =
-            (listener.local_addr().unwrap().to_string(), Arc::new(Mutex::new(objects)));
-        let served = Arc::clone(&objects);
-        let server =
-            std::thread::spawn(
-                move || while answer(&listener.accept().unwrap().0, &served).is_some() {},
-            );
-        Self { address, objects, server: Some(server) }
+        Self(StandIn::start(objects, answer))
     }
 
     fn of_case(text: &str) -> Self {
@@ -38,48 +22,23 @@ impl NetBox {
     fn connect(&self, cluster: &Cluster, mut settings: Value) {
         settings["name"] = "source".into();
         settings["type"] = "netbox".into();
-        settings["url"] = format!("http://{}", self.address).into();
+        settings["url"] = self.0.url.clone().into();
         cluster.post("connectors", &settings);
     }
 
     fn device<T>(&self, change: impl FnOnce(&mut Value) -> T) -> T {
-        change(&mut self.objects.lock().unwrap()["dcim/devices"][0])
+        change(&mut self.0.state()["dcim/devices"][0])
     }
 }
 
-impl Drop for NetBox {
-    /// A connection without a request stops the server.
-    fn drop(&mut self) {
-        drop(TcpStream::connect(&self.address));
-        _ = self.server.take().unwrap().join();
-    }
-}
-
-fn answer(mut stream: &TcpStream, objects: &Mutex<Value>) -> Option<()> {
-    let mut reader = BufReader::new(stream);
-    let head: Vec<_> =
-        reader.by_ref().lines().map(Result::unwrap).take_while(|line| !line.is_empty()).collect();
-    let (method, target) = head.first()?.split_once(" /api/")?;
-    let length = head
-        .iter()
-        .find_map(|line| line.to_lowercase().strip_prefix("content-length: ")?.parse().ok());
-    let mut body = vec![0; length.unwrap_or(0)];
-    reader.read_exact(&mut body).unwrap();
-    let (endpoint, mut objects) =
-        (target.split(['?', ' ']).next()?.trim_end_matches('/'), objects.lock().unwrap());
+fn answer(objects: &mut Value, Request { method, target, body }: &Request) -> String {
+    let endpoint =
+        target.trim_start_matches("/api/").split('?').next().unwrap().trim_end_matches('/');
     if method == "PATCH" {
-        let changes: Value = serde_json::from_slice(&body).unwrap();
-        objects[endpoint][0]["custom_fields"] = changes[0]["custom_fields"].clone();
+        objects[endpoint][0]["custom_fields"] = body[0]["custom_fields"].clone();
     }
-    let page =
-        json!({"results": objects.get(endpoint).unwrap_or(&json!([])), "next": null}).to_string();
-    let status = if method == "POST" { "201 Created" } else { "200 OK" };
-    write!(
-        stream,
-        "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{page}",
-        page.len()
-    )
-    .ok()
+    let page = json!({"results": objects.get(endpoint).unwrap_or(&json!([])), "next": null});
+    reply(if method == "POST" { "201 Created" } else { "200 OK" }, page)
 }
 
 fn sync(cluster: &mut Cluster) -> Value {

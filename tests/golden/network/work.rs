@@ -18,7 +18,9 @@ use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;
 use crate::inspected::capture;
 
+mod desk;
 mod lists;
+mod tickets;
 
 /// A Monday, 00:00 UTC.
 const START: Timestamp = Timestamp::from_parts(1_767_571_200, 0);

@@ -1,12 +1,13 @@
 //! Looks up an event's addresses, names and fingerprints in a list of indicators.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
 use wardmesh_common::event::Event;
 use wardmesh_common::indicator::Indicator;
+use wardmesh_common::time::Timestamp;
 
-use super::Ioc;
+use super::{Ioc, Validity};
 
 /// The values of an event that indicators can match, with the addresses in DNS answers and in requests to a web proxy.
 pub fn observables(event: &Event) -> BTreeSet<Indicator> {
@@ -26,13 +27,17 @@ pub(crate) struct Matcher {
     networks: BTreeSet<IpNet>,
     /// The prefix lengths in use, so that an address takes one lookup for each.
     lengths: BTreeSet<u8>,
+    expiring: BTreeMap<Ioc, Validity>,
 }
 
 impl Matcher {
     /// Compiles indicators in their canonical form, one a line.
     pub(crate) fn new(list: &str) -> Self {
         let mut matcher = Self::default();
-        for ioc in list.lines().filter_map(Ioc::canonical) {
+        for (ioc, validity) in list.lines().filter_map(Validity::of_line) {
+            if !validity.is_unlimited() {
+                matcher.expiring.insert(ioc.clone(), validity);
+            }
             match ioc {
                 Ioc::Single(indicator) => _ = matcher.singles.insert(indicator),
                 Ioc::Network(network) => {
@@ -42,6 +47,10 @@ impl Matcher {
             }
         }
         matcher
+    }
+
+    pub(crate) fn is_valid(&self, ioc: &Ioc, event: Timestamp, now: Timestamp) -> bool {
+        self.expiring.get(ioc).is_none_or(|validity| validity.covers(event, now))
     }
 
     /// The listed indicators that match any observed value.

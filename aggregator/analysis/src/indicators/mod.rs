@@ -4,22 +4,26 @@
 //! file ─► stix, misp or text ─► IndicatorList ─► matcher
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 use serde_json::Value;
 use wardmesh_domain::state::hunts::LIST_ENTRIES_MAX;
 
+use self::validity::Validity;
 use super::files;
 
 #[allow(missing_docs)]
 mod entry;
+#[doc(hidden)]
+pub mod feed;
 mod matcher;
 mod misp;
 mod stix;
 #[cfg(test)]
 mod tests;
 mod text;
+mod validity;
 
 #[doc(hidden)]
 pub use entry::Ioc;
@@ -48,7 +52,9 @@ pub struct Remarks {
 /// A set of indicators, collected from any number of sources.
 #[derive(Debug, Default)]
 pub struct IndicatorList {
-    entries: BTreeSet<Ioc>,
+    entries: BTreeMap<Ioc, Validity>,
+    /// That of the STIX indicator that is being read.
+    validity: Validity,
     /// Entries read, with repeats.
     read: usize,
     /// The entries that were skipped or widened.
@@ -61,6 +67,9 @@ impl IndicatorList {
     /// # Errors
     /// The text is not an indicator, or the list is too long.
     pub fn add(&mut self, text: &str) -> Result<(), String> {
+        if text.contains(' ') && self.add_line(text) {
+            return self.check_length();
+        }
         if !self.try_add(text) {
             return Err(format!(
                 "'{text:.QUOTED_MAX$}' is not an IP address, CIDR range, domain, URL, JA4 fingerprint or SHA-256 certificate hash"
@@ -98,7 +107,7 @@ impl IndicatorList {
         match value {
             _ if self.is_too_long() => {}
             Value::String(text) => self.add_or_skip(text),
-            Value::Array(items) => items.iter().for_each(|item| self.walk(item)),
+            Value::Array(items) => stix::latest_versions(items).for_each(|item| self.walk(item)),
             _ if value["type"] == "indicator" || value["pattern"].is_string() => {
                 stix::read(value, self)
             }
@@ -145,7 +154,18 @@ impl IndicatorList {
             self.widen(text, &format!("matches all traffic with {host}"));
         }
         self.read += 1;
-        self.entries.extend(parsed.iocs);
+        for ioc in parsed.iocs {
+            self.include(ioc, self.validity.clone());
+        }
+    }
+
+    fn include(&mut self, ioc: Ioc, validity: Validity) {
+        self.entries.entry(ioc).and_modify(|known| known.include(&validity)).or_insert(validity);
+    }
+
+    /// Adds a line of [`Self::lines`], if it is one.
+    fn add_line(&mut self, line: &str) -> bool {
+        Validity::of_line(line).map(|(ioc, validity)| self.include(ioc, validity)).is_some()
     }
 
     fn add_or_skip(&mut self, text: &str) {
@@ -180,7 +200,24 @@ impl IndicatorList {
     /// The distinct indicators in their canonical form, sorted.
     #[must_use]
     pub fn values(&self) -> Vec<String> {
-        self.entries.iter().map(ToString::to_string).collect()
+        self.entries.keys().map(ToString::to_string).collect()
+    }
+
+    /// The same, each with its valid periods. [`Self::add`] reads such a line.
+    #[doc(hidden)]
+    pub fn lines(&self) -> Vec<String> {
+        self.entries.iter().map(|(ioc, validity)| format!("{ioc}{validity}")).collect()
+    }
+
+    /// Drops the valid periods, with a remark, for a cluster that cannot store them.
+    #[doc(hidden)]
+    pub fn forget_periods(&mut self) {
+        let limited = self.entries.iter_mut().filter_map(|(ioc, validity)| {
+            (!std::mem::take(validity).is_unlimited()).then(|| ioc.to_string())
+        });
+        for indicator in Vec::from_iter(limited) {
+            self.widen(&indicator, "matches after valid_until too: upgrade the cluster");
+        }
     }
 }
 

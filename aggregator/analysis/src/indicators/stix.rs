@@ -1,8 +1,11 @@
 //! STIX 2 indicators. Each network value in a pattern (STIX 2.1, section 9) is searched for on its own.
 
-use serde_json::Value;
+use std::collections::HashMap;
 
-use super::IndicatorList;
+use serde_json::Value;
+use wardmesh_common::time::Timestamp;
+
+use super::{IndicatorList, Validity};
 
 const HOSTS: [&str; 4] = ["domain-name", "ipv4-addr", "ipv6-addr", "url"];
 
@@ -37,7 +40,50 @@ pub(super) fn is_observable(object: &Value) -> bool {
     object["value"].is_string() && object["id"].as_str().is_some_and(|id| id.contains("--"))
 }
 
+fn time(value: &Value) -> Option<Timestamp> {
+    value.as_str()?.parse().ok()
+}
+
+/// Of the objects with one ID, the greatest counts: a revocation is final (STIX 2.1, section 3.6).
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Version {
+    pub(super) is_revoked: bool,
+    pub(super) modified: Option<Timestamp>,
+}
+
+impl Version {
+    pub(super) fn of(object: &Value) -> Self {
+        Self { is_revoked: object["revoked"] == true, modified: time(&object["modified"]) }
+    }
+}
+
+/// Leaves out the indicators that another of the objects supersedes.
+pub(super) fn latest_versions(objects: &[Value]) -> impl Iterator<Item = &Value> {
+    let mut latest = HashMap::<_, Version>::new();
+    for object in objects.iter().filter(|one| one["type"] == "indicator" && one["id"].is_string()) {
+        let known = latest.entry(object["id"].as_str()).or_default();
+        *known = Version::of(object).max(*known);
+    }
+    objects.iter().filter(move |one| {
+        latest.get(&one["id"].as_str()).is_none_or(|known| *known == Version::of(one))
+    })
+}
+
 pub(super) fn read(indicator: &Value, list: &mut IndicatorList) {
+    let until = &indicator["valid_until"];
+    match time(until) {
+        Some(until) => list.validity = Validity::between(time(&indicator["valid_from"]), until),
+        None if until.is_null() => {}
+        None => list.widen(
+            indicator["pattern"].as_str().unwrap_or_default(),
+            "valid_until is unreadable, so it does not expire",
+        ),
+    }
+    read_pattern(indicator, list);
+    list.validity = Validity::default();
+}
+
+fn read_pattern(indicator: &Value, list: &mut IndicatorList) {
     let pattern = indicator["pattern"].as_str().unwrap_or_default();
     if indicator["revoked"] == true {
         return list.skip(pattern, "revoked");

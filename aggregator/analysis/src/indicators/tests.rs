@@ -179,3 +179,80 @@ fn an_oversized_stix_pattern_is_skipped_with_its_reason() {
     let cause = IndicatorList::default().add_json(&indicator).unwrap_err();
     assert!(cause.contains("limit of 8 MiB"), "{cause}");
 }
+
+fn day(number: u8) -> wardmesh_common::time::Timestamp {
+    format!("2026-01-{number:02}T00:00:00Z").parse().unwrap()
+}
+
+/// An indicator that was modified on a day of January.
+fn version(id: &str, domain: &str, modified: u8, mut further: Value) -> Value {
+    further["type"] = "indicator".into();
+    further["id"] = id.into();
+    further["modified"] = day(modified).to_string().into();
+    further["pattern"] = format!("[domain-name:value = '{domain}.example']").into();
+    further
+}
+
+fn valid(from: u8, until: u8) -> Value {
+    json!({"valid_from": day(from).to_string(), "valid_until": day(until).to_string()})
+}
+
+#[test]
+fn an_expired_indicator_matches_only_its_valid_periods() {
+    let mut file = IndicatorList::default();
+    let objects = [
+        version("1", "a", 1, valid(5, 10)),
+        version("2", "a", 1, valid(15, 20)),
+        version("3", "b", 1, valid(5, 10)),
+        version("4", "b", 1, json!({})),
+    ];
+    file.add_json(&json!({"objects": objects})).unwrap();
+    // As the command line sends them.
+    let mut sent = IndicatorList::default();
+    file.lines().iter().for_each(|line| sent.add(line).unwrap());
+    let matcher = Matcher::new(&sent.lines().join("\n"));
+    let days = |name, now| {
+        let is_valid =
+            |at: &u8| matcher.is_valid(&Ioc::canonical(name).unwrap(), day(*at), day(now));
+        Vec::from_iter([4, 5, 9, 10, 15, 20].into_iter().filter(|at| *at <= now).filter(is_valid))
+    };
+    assert_eq!(days("a.example", 25), [5, 9, 15]);
+    assert_eq!(days("a.example", 9), [4, 5, 9], "until it expires, it matches earlier events");
+    assert_eq!(days("b.example", 25).len(), 6);
+    sent.forget_periods();
+    assert_eq!((sent.lines(), sent.remarks.widened_count), (sent.values(), 1));
+}
+
+#[test]
+fn the_latest_version_counts_and_a_revocation_is_final_in_any_order() {
+    let mut objects = [
+        version("1", "old", 1, json!({})),
+        version("1", "new", 2, json!({})),
+        version("2", "gone", 2, json!({"revoked": true})),
+        version("2", "gone", 3, json!({})),
+        version("3", "new", 2, json!({"revoked": true})),
+    ];
+    for _ in 0..objects.len() {
+        objects.rotate_left(1);
+        assert_eq!(read(json!({"objects": objects}).to_string()).0, "new.example");
+        let mut feed = feed::Feed::default();
+        for page in objects.chunks(1) {
+            feed = feed::Feed::of(feed.parts().into_values());
+            feed.read(page, day(5));
+        }
+        assert_eq!(feed.lines(), ["new.example"]);
+    }
+}
+
+#[test]
+fn a_full_feed_drops_expired_indicators_first_and_counts_them() {
+    let mut part = wardmesh_domain::documents::FeedIndicators::default();
+    part.by_id.entry(0).or_default().lines = vec!["a.example".to_owned(); LIST_ENTRIES_MAX - 1];
+    let mut feed = feed::Feed::of([part]);
+    feed.read(&[version("1", "b", 1, json!({})), version("2", "c", 2, valid(1, 3))], day(5));
+    feed.trim(day(5));
+    assert_eq!([feed.dropped_ended, feed.dropped_valid], [1, 0]);
+    feed.read(&[version("3", "d", 3, json!({}))], day(5));
+    feed.trim(day(5));
+    assert_eq!((feed.dropped_valid, feed.lines().join(" ")), (1, "b.example d.example".to_owned()));
+}

@@ -1,9 +1,12 @@
-//! `/connectors`: scheduled syncs with NetBox and with equipment lists at a URL.
+//! `/connectors`: scheduled syncs with inventories, ticket systems and threat feeds.
 
 use std::collections::BTreeMap;
 
-use wardmesh_connectors::inventories::{self, Client};
+use wardmesh_connectors::client::{self, Client};
+use wardmesh_connectors::inventories;
 use wardmesh_connectors::sinks::health::connector_key;
+use wardmesh_connectors::tickets::Options;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::alerts::Alerts;
 use wardmesh_domain::state::connectors::{Connector, Settings, Source};
 
@@ -26,7 +29,7 @@ operations! {
 struct NewConnector {
     /// Unique name. Its equipment list is named `connector-NAME`.
     name: String,
-    /// `netbox`, or `list` for CSV or xlsx at a URL.
+    /// `netbox`, `list` for CSV or xlsx at a URL, `taxii`, `servicenow`, `jira` (Cloud), `jira-data-center` or `redmine`.
     #[serde(rename = "type")]
     kind: String,
     /// The source, without credentials. Either this or `url_file` is required.
@@ -39,9 +42,9 @@ struct NewConnector {
     username: Option<String>,
     /// PEM certificates to trust in addition to the system's.
     ca: Option<String>,
-    /// Time between syncs, from `1m` to `31d`. Defaults to `1h`.
+    /// Time between syncs, from `1m` to `31d`. Defaults to `1h`, and to `5m` for a ticket system.
     every: Option<String>,
-    /// Site of a list, or of NetBox's objects that match no site.
+    /// Site of a list, or of NetBox's objects that match no site. A ticket system or a feed is limited to it.
     site: Option<String>,
     /// Site IDs by NetBox's slug, for sites that it names differently.
     #[serde(default)]
@@ -57,6 +60,17 @@ struct NewConnector {
     /// Create the medical devices that NetBox lacks, with status `staged`.
     #[serde(default)]
     stage: bool,
+    /// Key of a Jira project, or identifier of a Redmine project.
+    project: Option<String>,
+    /// Jira's issue type, by default `Task`, or the number of a Redmine tracker.
+    issue_type: Option<String>,
+    /// A filter of `/lists/work-units`. Each item with such an open unit gets a ticket.
+    work: Option<String>,
+    /// A filter of `/lists/findings`, such as `rule:incident`. Each such pending finding gets a ticket.
+    findings: Option<String>,
+    /// Further fields of each ticket. A value that starts with `{` or `[` is JSON.
+    #[serde(default)]
+    fields: BTreeMap<String, String>,
     /// Replace a connector of the same name.
     #[serde(default)]
     replace: bool,
@@ -68,7 +82,7 @@ struct NewConnector {
 struct ConnectorView {
     /// Unique name.
     name: String,
-    /// `netbox` or `list`.
+    /// Its type, as it was added.
     #[serde(rename = "type")]
     kind: &'static str,
     /// The source without its query, or `file:NAME`.
@@ -83,6 +97,12 @@ struct ConnectorView {
     write_back: bool,
     /// Whether it stages devices in NetBox.
     stage: bool,
+    /// Project of its tickets.
+    project: Option<String>,
+    /// Filter of the work that gets a ticket.
+    work: Option<String>,
+    /// Filter of the findings that get a ticket.
+    findings: Option<String>,
     /// `new`, `running` from a request until its end, `ok` or `failing`.
     status: &'static str,
     /// End of the latest sync that read the whole source.
@@ -102,13 +122,17 @@ impl ConnectorView {
         let settings = connector.settings.clone();
         let (failing_since, error) =
             connector.failure.clone().map(|(since, cause)| (time(since), cause)).unzip();
+        let Options { project, work, findings, .. } = Options::of(&settings);
         Self {
+            project,
+            work,
+            findings,
             url: inventories::destination(&settings),
             name: settings.name,
             kind: settings.source.as_str(),
             every_seconds: settings.interval_seconds,
             site: settings.site.map(|site| site.to_string()),
-            columns: settings.columns,
+            columns: if settings.source.is_inventory() { settings.columns } else { Vec::new() },
             write_back: settings.writes_back,
             stage: settings.stages,
             status: match (connector.is_requested, &error, connector.synced_at) {
@@ -118,7 +142,7 @@ impl ConnectorView {
                 _ => "ok",
             },
             synced_at: time_of(connector.synced_at),
-            due_at: time(inventories::due_at(&api.backend.delivery(), connector)),
+            due_at: time(client::due_at(&api.backend.delivery(), connector)),
             failing_since,
             error,
             result: serde_json::from_str(&connector.result).ok(),
@@ -136,14 +160,34 @@ fn read(api: &Api, asked: &Asked, new: NewConnector) -> Result<Settings, String>
             .map(|site| site.id.clone());
         known.ok_or_else(|| format!("site '{name:.80}' not found"))
     };
-    let every = wardmesh_common::time::span(new.every.as_deref().unwrap_or("1h"))
+    let source = choice(&new.kind, Source::ALL, Source::as_str)?;
+    if !source.is_inventory() && !new.columns.is_empty() {
+        return Err("--column applies only to the types list and netbox".to_owned());
+    }
+    if find(api, asked, &new.name).is_ok_and(|known| {
+        new.replace && known.settings.source == Source::Taxii && source != Source::Taxii
+    }) {
+        return Err(format!(
+            "connector '{}' is a threat feed: remove it to change its type",
+            new.name
+        ));
+    }
+    let options = Options {
+        project: new.project,
+        issue_type: new.issue_type,
+        work: new.work,
+        findings: new.findings,
+        fields: new.fields,
+    };
+    let usual = if source.has_tickets() { "5m" } else { "1h" };
+    let every = wardmesh_common::time::span(new.every.as_deref().unwrap_or(usual))
         .map(|every| every.as_secs());
     let every = every
         .filter(|seconds| (60..=31 * 86_400).contains(seconds))
         .ok_or("--every takes a span from 1m to 31d")?;
     let settings = Settings {
         name: new.name,
-        source: choice(&new.kind, Source::ALL, Source::as_str)?,
+        source,
         url: new.url,
         url_file: new.url_file.map(file).transpose()?,
         secret_file: new.secret_file.map(file).transpose()?,
@@ -156,7 +200,7 @@ fn read(api: &Api, asked: &Asked, new: NewConnector) -> Result<Settings, String>
             .into_iter()
             .map(|(slug, name)| Ok((slug, site(name)?)))
             .collect::<Result<_, String>>()?,
-        columns: new.columns,
+        columns: [new.columns, options.stored(source)?].concat(),
         sheet: new.sheet,
         writes_back: new.write_back,
         stages: new.stage,
@@ -186,7 +230,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Add a connector
 ///
 /// Checks the settings and this node's secret files, without contacting the source. The first sync is due after one interval.
-/// Returns 409 before apply version 3.
+/// Returns 409 before apply version 3, and for a ticket system or a feed before 5.
 #[describe(tag = "devices", operation_id = "add_connector",
     request_body = NewConnector,
     responses((status = 201, body = ConnectorView)))]
@@ -195,6 +239,14 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewConnector>) -> Reply {
     let (invalid, replaces) =
         (|cause: String| Problem::new(&kinds::INVALID_BODY, cause), new.replace);
     let settings = read(&api, &asked, new).map_err(invalid)?;
+    if let Some(refusal) = api
+        .view(&asked)
+        .needs_feature(Feature::FeedsAndTickets)
+        .filter(|_| !settings.source.is_inventory())
+    {
+        return Err(crate::query::propose::refused(refusal).into());
+    }
+    api.check_ticket_filters(&asked, &settings).await?;
     let (name, environment, tenant) =
         (settings.name.clone(), api.backend.delivery(), asked.principal.tenant.clone());
     let settings =
@@ -214,7 +266,7 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewConnector>) -> Reply {
 
 /// Remove a connector
 ///
-/// Its equipment list and networks stay.
+/// Its equipment list, networks and tickets stay. A threat feed's hunt ends.
 #[describe(tag = "devices", operation_id = "remove_connector",
     params(("name" = String, Path, description = "Connector name.")),
     responses((status = 204, description = "The connector is removed.")))]
@@ -227,6 +279,7 @@ async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
         ("connector", name.clone()),
     )
     .await?;
+    connectors::threat_feed::remove(&api, &asked, &name).await?;
     let alerts = Alerts { raise: Vec::new(), clear: vec![connector_key(&name)] };
     api.record(alerts.into_action(asked.principal.tenant.clone())).await?;
     Ok(removed)
@@ -261,7 +314,7 @@ async fn preview(
 /// The leader runs it. The connector's `status` is `running` until it ends.
 #[describe(tag = "devices", operation_id = "sync_connector",
     params(("name" = String, Path, description = "Connector name."),
-        ("allow_removals" = Option<bool>, Query, description = "Remove the missing entries, even if the source looks incomplete.")),
+        ("allow_removals" = Option<bool>, Query, description = "Remove the missing entries, even if the source looks incomplete. A threat feed is read again from its start.")),
     responses((status = 202, description = "The sync is due.")))]
 async fn request(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let allows = asked.parameters().read("allow_removals")?.unwrap_or(false);

@@ -155,10 +155,11 @@ pub(super) struct NewException {
     /// Reason for the audit log, at most 1,000 bytes.
     #[schema(example = "Switch maintenance")]
     pub(super) reason: String,
-    /// Only `/suppressions` takes a device or a subject.
+    /// Only `/suppressions` takes a device.
     #[serde(skip)]
     pub(super) device: Option<DeviceId>,
-    #[serde(skip)]
+    /// A finding's `subject`. With the rule `indicator-seen`, it needs no end.
+    #[serde(default)]
     pub(super) subject: Option<String>,
 }
 
@@ -259,7 +260,12 @@ impl NewException {
             hosts: self.hosts.iter().map(host).collect::<Result<_, _>>()?,
             target: self.target.as_deref().map(read_target).transpose()?,
         };
-        let is_narrow = terms.target.is_some() || scope.rule.is_some() && !terms.hosts.is_empty();
+        let is_one_indicator = scope.rule.as_deref()
+            == Some(wardmesh_domain::correlate::INDICATOR_SEEN)
+            && scope.subject.is_some();
+        let is_narrow = terms.target.is_some()
+            || is_one_indicator
+            || scope.rule.is_some() && !terms.hosts.is_empty();
         let until = match period.until {
             _ if !scope.is_bounded() && terms.hosts.is_empty() && terms.target.is_none() => {
                 return Err(Problem::field(

@@ -1,11 +1,9 @@
 //! `/hunts`: searches of archived and new events for indicators of compromise (IOCs).
 
 use wardmesh_analysis::files;
-use wardmesh_analysis::hunts::Scan;
-use wardmesh_connectors::clickhouse::KeyFilter;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::hunts::{NewSearch, Search};
 
-use crate::access::principal::Principal;
 use crate::http::body::Upload;
 use crate::http::page::descending;
 use crate::routes::prelude::*;
@@ -64,10 +62,11 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     responses((status = 202, body = HuntView)))]
 async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let permit = crate::query::hunts::permit(&api)?;
+    let has_periods = api.view(&asked).needs_feature(Feature::FeedsAndTickets).is_none();
     let read = aside(move || {
         let request: NewHunt = files::json(&bytes)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
-        request.list().map(|list| (request, list, permit))
+        request.list(has_periods).map(|list| (request, list, permit))
     });
     let (request, (list, mut remarks), permit) = read.await??;
     let options = request.options(&api.view(&asked), asked.principal.sites.as_deref())?;
@@ -83,21 +82,8 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let hunt = find(&api.view(&asked), id)?;
     let view = HuntView::of(&api.view(&asked), &hunt).with(remarks);
     let list = api.view(&asked).indicators_of(&hunt).into_owned();
-    let sites = Some(hunt.options.sites.clone()).filter(|sites| !sites.is_empty());
-    let has_history = api.backend.history().is_some();
-    let (scan, keys) = aside(move || {
-        (Scan::of_archive(hunt, &list), has_history.then(|| KeyFilter::new(&list).into()))
-    })
-    .await?;
-    tokio::spawn(
-        Runner {
-            api: api.queries,
-            principal: Principal { sites, ..asked.principal.clone() },
-            is_v1,
-            keys,
-        }
-        .run(scan, permit),
-    );
+    let (runner, scan) = Runner::prepare(&api, &asked.principal, hunt, list).await?;
+    tokio::spawn(Runner { is_v1, ..runner }.run(scan, permit));
     Ok(applied_at(id, (StatusCode::ACCEPTED, Json(view)).into_response()))
 }
 
@@ -107,6 +93,13 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     responses((status = 200, body = HuntView)))]
 async fn stop(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let id: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
+    let hunt = api.view(&asked).hunt(id);
+    if let Some(name) = hunt.as_ref().and_then(|hunt| api.view(&asked).feed_of(hunt)) {
+        return Err(Problem::new(
+            &kinds::REFUSED,
+            format!("Hunt {id} follows the threat feed '{name}'. Remove that connector to end it."),
+        ));
+    }
     let (receipt, index) = api.decide(&asked, String::new(), Intent::StopWatch(id)).await?;
     decided(receipt, "hunt", id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;

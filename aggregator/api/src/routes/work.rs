@@ -8,18 +8,20 @@ use wardmesh_domain::state::work::{Progress, WorkItem};
 
 use crate::http::choices::WorkStatuses;
 use crate::query::format::given;
+use crate::query::tickets::{Subject, TicketView};
 use crate::query::work;
 use crate::routes::prelude::*;
 
 mod acceptances;
 mod change;
 mod deadlines;
+mod tickets;
 mod units;
 
 operations! {
     GET "/api/v1/work-items" => list: SEE, Sites, Page, Seconds, List, Bearer;
     GET "/api/v1/work-items/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    + acceptances, change, deadlines, units
+    + acceptances, change, deadlines, tickets, units
 }
 
 /// A task with an owner and a due date.
@@ -52,6 +54,8 @@ struct WorkView {
     ticket: Option<String>,
     /// Link to that ticket.
     ticket_url: Option<String>,
+    /// The tickets that connectors follow.
+    tickets: Vec<TicketView>,
     /// Firmware that ends a recall.
     fixed_version: Option<String>,
     /// Units that count, which are all but the removed ones.
@@ -157,6 +161,7 @@ impl WorkView {
             due: time(item.due),
             ticket: given(&item.ticket),
             ticket_url: given(&item.ticket_url),
+            tickets: view.tickets(Subject::Work(item.number)),
             fixed_version: given(&task.fixed_version),
             total,
             done,

@@ -40,7 +40,11 @@ fn prefix(ip: IpAddr) -> u64 {
 /// The wanted keys under each bit mask.
 pub(super) fn masked(indicators: &str) -> BTreeMap<u64, BTreeSet<u64>> {
     let mut masks = BTreeMap::<_, BTreeSet<_>>::new();
-    for ioc in indicators.lines().filter_map(Ioc::canonical) {
+    for ioc in indicators
+        .lines()
+        .map(wardmesh_domain::state::hunts::indicator_of)
+        .filter_map(Ioc::canonical)
+    {
         let (mask, key) = match ioc {
             Ioc::Single(indicator) => (u64::MAX, exact(&indicator)),
             Ioc::Network(network) => (!prefix(network.hostmask()), prefix(network.network())),

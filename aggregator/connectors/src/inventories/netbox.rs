@@ -5,7 +5,7 @@ use url::Url;
 
 use super::plan::{FIELDS, PLACEHOLDER, Writes};
 use super::scopes;
-use super::{Client, refusal};
+use crate::client::{Client, refusal};
 
 pub const DEVICES_MAX: usize = 200_000;
 pub const PREFIXES_MAX: usize = 20_000;

@@ -50,6 +50,7 @@ fn form(page: &Page) -> Markup {
         (Field::new("lookup", "Look up only").hint("Hits raise no findings.").checkbox(false))
         (parts::reason().text())
         button.primary { "Start hunt" }
+        @if page.may("POST", "/connectors") { small { "To keep indicators current, " a href=(Link::console("/admin/connectors").with("type", "taxii")) { "connect a TAXII feed" } "." } }
     })
 }
 
@@ -88,7 +89,7 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
             @if hunt["met"].number() > 0 && !hunt["lookup"].flag() {
                 a.button.small href=(page.link("/findings").with("rule", "indicator-seen")) { "Triage the findings" }
             }
-            @if hunt["expires"].is_string() && hunt["state"] != "done" && page.may("POST", "/hunts/{id}/stop") {
+            @if hunt["expires"].is_string() && hunt["feed"].is_null() && hunt["state"] != "done" && page.may("POST", "/hunts/{id}/stop") {
                 (parts::action(&page, Link::console("/hunts").join(&id).join("stop"), "Stop watching", "Stop matching new traffic?"))
             }
         });
@@ -118,7 +119,7 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
 fn gaps(hunt: &Value) -> Markup {
     let reasons = html! {
         @if hunt["state"] == "running" { li data-reload { "The search is still running. This page updates when it ends." } }
-        @if hunt["state"] == "lost" { li { "The search was interrupted, because its node stopped. Start the hunt again." } }
+        @if hunt["state"] == "lost" { li { "The search was interrupted, because its node stopped. " @if hunt["feed"].is_null() { "Start the hunt again." } @else { "The feed's next sync repeats it." } } }
         @if hunt["incomplete"].flag() { li { "ClickHouse was unavailable or lacked events. Start the hunt again when it has recovered." } }
         @if hunt["truncated"].flag() { li { "There are more hits than a hunt can list. Hunt for fewer indicators or sites." } }
         @for period in hunt["unsearched"].items() {

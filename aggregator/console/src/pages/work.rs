@@ -7,6 +7,7 @@ use crate::prelude::*;
 
 mod deadlines;
 mod item;
+pub(super) mod tickets;
 pub(super) mod units;
 
 pub(crate) use deadlines::timeliness;
@@ -25,6 +26,7 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/work-items", get(mine).post(item::create))
         .route("/console/work-items/all", get(all))
+        .route("/console/tickets/{subject}", post(tickets::create))
         .route("/console/work-items/units", post(units::mark))
         .route("/console/work-items/new", get(item::choose))
         .route("/console/work-items/acceptances", get(acceptances))
@@ -62,7 +64,7 @@ pub(super) fn brief(page: &Page, item: &Value) -> Markup {
 
 pub(super) fn table(page: &Page, table: Table, items: &Value) -> Markup {
     table.columns(&["Work", "Severity", "Owner", "Due", "Progress"]).rows(items.items(), |item| html! {
-        td.wide { (link(page, item)) small { "Work " (item["id"].number()) " · " (parts::scope(page, &item["sites"])) @if let Some(ticket) = item["ticket"].as_str() { " · " (ticket) } } }
+        td.wide { (link(page, item)) small { "Work " (item["id"].number()) " · " (parts::scope(page, &item["sites"])) @for one in item["tickets"].items() { " · " (one["number"].or("Ticket")) ": " (one["summary"].text()) } @if item["tickets"].items().is_empty() { @if let Some(ticket) = item["ticket"].as_str() { " · " (ticket) } } } }
         td { (ui::status(item["severity"].text())) }
         td { @if item["owner"].is_string() { (owners::shown(item, "owner")) } @else { "Unassigned" } }
         td.nowrap { (ui::date(&item["due"])) @if item["status"] != "open" { small { (ui::status(item["status"].text())) } } }

@@ -30,6 +30,8 @@ mod setup;
 mod support;
 #[cfg(test)]
 mod tests;
+mod threat_feeds;
+mod tickets;
 
 pub use address_use::{AddressUse, Addresses, Use};
 pub use answers::NeedAnswers;
@@ -50,6 +52,8 @@ pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult};
 pub use service::ServiceStatement;
 pub use setup::SkippedSteps;
 pub use support::ModelSupport;
+pub use threat_feeds::{FeedCursor, FeedIndicator, FeedIndicators};
+pub use tickets::{RemoteTicket, Ticket};
 
 /// A type of document.
 pub trait Kind: Record {

@@ -311,6 +311,43 @@ fn kinds_keep_their_encoding() {
         ),
         Change::put("sample", Vec::new(), &ProductList { products: vec![product] }),
         Change::put("sample", Vec::new(), &link),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &Ticket {
+                system: text("a"),
+                scope: Some(sites(&["b"])),
+                marker: text("c"),
+                attempted_at: Some(at),
+                remote: Some(RemoteTicket {
+                    id: text("d"),
+                    number: text("e"),
+                    url: text("f"),
+                    status: text("g"),
+                    is_closed: true,
+                }),
+                is_missing: false,
+                is_end_reported: true,
+                rejection: Some(text("h")),
+                checked_at: None,
+            },
+        ),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &FeedCursor { source: text("a"), added_after: Some(text("b")), dropped: 3 },
+        ),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &FeedIndicators {
+                by_id: [(
+                    1,
+                    FeedIndicator { modified: Some(at), is_revoked: true, lines: vec![text("a")] },
+                )]
+                .into(),
+            },
+        ),
     ]
     .map(|change| {
         let content = change.content.unwrap();

@@ -260,6 +260,8 @@ declare::intents! {
         220 => SetCalendar(Timestamp), since 5, super::calendar::SET;
         /// Separates and joins the rows behind shared addresses, as the leader proposes.
         230 => Rearrange(Vec<super::sharing::Rearrangement>), since 5, super::sharing::REARRANGE;
+        /// Changes the indicators of a feed's watch.
+        240 => ReviseSearch(hunts::ListRevision), since 5, hunts::REVISE;
         /// A note that needs apply version 3.
         #[cfg(test)]
         255 => TestNote(Note), since 3, NOTE;

@@ -32,6 +32,10 @@ pub enum Feature {
     WeighedHarm,
     /// Views and groups may store a `filter`, and a view may be of any list. Older nodes can read neither.
     StoredFilters,
+    /// Connectors of ticket systems and threat feeds, and indicators with a valid period. Older nodes can read neither.
+    FeedsAndTickets,
+    /// An indicator that matches much of the fleet asks whether it is harmless, and raises no campaign.
+    WidespreadIndicators,
 }
 
 impl Feature {
@@ -45,6 +49,8 @@ impl Feature {
             | Self::SharedAddresses
             | Self::NewLocalMacs
             | Self::WeighedHarm
+            | Self::FeedsAndTickets
+            | Self::WidespreadIndicators
             | Self::StoredFilters => 5,
         }
     }

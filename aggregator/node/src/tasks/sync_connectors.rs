@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::task::{AbortHandle, JoinSet};
 use wardmesh_api::NodeApi;
 use wardmesh_common::id::TenantId;
-use wardmesh_connectors::inventories;
+use wardmesh_connectors::client;
 use wardmesh_connectors::sinks::Environment;
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::connectors::Connector;
@@ -38,7 +38,7 @@ impl LeaderTask for SyncConnectors {
             // One that has just ended waits a step, until its outcome is in the state.
             let task = match earlier.remove(&key) {
                 Some(task) => Some(task).filter(|task| !task.is_finished()),
-                None => (inventories::due_at(&self.environment, connector) <= state.at())
+                None => (client::due_at(&self.environment, connector) <= state.at())
                     .then(|| self.tasks.spawn(self.api.clone().sync_connector(connector.clone()))),
             };
             self.running.extend(task.map(|task| (key, task)));

@@ -94,7 +94,7 @@ impl Watcher {
         for search in watches {
             let of_tenant = scans.entry(search.tenant.clone()).or_default();
             if let Some(mut scan) = known.remove(&search.id) {
-                scan.search = search;
+                self.follow(&mut scan);
                 of_tenant.push(scan);
             } else {
                 let list = self.0.replica.state().indicators_of(&search).into_owned();
@@ -102,6 +102,17 @@ impl Watcher {
             }
         }
         scans
+    }
+
+    /// Brings a scan up to date with its hunt. A revised list comes with a new expiry.
+    fn follow(&self, scan: &mut Scan) {
+        let state = self.0.replica.state();
+        let Some(search) = state.search(&scan.search.tenant, scan.search.id) else { return };
+        let revised = (search.options != scan.search.options)
+            .then(|| state.indicators_of(&search).into_owned());
+        drop(state);
+        revised.iter().for_each(|list| scan.revise(list));
+        scan.search = search;
     }
 
     /// Reads a tenant's new events once for all its watches.
@@ -131,6 +142,8 @@ impl Watcher {
             && !scans.iter().any(Scan::is_full)
         {
             let page = self.0.replica.store().events(&query, &log, &*self.0.replica)?;
+            // The page may hold events from after a revision.
+            scans.iter_mut().for_each(|scan| self.follow(scan));
             let last = page.events.last().map(|last| last.reference).unwrap_or_default();
             Scan::read(scans, &page, (page.next.unwrap_or(last.max(end_of(applied))), now), peer);
             query.after = page.next;
@@ -140,7 +153,8 @@ impl Watcher {
             let is_done = query.after.is_none() && scan.search.options.watch_until < Some(now);
             let is_due =
                 scan.search.live.is_some_and(|(_, reported)| now.since(reported) >= CHECKPOINT);
-            if is_done || is_due || scan.has_results() {
+            let is_early = scan.search.awaits_history(now) && !scan.is_full();
+            if is_done || !is_early && (is_due || scan.has_results()) {
                 round.reports.push((tenant.clone(), scan.take_report(is_done)));
             }
         }

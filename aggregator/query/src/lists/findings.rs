@@ -16,6 +16,7 @@ use wardmesh_domain::state::views::Listing;
 use super::{ListQuery, Listed, Want};
 use crate::parameters::Parameters;
 use crate::requester::Requester;
+use crate::tickets::Subject;
 use crate::view::{Pinned, View};
 use crate::{Error, QueryApi};
 
@@ -38,6 +39,7 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
     "verdict" "Verdict" Choice(&["true_positive", "benign", "false_positive"]) => row.handling().and_then(|one| Some(one.verdict?.as_str()));
     "assignee" "Assignee" Text => owner(row.view, &row.finding.assignee);
     "site" "Site" Site => Cell::from_iter(row.finding.sites.iter().map(SiteId::as_str));
+    "ticket" "Ticket" Text => Cell::from_iter(row.view.tickets(Subject::Finding(row.finding.id)).into_iter().filter_map(|one| one.number));
     "count" "Times seen" Number => row.finding.count;
     "technique" "ATT&CK technique" Host => Cell::from_iter(row.view.finding_facts(&row.finding).techniques);
     "port" "Port" Number => Cell::from_iter(row.view.finding_traffic(&row.finding).ports);

@@ -1,7 +1,7 @@
 //! The list of the units of all work items.
 
 use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::lists::{Cell, Row, Schema};
+use wardmesh_analysis::lists::{Cell, Row, Schema, Source};
 use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::work::{Progress, Unit, WorkItem};
@@ -9,6 +9,7 @@ use wardmesh_domain::state::work::{Progress, Unit, WorkItem};
 use super::findings::{SEVERITIES, owner};
 use super::{ListQuery, Listed};
 use crate::Error;
+use crate::tickets::{Subject, TICKET_STATES};
 use crate::view::Pinned;
 
 pub(super) static SCHEMA: Schema = Schema {
@@ -32,6 +33,7 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
     "due" "Due" Deadline => row.item.due;
     "late" "Late" Flag => row.is_late();
     "ticket" "Ticket" Text => &row.item.ticket;
+    "ticket_state" "Ticket state" Choice(TICKET_STATES) => row.ticket_state.clone();
     "fixed_in" "Fixed in" Text => &row.item.task.fixed_version;
     "created" "Created" Time => row.item.created.0;
     "changed" "State changed" Time => row.unit.at;
@@ -43,6 +45,7 @@ struct Shown<'a> {
     view: &'a Pinned<'a>,
     item: &'a WorkItem,
     owner: &'a Cell<'a>,
+    ticket_state: &'a Cell<'a>,
     unit: &'a Unit,
 }
 
@@ -94,8 +97,17 @@ pub(super) fn list(
 ) -> Result<Listed, Error> {
     let items = Vec::from_iter(view.work_items());
     let owners = Vec::from_iter(items.iter().map(|item| owner(view, &item.owner)));
-    let rows = items.iter().zip(&owners).flat_map(|(item, owner)| {
-        item.units.iter().map(move |unit| Shown { view, item, owner, unit })
+    let tickets = Vec::from_iter(items.iter().map(|item| {
+        Cell::from_iter(view.tickets(Subject::Work(item.number)).iter().map(|one| one.state))
+    }));
+    let rows = items.iter().zip(&owners).zip(&tickets).flat_map(|((item, owner), ticket_state)| {
+        item.units.iter().map(move |unit| Shown { view, item, owner, ticket_state, unit })
     });
-    query.answer_from(&rows.collect(), devices)
+    let all = Vec::from_iter(rows);
+    let fold = |rows: &mut Vec<u32>| {
+        if query.is_nested {
+            rows.dedup_by_key(|row| all[*row as usize].item.number);
+        }
+    };
+    query.answer(Source { table: &all, devices }, Vec::from_iter(0..all.len() as u32), &fold)
 }

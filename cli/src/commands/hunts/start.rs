@@ -52,15 +52,24 @@ pub(super) struct Start {
 impl Start {
     /// Starts the hunt and returns it, with the entries that were skipped or widened.
     pub(super) fn run(&self, access: &Access) -> Result<Value, Failure> {
-        let (list, client) = (self.list()?, access.client());
+        let mut list = self.list()?;
+        let client = access.client();
         let stix = self.stix.as_deref().map(input::json).transpose()?;
-        let mut body = json!({"indicators": list.values(), "stix": stix, "since": self.since, "reason": self.reason});
+        let mut body = json!({"indicators": list.lines(), "stix": stix, "since": self.since, "reason": self.reason});
         // Older nodes refuse these members.
         if self.lookup || self.watch || !self.site.is_empty() {
             (body["sites"], body["lookup"]) = (json!(self.site), json!(self.lookup));
             (body["watch"], body["expires"]) = (json!(self.watch), json!(self.expires));
         }
-        let mut hunt = client.post("/api/v1/hunts", &body)?;
+        let mut hunt = match client.post("/api/v1/hunts", &body) {
+            // An older node cannot read an indicator with its valid period.
+            Err(failure) if failure.to_string().contains("is not an IP address") => {
+                list.forget_periods();
+                body["indicators"] = json!(list.lines());
+                client.post("/api/v1/hunts", &body)?
+            }
+            other => other?,
+        };
         let sources = [&json!(list.remarks), &hunt["remarks"]];
         let remarks = ["skipped", "widened"].map(|kind| (kind, report(kind, sources)));
         while (self.wait || (self.lookup && access.output == Format::Table))

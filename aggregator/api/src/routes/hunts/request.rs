@@ -20,7 +20,7 @@ const WATCH_MAX: Duration = Duration::from_hours(366 * 24);
 #[serde(deny_unknown_fields)]
 pub(super) struct NewHunt {
     /// Up to 100,000 indicators of compromise (IOCs), plain or defanged: IP addresses, CIDR ranges,
-    /// domain names, URLs, JA4 fingerprints and SHA-256 certificate hashes.
+    /// domain names, URLs, JA4 fingerprints and SHA-256 certificate hashes. Valid periods may follow a plain one, as ` FROM..UNTIL` in Unix seconds.
     #[serde(default)]
     #[schema(example = json!(["203.0.113.7", "evil.example"]))]
     indicators: Vec<String>,
@@ -53,7 +53,7 @@ pub(super) struct NewHunt {
 
 impl NewHunt {
     /// The canonical indicators, one a line.
-    pub(super) fn list(&self) -> Result<(String, Remarks), Problem> {
+    pub(super) fn list(&self, has_periods: bool) -> Result<(String, Remarks), Problem> {
         let invalid = |cause: String| Problem::field("/indicators", cause);
         let mut list = IndicatorList::default();
         self.indicators.iter().try_for_each(|text| list.add(text)).map_err(invalid)?;
@@ -65,7 +65,10 @@ impl NewHunt {
             .iter()
             .try_for_each(|text| list.add_file(text.as_bytes()))
             .map_err(|cause| Problem::field("/file", cause))?;
-        let text = list.values().join("\n");
+        if !has_periods {
+            list.forget_periods();
+        }
+        let text = list.lines().join("\n");
         match text.len() {
             0 => Err(invalid("at least one indicator is required".to_owned())),
             1..=LIST_BYTES_MAX => Ok((text, list.remarks)),

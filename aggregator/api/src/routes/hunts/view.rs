@@ -2,7 +2,7 @@
 
 use wardmesh_analysis::findings::Host;
 use wardmesh_analysis::indicators::Remarks;
-use wardmesh_domain::state::hunts::Search;
+use wardmesh_domain::state::hunts::{Search, indicator_of};
 use wardmesh_domain::state::indicator_hits::IndicatorHit;
 use wardmesh_domain::state::v1::hunts::INDICATORS_MAX;
 
@@ -49,6 +49,8 @@ pub(super) struct HuntView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<IndicatorRemarks>)]
     remarks: Option<Remarks>,
+    /// The connector whose threat feed it follows.
+    feed: Option<String>,
     /// Reason for the hunt.
     reason: String,
     /// User who started the hunt.
@@ -150,7 +152,7 @@ impl HuntView {
                 .indicators_of(hunt)
                 .lines()
                 .take(INDICATORS_MAX)
-                .map(str::to_owned)
+                .map(|line| indicator_of(line).to_owned())
                 .collect(),
             indicator_count: hunt.indicator_count,
             sites: hunt.options.sites.iter().map(ToString::to_string).collect(),
@@ -164,6 +166,7 @@ impl HuntView {
             truncated: hunt.is_truncated,
             hits: Vec::new(),
             remarks: None,
+            feed: state.feed_of(hunt).map(str::to_owned),
             reason: hunt.reason.clone(),
             by: hunt.by.clone(),
             at: time(hunt.at),

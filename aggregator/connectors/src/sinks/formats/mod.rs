@@ -19,6 +19,9 @@ pub mod stix;
 pub(super) mod syslog;
 pub(super) mod text;
 
+#[doc(hidden)]
+pub use text::line;
+
 const PRODUCT: &str = "Wardmesh";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

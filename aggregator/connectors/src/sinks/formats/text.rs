@@ -23,7 +23,7 @@ const FIELD_BYTES_MAX: usize = 600;
 const ROW_BYTES_MAX: usize = 64 << 10;
 
 /// Text without line breaks, control characters or bidirectional overrides. Cut text ends in an ellipsis.
-pub(super) fn line(text: &str, bytes_max: usize) -> String {
+pub fn line(text: &str, bytes_max: usize) -> String {
     let is_unsafe = |letter: char| {
         letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };

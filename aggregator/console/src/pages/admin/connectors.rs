@@ -1,9 +1,27 @@
-//! Scheduled syncs with NetBox and with equipment lists at a URL.
+//! Scheduled syncs with inventories, ticket systems and threat feeds.
 
 use crate::pages::parts;
 use crate::prelude::*;
 
-const KINDS: [(&str, &str); 2] = [("netbox", "NetBox"), ("list", "List at a URL")];
+struct Kind {
+    name: &'static str,
+    label: &'static str,
+    example: &'static str,
+    /// The labels of its credentials. That of the user is empty if it takes none.
+    user: &'static str,
+    secret: &'static str,
+}
+
+#[rustfmt::skip]
+const KINDS: [Kind; 7] = [
+    Kind { name: "netbox", label: "NetBox", example: "https://netbox.example.org", user: "", secret: "Token file" },
+    Kind { name: "list", label: "List at a URL", example: "https://cmms.example.org/export.csv", user: "User (optional)", secret: "Token or password file" },
+    Kind { name: "servicenow", label: "ServiceNow", example: "https://example.service-now.com", user: "User (optional)", secret: "API key or password file" },
+    Kind { name: "jira", label: "Jira Cloud", example: "https://example.atlassian.net", user: "Account's e-mail address", secret: "Token file" },
+    Kind { name: "jira-data-center", label: "Jira Data Center", example: "https://jira.example.org", user: "", secret: "Token file" },
+    Kind { name: "redmine", label: "Redmine", example: "https://redmine.example.org", user: "", secret: "API key file" },
+    Kind { name: "taxii", label: "TAXII feed", example: "https://example.org/api1/collections/ID/", user: "User (optional)", secret: "Token or password file" },
+];
 
 fn details(result: &Value) -> Markup {
     let lines: Vec<_> =
@@ -16,12 +34,16 @@ pub(super) async fn list(page: Page) -> Reply {
     let (may_edit, may_sync) =
         (page.may("POST", "/connectors"), page.may("POST", "/connectors/{name}/sync"));
     let table = Table::new("Connectors").columns(&["Connector", "Source", "Status", "Latest sync"]).columns(if may_sync { &["Actions"] } else { &[] })
-        .empty("No connector", "Without one, the inventory follows your other systems only when somebody uploads a file.")
+        .empty("No connector", "Without one, equipment lists and indicators arrive only as files, and work gets no tickets.")
         .paged(&page, &all)
         .rows(all.items(), |one| html! {
             @let link = Link::console("/admin/connectors").join(one["name"].text());
             td { strong { (one["name"].text()) } small { "Every " (ui::duration(one["every_seconds"].number())) @if one["write_back"].flag() { " · writes back" } @if one["stage"].flag() { " · stages devices" } } }
-            td.anywhere { (one["url"].text()) }
+            td.anywhere {
+                (one["url"].text())
+                @for name in ["project", "work", "findings"] { @if let Some(value) = one[name].as_str() { small { (ui::label(name)) ": " (value) } } }
+                @if let Some(hunt) = one["result"]["hunt"].as_u64() { small { a href=(Link::console("/hunts").join(hunt)) { "Hunt " (hunt) } } }
+            }
             td { (ui::status(one["status"].text())) small { (ui::sentence(one["error"].text())) } }
             td {
                 @if one["synced_at"].is_string() {
@@ -32,20 +54,20 @@ pub(super) async fn list(page: Page) -> Reply {
             @if may_sync { td { div.row {
                 (parts::action(&page, link.clone().join("test"), "Preview", ""))
                 (parts::action(&page, link.clone().join("sync"), "Sync now", ""))
-                @if one["result"]["kept"].number() > 0 { (parts::action(&page, link.clone().join("sync").with("allow_removals", true), "Sync with removals", "Remove the entries that the source no longer has?")) }
-                @if may_edit { (parts::action(&page, link.join("remove"), "Remove", "Remove this connector? Its list and networks stay.")) }
+                @if one["result"]["kept"].number() > 0 || one["type"] == "taxii" { (parts::action(&page, link.clone().join("sync").with("allow_removals", true), "Sync with removals", "Remove the entries that the source no longer has?")) }
+                @if may_edit { (parts::action(&page, link.join("remove"), "Remove", "Remove this connector? Its list, networks and tickets stay. A feed's hunt ends.")) }
             } } }
         });
-    let kind = if page.query("type") == "list" { "list" } else { "netbox" };
+    let kind = KINDS.iter().find(|one| one.name == page.query("type")).unwrap_or(&KINDS[0]);
     super::render(
         &page,
         "Connectors",
-        "Keep networks and equipment lists current from NetBox or a CMMS export.",
+        "Keep equipment lists and threat indicators current, and send work to your ticket system.",
         html! {
             (table)
             @if may_edit {
                 (ui::card("Add a connector", html! {
-                    (ui::tabs("Connector types", KINDS.map(|(name, label)| (label, page.here().with("type", name), name == kind))))
+                    (ui::tabs("Connector types", KINDS.map(|one| (one.label, page.here().with("type", one.name), one.name == kind.name))))
                     (page.form(Link::console("/admin/connectors"), fields(&page, kind)))
                 }))
             }
@@ -53,24 +75,44 @@ pub(super) async fn list(page: Page) -> Reply {
     )
 }
 
-fn fields(page: &Page, kind: &str) -> Markup {
-    let is_list = kind == "list";
+fn ticket_fields(kind: &str) -> Markup {
     html! {
-        (ui::hidden("type", kind))
+        div.fields {
+            @if kind == "redmine" {
+                (Field::new("project", "Project identifier").required().text())
+                (Field::new("issue_type", "Tracker number").placeholder("The first").text())
+            } @else if kind != "servicenow" {
+                (Field::new("project", "Project key").required().text())
+                (Field::new("issue_type", "Issue type").placeholder("Task").text())
+            }
+            (Field::new("work", "Work that gets a ticket").placeholder("Only on request").hint("A filter of work units, such as severity:>=high, or * for all.").text())
+            (Field::new("findings", "Findings that get a ticket").placeholder("Only on request").hint("A filter of findings, such as rule:incident.").text())
+        }
+        (Field::new("fields", "Further fields").hint("One NAME=VALUE per line, such as an assignment group. A value can be JSON.").textarea(2))
+    }
+}
+
+fn fields(page: &Page, kind: &Kind) -> Markup {
+    let is_list = kind.name == "list";
+    let is_inventory = is_list || kind.name == "netbox";
+    let has_tickets = !is_inventory && kind.name != "taxii";
+    html! {
+        (ui::hidden("type", kind.name))
         div.fields {
             (Field::new("name", "Name").required().text())
-            (Field::new("url", "URL").placeholder(if is_list { "https://cmms.example.org/export.csv" } else { "https://netbox.example.org" }).text())
-            @if is_list {
-                (Field::new("url_file", "Or a file with the URL").hint("For a URL that holds a secret.").text())
-                (Field::new("username", "User (optional)").text())
-            }
-            (Field::new("secret_file", if is_list { "Token or password file" } else { "Token file" }).hint("The name of a file in every node's sink-secrets directory.").text())
-            (Field::new("every", "Sync every").value("1h").select([("15m", "15 minutes"), ("1h", "Hour"), ("1d", "Day"), ("7d", "Week")]))
-            (Field::new("site", "Default site").placeholder("None").select(page.site_options()))
+            (Field::new("url", "URL").placeholder(kind.example).text())
+            @if is_list { (Field::new("url_file", "Or a file with the URL").hint("For a URL that holds a secret.").text()) }
+            @if !kind.user.is_empty() { (Field::new("username", kind.user).text()) }
+            (Field::new("secret_file", kind.secret).hint("The name of a file in every node's sink-secrets directory.").text())
+            (Field::new("every", "Sync every").value(if has_tickets { "5m" } else { "1h" }).select([("5m", "5 minutes"), ("15m", "15 minutes"), ("1h", "Hour"), ("1d", "Day"), ("7d", "Week")]))
+            @if is_inventory { (Field::new("site", "Default site").placeholder("None").select(page.site_options())) }
+            @else { (Field::new("site", "Only for this site").placeholder("All sites").select(page.site_options())) }
         }
         @if is_list {
             (Field::new("columns", "Column mapping").placeholder("serial=Mfr SN").hint("One FIELD=HEADING per line. Usual headings need none.").textarea(3))
-        } @else {
+        } @else if has_tickets {
+            (ticket_fields(kind.name))
+        } @else if is_inventory {
             (Field::new("site_map", "Sites that NetBox names differently").placeholder("st-james=stj").hint("One SLUG=SITE per line.").textarea(2))
             (Field::new("write_back", "Write Wardmesh's custom fields to NetBox").checkbox(false))
             (Field::new("stage", "Stage the medical devices that NetBox lacks").checkbox(false))
@@ -101,14 +143,18 @@ pub(super) async fn add(page: Page, form: Form) -> Reply {
             "site",
             "sheet",
             "ca",
+            "project",
+            "issue_type",
+            "work",
+            "findings",
         ],
     );
     let lines = |name| form.get(name).lines().map(str::trim).filter(|line| !line.is_empty());
     connector["columns"] = lines("columns").collect();
-    connector["site_map"] = lines("site_map")
-        .map(|line| line.split_once('=').unwrap_or((line, "")))
-        .map(|(slug, site)| (slug.trim(), site.trim()))
-        .collect();
+    for name in ["site_map", "fields"] {
+        let pairs = lines(name).map(|line| line.split_once('=').unwrap_or((line, "")));
+        connector[name] = pairs.map(|(key, value)| (key.trim(), value.trim())).collect();
+    }
     for name in ["write_back", "stage", "replace"] {
         connector[name] = form.optional(name).is_some().into();
     }

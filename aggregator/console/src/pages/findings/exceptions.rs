@@ -67,7 +67,8 @@ fn new(page: &Page) -> Markup {
 }
 
 pub(super) async fn create(page: Page, form: Form) -> Reply {
-    let mut request = parts::filled(&form, &["site", "rule", "target", "from", "until", "reason"]);
+    let mut request =
+        parts::filled(&form, &["site", "rule", "subject", "target", "from", "until", "reason"]);
     request["hosts"] = json!(parts::words(form.get("hosts")));
     request["tz"] = json!(form.optional("tz").unwrap_or("UTC"));
     page.send("POST", Link::api("/exceptions"), &request).await?;
@@ -87,6 +88,23 @@ pub(super) async fn expect(page: Page, Path(id): Path<String>, form: Form) -> Re
     )
     .await?;
     page.done(page.back(), "Marked as expected, and resolved.")
+}
+
+/// The question about an indicator that matches much of the fleet.
+pub(super) fn harmless(page: &Page, finding: &Value) -> Markup {
+    if finding["detail"]["widespread"].is_null()
+        || finding["suppression"].is_number()
+        || !page.may("POST", "/exceptions")
+    {
+        return html! {};
+    }
+    ui::card("Is this indicator harmless?", page.form(Link::console(PATH), html! {
+        p.muted { "Feeds sometimes list a public resolver or an update server. If you do not know why so many devices use " (finding["subject"].text()) ", treat it as an outbreak." }
+        (ui::hidden("rule", finding["rule"].text())) (ui::hidden("subject", finding["subject"].text()))
+        (parts::any_site(page))
+        (parts::reason().required().text())
+        button { "It is harmless" }
+    }))
 }
 
 /// The offer to give a finding's source the role that would explain it.

@@ -30,6 +30,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         _ => Markup::default(),
     };
     let choices = Owners::read(&page).await?;
+    let tickets = crate::pages::work::tickets::card(&page, &id).await?;
     let stix = Link::console("/findings").join(&id).join("stix");
     let heading = heading.actions(html! { (work) a.button href=(page.link("/findings").join(&id).join("record")) { "Printable record" } (response::shortcuts(&page, &finding)) }).lead(html! {
         (ui::status(finding["severity"].text())) " " (super::status(&finding)) " "
@@ -50,7 +51,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         (spread)
         div.split {
             div.stack { (ui::card("Facts", facts(&page, &finding))) (response::guide(&finding, &guide)) (devices) (connections(&finding)) }
-            div.stack { (response::actions(&page, &finding, &choices)) @if !contacts.items().is_empty() { (ui::card("Site contacts", ui::contacts(&contacts))) } div.no-print { (ui::card("Share", share)) } }
+            div.stack { (super::exceptions::harmless(&page, &finding)) (response::actions(&page, &finding, &choices)) (tickets) @if !contacts.items().is_empty() { (ui::card("Site contacts", ui::contacts(&contacts))) } div.no-print { (ui::card("Share", share)) } }
         }
     })
 }

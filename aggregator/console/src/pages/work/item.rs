@@ -199,6 +199,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         }
     };
     let choices = Owners::read(&page).await?;
+    let tickets = super::tickets::card(&page, &id).await?;
     let editor = page.form(here.clone(), html! {
         (fields(&item, &choices))
         div.row { button.primary { "Save" } button name="status" value=(if is_closed { "open" } else { "closed" }) { @if is_closed { "Reopen" } @else { "Close work" } } }
@@ -212,8 +213,11 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
                 (page.form(here, units(&page, &list, &source, may_change)))
                 small { "Idle times start two-hour windows without observed use. Confirm at the bedside before you touch a device." }
             }
-            @if item["read_only"].flag() { (ui::card("Your part", "This item covers further sites. You see and can mark only your own units.")) }
-            @else if may_change { (ui::card("Change", editor)) }
+            div.stack {
+                (tickets)
+                @if item["read_only"].flag() { (ui::card("Your part", "This item covers further sites. You see and can mark only your own units.")) }
+                @else if may_change { (ui::card("Change", editor)) }
+            }
         }
     })
 }

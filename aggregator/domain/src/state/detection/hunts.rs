@@ -16,6 +16,12 @@ use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
 
+mod revision;
+
+pub(in crate::state) use revision::REVISE;
+#[doc(hidden)]
+pub use revision::{ListRevision, indicator_of};
+
 /// Indicators of one hunt.
 pub const LIST_ENTRIES_MAX: usize = 100_000;
 
@@ -57,7 +63,7 @@ record!(Options { sites, since, is_lookup, watch_until });
 pub struct NewSearch {
     #[doc(hidden)]
     pub options: Options,
-    /// Canonical indicators, one a line.
+    /// Canonical indicators, one a line. From apply version 5, valid periods may follow each.
     #[doc(hidden)]
     pub list: String,
 }
@@ -66,7 +72,8 @@ record!(NewSearch { options, list });
 
 impl NewSearch {
     fn describe(&self) -> String {
-        let mut words: Vec<_> = self.list.lines().take(8).map(str::to_owned).collect();
+        let mut words: Vec<_> =
+            self.list.lines().take(8).map(|line| indicator_of(line).to_owned()).collect();
         words.extend(
             self.list.lines().count().checked_sub(9).map(|rest| format!("{} more", rest + 1)),
         );
@@ -183,6 +190,12 @@ impl Search {
             None if self.options.watch_until > Some(now) => "watching",
             None => "done",
         }
+    }
+
+    /// Whether the search of the archive has just begun. Its first report shows how common an indicator is.
+    pub fn awaits_history(&self, now: Timestamp) -> bool {
+        self.state(now) == "running"
+            && self.past.is_some_and(|(cursor, _)| cursor == EventRef::default())
     }
 
     fn cost(&self) -> [u64; 3] {

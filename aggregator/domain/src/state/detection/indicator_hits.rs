@@ -9,10 +9,26 @@ use super::findings::{Cause, Finding, Severity};
 use super::v1::hunts::{self, Hit};
 use crate::correlate::{INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
 use crate::state::storage::record::record;
-use crate::state::{Entry, State};
+use crate::state::{Entry, Feature, State};
 
 /// Devices listed for one hit. Its finding has all of them.
 const DEVICES_MAX: usize = 256;
+
+/// An indicator is widespread from this many devices on, if they are also this part of those at its sites.
+const WIDESPREAD_DEVICES_MIN: u64 = 10;
+const WIDESPREAD_ONE_IN: u64 = 5;
+
+/// The key in the detail of such a finding.
+pub(super) const WIDESPREAD: &str = "widespread";
+
+pub(super) fn title(finding: &Finding, devices: usize) -> String {
+    let matched = titles::indicator(&finding.cause.subject, devices, &finding.sites);
+    if finding.detail.contains_key(WIDESPREAD) {
+        matched + ", much of the fleet: is it harmless?"
+    } else {
+        matched
+    }
+}
 
 /// The matches of one indicator at one site.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,8 +156,12 @@ impl State {
             .sum::<u64>()
             .max(next.count + u64::from(is_later));
         next.name_devices(&newcomers);
-        next.title =
-            titles::indicator(&first.indicator, context.device_count as usize, &next.sites);
+        // Its severity stays until a person has answered, because a worm looks the same.
+        if self.is_widespread(&next, context.device_count.into()) {
+            next.detail.insert(WIDESPREAD.to_owned(), "yes".to_owned());
+        }
+        let is_widespread = next.detail.contains_key(WIDESPREAD);
+        next.title = title(&next, context.device_count as usize);
         next.detail.insert("kind".to_owned(), first.kind().to_owned());
 
         let template = Member::of(&next, DeviceId::default());
@@ -160,6 +180,15 @@ impl State {
                 });
             }
         }
-        self.evaluate_campaign(entry, tenant, &first.indicator);
+        if !is_widespread {
+            self.evaluate_campaign(entry, tenant, &first.indicator);
+        }
+    }
+
+    fn is_widespread(&self, finding: &Finding, matched: u64) -> bool {
+        let sites = finding.sites.iter().filter_map(|site| self.site(&finding.cause.tenant, site));
+        self.has(Feature::WidespreadIndicators)
+            && matched >= WIDESPREAD_DEVICES_MIN
+            && matched * WIDESPREAD_ONE_IN >= sites.map(|site| site.devices).sum()
     }
 }

@@ -6,7 +6,8 @@ use wardmesh_common::id::SiteId;
 
 use super::context::Share;
 use super::findings::Finding;
-use crate::correlate::titles::{self, counted, site_list};
+use super::indicator_hits;
+use crate::correlate::titles::{counted, site_list};
 use crate::correlate::{CAMPAIGN, DEVICES_MAX, INCIDENT, INDICATOR_SEEN, REFERENCES_MAX, Spell};
 use crate::state::State;
 
@@ -69,14 +70,14 @@ impl State {
             shares.iter().map(|share| share.period.evidence).take(REFERENCES_MAX).collect();
         part.evidence.retain(|event| *event != Default::default());
         part.evidence.sort_unstable();
-        part.title = title(&part, devices.len());
-        part.devices = devices.into_iter().take(DEVICES_MAX).collect();
         let is_visible = |key: &str| match key.strip_prefix("at.") {
             Some(name) => part.sites.iter().any(|site| site.as_str() == name),
-            None => matches!(key, "kind" | "technique"),
+            None => matches!(key, "kind" | "technique" | indicator_hits::WIDESPREAD),
         };
         let detail = whole.detail.clone().into_iter();
         part.detail = detail.filter(|(key, _)| is_visible(key)).collect();
+        part.title = title(&part, devices.len());
+        part.devices = devices.into_iter().take(DEVICES_MAX).collect();
         Some(part)
     }
 
@@ -98,7 +99,7 @@ fn title(part: &Finding, devices: usize) -> String {
     match part.rule.as_str() {
         CAMPAIGN => format!("{about} at {sites} is part of a campaign"),
         INCIDENT => format!("Findings at {sites} are part of an incident"),
-        INDICATOR_SEEN => titles::indicator(about, devices, &part.sites),
+        INDICATOR_SEEN => indicator_hits::title(part, devices),
         "unlike-its-kind" => {
             format!("{} at {sites} among {about} devices", counted(devices, "outlier"))
         }

@@ -1,4 +1,4 @@
-//! Scheduled reads of other inventories. Rows name secret files and hold no secrets. Since apply version 3.
+//! Scheduled syncs with other systems. Rows name secret files and hold no secrets. Since apply version 3.
 
 use std::time::Duration;
 
@@ -21,9 +21,28 @@ pub enum Source {
     NetBox,
     /// An equipment list at a URL.
     List,
+    /// A TAXII 2.1 collection. It and the ticket systems need apply version 5.
+    Taxii,
+    ServiceNow,
+    JiraCloud,
+    JiraDataCenter,
+    Redmine,
 }
 
-words!(Source { NetBox => "netbox", List => "list" });
+words!(Source {
+    NetBox => "netbox", List => "list", Taxii => "taxii",
+    ServiceNow => "servicenow", JiraCloud => "jira", JiraDataCenter => "jira-data-center", Redmine => "redmine",
+});
+
+impl Source {
+    pub const fn is_inventory(self) -> bool {
+        matches!(self, Self::NetBox | Self::List)
+    }
+
+    pub const fn has_tickets(self) -> bool {
+        !self.is_inventory() && !matches!(self, Self::Taxii)
+    }
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
@@ -36,11 +55,11 @@ pub struct Settings {
     /// Certificate authorities beyond the system's, as PEM.
     pub ca: Option<String>,
     pub interval_seconds: u32,
-    /// The site of rows that name no known one.
+    /// The site of rows that name no known one. A ticket system or a feed is limited to it.
     pub site: Option<SiteId>,
     /// NetBox's slugs for sites that it names differently.
     pub sites: Vec<(String, SiteId)>,
-    /// `FIELD=HEADING`.
+    /// An inventory's columns as `FIELD=HEADING`, or a ticket system's options as `NAME=VALUE`.
     pub columns: Vec<String>,
     pub sheet: Option<String>,
     pub writes_back: bool,

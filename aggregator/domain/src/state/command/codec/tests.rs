@@ -501,8 +501,17 @@ fn version_4() -> Vec<Action> {
 /// The commands of each apply version after the first.
 fn later_versions() -> [(u16, Vec<Action>); 4] {
     let version_3 = version_3::intents().into_iter().map(decide).collect();
-    let version_5 =
-        vec![decide(Intent::SetCalendar(Timestamp::from_nanos(9))), decide(rearrangement())];
+    let revision = crate::state::hunts::ListRevision {
+        hunt: 7,
+        removed: vec!["a.example".into()],
+        lines: vec!["b.example 1..2".into()],
+        watch_until: Timestamp::from_nanos(9),
+    };
+    let version_5 = vec![
+        decide(Intent::SetCalendar(Timestamp::from_nanos(9))),
+        decide(rearrangement()),
+        decide(Intent::ReviseSearch(revision)),
+    ];
     [(2, version_2()), (3, version_3), (4, version_4()), (5, version_5)]
 }
 

@@ -72,6 +72,8 @@ fn a_password_is_decoded_and_not_tried_again_for_an_hour() {
         (&cause, written.minus(minute), false, 5),
         (&cause, written.plus(minute), true, 0),
         (&refusal(500), written.plus(minute), false, 5),
+        (&format!("{RATE_LIMITED}1200 seconds"), written.plus(minute), false, 20),
+        (REFUSED_TOKEN, written.plus(minute), false, 60),
     ] {
         connector.failure = Some((tried_at, cause.to_owned()));
         (connector.tried_at, connector.is_requested) = (tried_at, is_requested);
@@ -95,4 +97,19 @@ fn a_connector_keeps_to_the_allowed_networks_and_to_its_secrets_hosts() {
     environment.secret_hosts = vec![("cmms".to_owned(), "cmms.example.org".to_owned())];
     let refused = Client::new(&environment, &tenant(), &connector.settings).err().unwrap();
     assert!(refused.contains("secret_hosts"), "{refused}");
+}
+
+#[test]
+fn each_system_gets_its_secret_in_its_own_header() {
+    for (source, user, expected) in [
+        (Source::ServiceNow, None, "x-sn-apikey: s"),
+        (Source::Redmine, None, "x-redmine-api-key: s"),
+        (Source::JiraDataCenter, None, "authorization: Bearer s"),
+        (Source::JiraCloud, Some("u"), "authorization: Basic dTpz"),
+        (Source::NetBox, None, "authorization: Token s"),
+    ] {
+        let settings = Settings { source, username: user.map(str::to_owned), ..at("").0.settings };
+        let Credential { header, value } = Credential::of(&settings, "s".to_owned());
+        assert_eq!(format!("{header}: {value}"), expected);
+    }
 }

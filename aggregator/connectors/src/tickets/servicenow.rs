@@ -1,0 +1,71 @@
+//! Incidents in ServiceNow's Table API. The marker is the `correlation_id`.
+
+use serde_json::{Value, json};
+
+use super::{Api, Draft, Fault, Found, RemoteTicket, System, items, line, remote};
+
+const TABLE: &str = "api/now/table/incident";
+const FIELDS: &str = "sysparm_fields=sys_id,number,state,active,correlation_id";
+
+const OPEN: [(&str, &str); 3] = [("1", "New"), ("2", "In progress"), ("3", "On hold")];
+const CLOSED: [(&str, &str); 3] = [("6", "Resolved"), ("7", "Closed"), ("8", "Cancelled")];
+
+pub(super) struct ServiceNow(pub(super) Api);
+
+impl ServiceNow {
+    fn ticket(&self, row: &Value) -> Result<RemoteTicket, Fault> {
+        let state = row["state"].as_str().unwrap_or_default();
+        let name = OPEN
+            .iter()
+            .chain(&CLOSED)
+            .find(|(code, _)| *code == state)
+            .map_or(state, |(_, name)| name);
+        let mut ticket = remote(&row["sys_id"], &row["number"], name)?;
+        ticket.is_closed =
+            CLOSED.iter().any(|(code, _)| *code == state) || row["active"] == "false";
+        ticket.url = format!("{}/incident.do?sys_id={}", self.0.base(), ticket.id);
+        Ok(ticket)
+    }
+}
+
+impl System for ServiceNow {
+    fn check(&self) -> Result<(), Fault> {
+        self.find("wardmesh-check").map(drop)
+    }
+
+    /// A condition on a field that the instance does not know is dropped, and any incident is returned.
+    fn find(&self, marker: &str) -> Result<Found, Fault> {
+        let path =
+            format!("{TABLE}?sysparm_query=correlation_id%3D{marker}&sysparm_limit=100&{FIELDS}");
+        let answer = self.0.call("GET", &path, None)?;
+        let rows = items(&answer["result"])?;
+        match rows.iter().find(|row| row["correlation_id"] == marker) {
+            Some(row) => self.ticket(row).map(Found::Ticket),
+            None if rows.is_empty() => Ok(Found::Nothing),
+            None => Ok(Found::Unsearchable(
+                "ServiceNow ignores the search by correlation_id: let the connector's user read that field",
+            )),
+        }
+    }
+
+    fn create(&self, draft: &Draft) -> Result<RemoteTicket, Fault> {
+        // Business rules often copy these fields into a journal, where `[code]` starts HTML.
+        let plain = |text: &str| text.replace('[', "(").replace(']', ")");
+        let body = self.0.with_fields(json!({
+            "short_description": plain(&line(&draft.title, 160)),
+            "description": format!("{}\n\n{}", draft.link, plain(&draft.lines.join("\n"))),
+            "due_date": format!("{:.19}", draft.due.to_rfc3339_millis()).replace('T', " "),
+            "correlation_id": draft.marker,
+            "correlation_display": "Wardmesh",
+        }));
+        self.ticket(&self.0.call("POST", TABLE, Some(&body))?["result"])
+    }
+
+    fn read(&self, id: &str) -> Result<RemoteTicket, Fault> {
+        self.ticket(&self.0.call("GET", &format!("{TABLE}/{id}?{FIELDS}"), None)?["result"])
+    }
+
+    fn comment(&self, id: &str, text: &str) -> Result<(), Fault> {
+        self.0.call("PATCH", &format!("{TABLE}/{id}"), Some(&json!({"work_notes": text}))).map(drop)
+    }
+}

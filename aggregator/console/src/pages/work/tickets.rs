@@ -1,0 +1,37 @@
+//! The tickets of a work item or a finding, and the button that makes one.
+
+use crate::prelude::*;
+
+/// Empty without a ticket connector.
+pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Markup, Failure> {
+    let answer = page.optional(Link::api("/tickets").join(subject)).await?;
+    let offered =
+        answer["connectors"].items().iter().filter(|_| page.may("POST", "/tickets/{subject}"));
+    let body = html! {
+        @for ticket in answer["tickets"].items() {
+            p data-reload[ticket["state"] == "waiting" && ticket["error"].is_null()] {
+                @if let Some(url) = ticket["url"].as_str() { a href=(url) rel="noreferrer" { strong { (ticket["number"].text()) } } ": " (ticket["summary"].text()) }
+                @else { (ui::sentence(ticket["summary"].text())) }
+            }
+            small {
+                "In " (ticket["connector"].text())
+                @if let Some(error) = ticket["error"].as_str() { " · " (error) }
+                @else if ticket["checked_at"].is_string() { " · checked " (ui::ago(page, &ticket["checked_at"])) }
+            }
+        }
+        @for name in offered {
+            (page.form(Link::console("/tickets").join(subject), html! { button name="connector" value=(name.text()) { "Create ticket in " (name.text()) } }))
+        }
+    };
+    Ok(html! { @if !body.0.is_empty() { (ui::card("Ticket", body)) } })
+}
+
+pub(super) async fn create(page: Page, Path(subject): Path<String>, form: Form) -> Reply {
+    page.send(
+        "POST",
+        Link::api("/tickets").join(subject),
+        &json!({ "connector": form.optional("connector") }),
+    )
+    .await?;
+    page.done(page.back(), "Ticket requested.")
+}

@@ -1,0 +1,66 @@
+//! The tickets that connectors make in other systems.
+
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::Timestamp;
+
+use super::Kind;
+use crate::state::storage::record::record;
+
+/// A ticket as its system last showed it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RemoteTicket {
+    /// Its ID in that system's API.
+    pub id: String,
+    /// The number that people use.
+    pub number: String,
+    /// Its page.
+    pub url: String,
+    /// The name of its status.
+    pub status: String,
+    /// Whether that status ends it.
+    pub is_closed: bool,
+}
+
+record!(RemoteTicket { id, number, url, status, is_closed });
+
+/// The ticket of one work item or finding at one connector.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Ticket {
+    /// The connector's URL. An ID means nothing at another one.
+    pub system: String,
+    /// The sites whose data it may hold; `None` for all.
+    pub scope: Option<Vec<SiteId>>,
+    /// The text by which a search finds it.
+    pub marker: String,
+    /// The start of a creation whose outcome is unknown.
+    pub attempted_at: Option<Timestamp>,
+    /// `None` until it is known to exist.
+    pub remote: Option<RemoteTicket>,
+    /// Its system no longer shows it.
+    pub is_missing: bool,
+    /// Its latest comment says that the work has ended here.
+    pub is_end_reported: bool,
+    /// The reason why its system rejected the latest request.
+    pub rejection: Option<String>,
+    /// Its latest turn in a sync.
+    pub checked_at: Option<Timestamp>,
+}
+
+record!(Ticket {
+    system,
+    scope,
+    marker,
+    attempted_at,
+    remote,
+    is_missing,
+    is_end_reported,
+    rejection,
+    checked_at
+});
+
+impl Kind for Ticket {
+    const NAME: &str = "ticket";
+    const VERSION: u16 = 1;
+}

@@ -1,0 +1,333 @@
+//! Makes and follows the tickets of one connector.
+//!
+//! ```text
+//! search for the marker ─► commit the attempt ─► create ─► commit the ticket ─► read its state, comment on its end
+//! ```
+//!
+//! The attempt is committed against the document's revision, so only one leader sends it. After an attempt without an answer,
+//! syncs only search, until the system has had time to show the ticket.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use wardmesh_common::time::Timestamp;
+use wardmesh_connectors::client::{Client, Fault};
+use wardmesh_connectors::tickets::{self, Found, System};
+use wardmesh_domain::documents::{RemoteTicket, Ticket};
+use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::work::{Edit, WorkItem};
+
+use super::{NAMED_MAX, Sync, cause};
+use crate::access::principal::Principal;
+use crate::requester::Requester;
+use crate::tickets::{SELECTED_MAX, Subject, filters, selection};
+use crate::{Error, ErrorKind, aside};
+
+/// Tickets in one sync. New ones go first, and then those that were read longest ago.
+const TURNS_MAX: usize = 250;
+
+/// A leader that has stalled for this long since it committed an attempt does not send it.
+const ATTEMPT_VALID_FOR: Duration = Duration::from_secs(20);
+
+const REOPENED: &str = "This is open again in Wardmesh.";
+
+/// One ticket's part of a sync.
+struct Turn {
+    subject: Subject,
+    ticket: Ticket,
+    revision: u64,
+    system: Arc<dyn System>,
+}
+
+#[derive(Debug)]
+enum Stop {
+    Here(Error),
+    There(Fault),
+}
+
+impl From<Error> for Stop {
+    fn from(error: Error) -> Self {
+        Self::Here(error)
+    }
+}
+
+impl Turn {
+    async fn ask<T: Send + 'static>(
+        &self,
+        call: impl FnOnce(&dyn System) -> Result<T, Fault> + Send + 'static,
+    ) -> Result<T, Stop> {
+        let system = Arc::clone(&self.system);
+        aside(move || call(&*system)).await?.map_err(Stop::There)
+    }
+}
+
+const fn has_ticket(item: &WorkItem) -> bool {
+    !item.ticket.is_empty() || !item.ticket_url.is_empty()
+}
+
+impl Sync {
+    pub(super) async fn tickets(&mut self, client: Client) -> Result<(), String> {
+        let system: Arc<dyn System> = tickets::system(client, &self.connector.settings).into();
+        let checked = Arc::clone(&system);
+        let is_preview = self.is_preview;
+        let check = aside(move || {
+            checked.check().and_then(|()| if is_preview { checked.check_project() } else { Ok(()) })
+        });
+        check.await.map_err(cause)?.map_err(|fault| fault.to_string())?;
+        let mut turns = self.turns(&system).await.map_err(cause)?;
+        if is_preview {
+            let new = Vec::from_iter(
+                turns.iter().filter(|turn| turn.ticket.remote.is_none()).map(|turn| turn.subject),
+            );
+            self.result.tickets_made = new.len();
+            self.result.tickets_read = turns.len() - new.len();
+            self.result.name("make a ticket for", new.iter());
+            return Ok(());
+        }
+        // An attempt must not carry a time from before an outage.
+        self.api.backend.clock_settled().await;
+        turns.sort_by_key(|turn| turn.ticket.checked_at);
+        self.result.tickets_waiting = turns.len().saturating_sub(TURNS_MAX);
+        turns.truncate(TURNS_MAX);
+        for turn in turns {
+            match self.take(turn).await {
+                Err(Stop::There(fault)) => return Err(fault.to_string()),
+                // A person or another leader has just changed it.
+                Err(Stop::Here(error))
+                    if matches!(error.kind, ErrorKind::Stale | ErrorKind::NotFound) =>
+                {
+                    self.result.tickets_waiting += 1
+                }
+                Err(Stop::Here(error)) => return Err(cause(error)),
+                Ok(()) => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn now(&self) -> Timestamp {
+        self.api.view(&self.requester).at()
+    }
+
+    fn end_of(&self, turn: &Turn) -> Option<String> {
+        turn.subject.end(&self.api.view(&self.requester), turn.ticket.scope.as_deref())
+    }
+
+    fn reader(&self, turn: &Turn) -> Principal {
+        Principal { sites: turn.ticket.scope.clone(), ..self.requester.principal.clone() }
+    }
+
+    /// The tickets that have not ended on both sides, and those that the filters ask for.
+    async fn turns(&mut self, system: &Arc<dyn System>) -> Result<Vec<Turn>, Error> {
+        let selected = self.selected().await?;
+        let prefix = format!("{}/", self.connector.settings.name);
+        let turn = |subject, ticket, revision| Turn {
+            subject,
+            ticket,
+            revision,
+            system: Arc::clone(system),
+        };
+        let mut all = BTreeMap::new();
+        for stored in self.api.pinned_for(&self.requester).documents::<Ticket>() {
+            let stored = stored?;
+            if let Some(subject) =
+                stored.row.key.strip_prefix(&prefix).and_then(|rest| rest.parse().ok())
+            {
+                all.insert(subject, turn(subject, stored.value, stored.row.revision));
+            }
+        }
+        for subject in selected {
+            all.entry(subject).or_insert_with(|| turn(subject, Ticket::default(), ABSENT));
+        }
+        let mut due = Vec::new();
+        for mut turn in all.into_values() {
+            let is_unsent = turn.ticket.remote.is_none() && turn.ticket.attempted_at.is_none();
+            // The connector's URL or sites may have changed, or the subject may have ended.
+            if is_unsent || self.connector.settings.url.as_ref() != Some(&turn.ticket.system) {
+                let Some((mut new, _)) = self.api.new_ticket(&self.connector, turn.subject) else {
+                    self.forget(&turn).await?;
+                    continue;
+                };
+                new.checked_at = turn.ticket.checked_at;
+                turn.ticket = new;
+            }
+            let ticket = &turn.ticket;
+            let is_closed = ticket.remote.as_ref().is_some_and(|one| one.is_closed);
+            let has_ended_there = ticket.is_missing || ticket.is_end_reported && is_closed;
+            if !has_ended_there || self.end_of(&turn).is_none() {
+                due.push(turn);
+            }
+        }
+        Ok(due)
+    }
+
+    async fn forget(&self, turn: &Turn) -> Result<(), Error> {
+        if turn.revision != ABSENT && !self.is_preview {
+            let change = Change::delete::<Ticket>(&turn.subject.key(&self.connector));
+            self.api
+                .record_document(&self.connector.tenant, change.expecting(turn.revision))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// The subjects that pass a filter, without the work that has another ticket.
+    async fn selected(&mut self) -> Result<Vec<Subject>, Error> {
+        let mut all = Vec::new();
+        for (listing, filter) in filters(&self.connector.settings) {
+            let query = selection(&self.api.view(&self.requester), listing, &filter)?;
+            let listed = self
+                .api
+                .list(&Requester::new(self.api.ticket_reader(&self.connector, listing)), query)
+                .await?;
+            if listed.summary.total > SELECTED_MAX {
+                self.fault = Some(format!(
+                    "the filter selects {} {listing}, and the limit is {SELECTED_MAX}; it makes no ticket until you narrow it",
+                    listed.summary.total
+                ));
+                continue;
+            }
+            all.extend(
+                listed
+                    .rows
+                    .iter()
+                    .filter_map(|row| row.id.split('~').next()?.parse::<Subject>().ok()),
+            );
+        }
+        let view = self.api.view(&self.requester);
+        all.retain(|subject| !matches!(subject, Subject::Work(number) if view.work_item(*number).is_none_or(|item| has_ticket(&item))));
+        Ok(all)
+    }
+
+    async fn save(&self, turn: &mut Turn) -> Result<(), Error> {
+        let change =
+            turn.subject.store(&self.connector, &turn.ticket, self.now()).expecting(turn.revision);
+        turn.revision = self.api.record_document(&self.connector.tenant, change).await?;
+        Ok(())
+    }
+
+    async fn take(&mut self, mut turn: Turn) -> Result<(), Stop> {
+        // One that always fails goes to the back too.
+        turn.ticket.checked_at = Some(self.now());
+        turn.ticket.rejection = None;
+        let is_new = turn.ticket.remote.is_none();
+        let mut outcome = match turn.ticket.remote.clone() {
+            Some(remote) => self.follow(&mut turn, remote.id).await,
+            None => self.make(&mut turn).await,
+        };
+        if let Err(Stop::There(Fault::Rejected(reason))) = outcome {
+            self.result.rejected += 1;
+            self.result.remarks.extend(
+                (self.result.rejected <= NAMED_MAX).then(|| format!("{}: {reason}", turn.subject)),
+            );
+            self.fault
+                .get_or_insert_with(|| format!("the ticket of {} failed: {reason}", turn.subject));
+            turn.ticket.rejection = Some(reason);
+            outcome = Ok(());
+        }
+        self.save(&mut turn).await?;
+        self.record_on_work(&turn, is_new).await?;
+        outcome
+    }
+
+    async fn make(&mut self, turn: &mut Turn) -> Result<(), Stop> {
+        let may_be_hidden = turn
+            .ticket
+            .attempted_at
+            .is_some_and(|at| self.now().since(at) < turn.system.settles_within());
+        let marker = turn.ticket.marker.clone();
+        let remote = match turn.ask(move |system| system.find(&marker)).await? {
+            Found::Ticket(remote) => remote,
+            Found::Unsearchable(reason) if turn.ticket.attempted_at.is_some() => {
+                return Err(Stop::There(Fault::Rejected(reason.to_owned())));
+            }
+            _ if may_be_hidden || self.end_of(turn).is_some() => {
+                turn.ticket.attempted_at.take_if(|_| !may_be_hidden);
+                self.result.tickets_waiting += 1;
+                return Ok(());
+            }
+            _ => self.create(turn).await?,
+        };
+        self.result.tickets_made += 1;
+        self.result.changes.extend(
+            (self.result.tickets_made <= NAMED_MAX)
+                .then(|| format!("made {} for {}", remote.number, turn.subject)),
+        );
+        turn.ticket.attempted_at = None;
+        turn.ticket.remote = Some(remote);
+        Ok(())
+    }
+
+    async fn create(&self, turn: &mut Turn) -> Result<RemoteTicket, Stop> {
+        let draft =
+            self.api.draft_ticket(self.reader(turn), turn.subject, &turn.ticket.marker).await?;
+        let began = Instant::now();
+        turn.ticket.attempted_at = Some(self.now());
+        self.save(turn).await?;
+        let outcome = turn
+            .ask(move |system| match began.elapsed() < ATTEMPT_VALID_FOR {
+                true => system.create(&draft),
+                false => {
+                    Err(Fault::Refused("the cluster was too slow to commit a ticket".to_owned()))
+                }
+            })
+            .await;
+        if let Err(Stop::There(Fault::Refused(_) | Fault::Rejected(_) | Fault::NotFound)) = outcome
+        {
+            turn.ticket.attempted_at = None;
+        }
+        outcome
+    }
+
+    async fn follow(&mut self, turn: &mut Turn, id: String) -> Result<(), Stop> {
+        let remote = match turn.ask(move |system| system.read(&id)).await {
+            Err(Stop::There(Fault::NotFound)) => None,
+            // A ticket that was made private must not fail the connector for good.
+            Err(Stop::There(Fault::Rejected(_))) if self.end_of(turn).is_some() => None,
+            other => Some(other?),
+        };
+        self.result.tickets_read += 1;
+        turn.ticket.is_missing = remote.is_none();
+        let Some(remote) = remote else { return Ok(()) };
+        turn.ticket.remote = Some(remote.clone());
+        let end = self.end_of(turn);
+        if end.is_some() != turn.ticket.is_end_reported {
+            match turn
+                .ask(move |system| system.comment(&remote.id, end.as_deref().unwrap_or(REOPENED)))
+                .await
+            {
+                // Many workflows lock a closed ticket.
+                Err(Stop::There(Fault::Rejected(_))) if remote.is_closed => self
+                    .result
+                    .remarks
+                    .push(format!("{} is closed, and took no comment", remote.number)),
+                other => other.map(|()| self.result.comments += 1)?,
+            }
+            turn.ticket.is_end_reported ^= true;
+        }
+        Ok(())
+    }
+
+    /// Gives a work item the number of a ticket that covers all of it, for lists, search and mail.
+    async fn record_on_work(&self, turn: &Turn, is_new: bool) -> Result<(), Error> {
+        let (Subject::Work(number), Some(remote)) = (turn.subject, &turn.ticket.remote) else {
+            return Ok(());
+        };
+        // A new ticket replaces one of the same system, which was deleted.
+        let is_free = |item: &WorkItem| {
+            !has_ticket(item) || is_new && item.ticket_url.starts_with(&turn.ticket.system)
+        };
+        if matches!(self.api.view_of(&self.reader(turn)).work_item(number), Some(Cow::Borrowed(item)) if is_free(item))
+        {
+            let edit = Edit {
+                ticket: Some(remote.number.clone()),
+                ticket_url: Some(remote.url.clone()),
+                ..Edit::default()
+            };
+            self.api.change_work(&self.requester, number, edit).await?;
+        }
+        Ok(())
+    }
+}

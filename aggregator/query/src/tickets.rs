@@ -1,0 +1,363 @@
+//! The subjects of tickets: which connector takes them, when they end, and how their tickets are shown.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use serde::Serialize;
+use wardmesh_analysis::lists::key_of;
+use wardmesh_common::id::{FindingId, SiteId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_connectors::tickets::Options;
+use wardmesh_domain::documents::{Ticket, Unreadable};
+use wardmesh_domain::state::connectors::{Connector, Settings};
+use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::work::{Progress, Unit};
+
+use crate::access::principal::Principal;
+use crate::format::time_of;
+use crate::lists::{ListQuery, Want, stored_terms};
+use crate::parameters::Parameters;
+use crate::requester::Requester;
+use crate::view::View;
+use crate::{Error, ErrorKind, QueryApi, ToSchema};
+
+mod draft;
+
+pub(crate) const TICKET_STATES: &[&str] =
+    &["waiting", "unconfirmed", "rejected", "open", "closed", "missing"];
+
+/// Subjects that one filter may select. More would flood the ticket system.
+pub(crate) const SELECTED_MAX: usize = 2_000;
+
+/// A ticket is remembered for this long after it has ended on both sides. Later, its marker finds it again.
+const KEPT: Duration = Duration::from_hours(180 * 24);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    Work(u64),
+    Finding(FindingId),
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Work(number) => write!(f, "work-{number}"),
+            Self::Finding(id) => id.fmt(f),
+        }
+    }
+}
+
+impl FromStr for Subject {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        let work = text.trim_start_matches("work-").parse().map(Self::Work);
+        work.or_else(|_| text.parse().map(Self::Finding)).map_err(|_| {
+            Error::parameter("subject", "must be the number of a work item, or the ID of a finding")
+        })
+    }
+}
+
+impl Subject {
+    pub(crate) fn key(self, connector: &Connector) -> String {
+        format!("{}/{self}", connector.settings.name)
+    }
+
+    pub(crate) fn store(self, connector: &Connector, ticket: &Ticket, now: Timestamp) -> Change {
+        Change::put(&self.key(connector), Vec::new(), ticket).expiring(now.plus(KEPT))
+    }
+
+    /// The time of its creation, and its sites. `None` if the caller cannot see it.
+    fn origin(self, view: &View<'_>) -> Option<(Timestamp, Vec<SiteId>)> {
+        match self {
+            Self::Work(number) => {
+                view.work_item(number).map(|item| (item.created.0, item.task.sites.clone()))
+            }
+            Self::Finding(id) => {
+                view.finding_outline(id).map(|finding| (finding.raised_at, finding.sites))
+            }
+        }
+    }
+
+    /// How it has ended at some sites, in words that hold no user's text. `None` while it is open.
+    pub(crate) fn end(self, view: &View<'_>, scope: Option<&[SiteId]>) -> Option<String> {
+        let gone = || Some("Wardmesh no longer has a record of this.".to_owned());
+        match self {
+            Self::Work(number) => {
+                let Some(item) = view.work_item(number) else { return gone() };
+                let is_own = |unit: &&Unit| {
+                    scope.is_none_or(|sites| {
+                        unit.site.as_ref().is_some_and(|site| sites.contains(site))
+                    })
+                };
+                let count = |progress| {
+                    item.units
+                        .iter()
+                        .filter(is_own)
+                        .filter(|unit| unit.progress == progress)
+                        .count()
+                };
+                let left = count(Progress::Open) + count(Progress::Deferred);
+                let is_done = left == 0 && item.untracked == 0 && !item.units.is_empty();
+                (is_done || item.closed_at.is_some()).then(|| format!(
+                    "This work has ended in Wardmesh. Units seen fixed: {}. Marked done: {}. Not fixed: {left}.", count(Progress::Fixed), count(Progress::Done)
+                ))
+            }
+            Self::Finding(id) => {
+                let Some(status) = view.finding_outline(id).map(|finding| finding.status) else {
+                    return gone();
+                };
+                (!status.is_pending())
+                    .then(|| format!("This finding is {} in Wardmesh.", status.as_str()))
+            }
+        }
+    }
+}
+
+/// A ticket in another system.
+#[derive(Debug, Default, Serialize, ToSchema)]
+#[schema(as = Ticket)]
+pub struct TicketView {
+    /// Name of its connector.
+    connector: String,
+    /// `waiting`, `unconfirmed` after an unanswered request, `rejected`, `open`, `closed` or `missing`.
+    pub(crate) state: &'static str,
+    /// The state in words, such as `closed there, not yet seen fixed`.
+    summary: String,
+    /// Its number.
+    pub(crate) number: Option<String>,
+    /// Its page.
+    url: Option<String>,
+    /// The name of its status there.
+    status: Option<String>,
+    /// The reason why the state may be outdated.
+    error: Option<String>,
+    /// Time at which it was last read.
+    checked_at: Option<String>,
+}
+
+impl TicketView {
+    pub(crate) fn of(connector: &Connector, ticket: Ticket, is_open_here: bool) -> Self {
+        let (state, summary) = match &ticket.remote {
+            Some(_) if ticket.is_missing => ("missing", "deleted or hidden there"),
+            Some(remote) if remote.is_closed && is_open_here => {
+                ("closed", "closed there, not yet seen fixed")
+            }
+            Some(remote) => {
+                (if remote.is_closed { "closed" } else { "open" }, remote.status.as_str())
+            }
+            None if ticket.attempted_at.is_some() => ("unconfirmed", "sent, and not yet confirmed"),
+            None if ticket.rejection.is_some() => ("rejected", "rejected there"),
+            None => ("waiting", "waiting for the next sync"),
+        };
+        let remote = ticket.remote.as_ref();
+        Self {
+            connector: connector.settings.name.clone(),
+            state,
+            summary: summary.to_owned(),
+            number: remote.map(|one| one.number.clone()),
+            url: remote.map(|one| one.url.clone()),
+            status: remote.map(|one| one.status.clone()),
+            error: ticket
+                .rejection
+                .or(connector.failure.as_ref().map(|_| "its connector is failing".to_owned())),
+            checked_at: time_of(ticket.checked_at),
+        }
+    }
+
+    pub(crate) fn unreadable(connector: &Connector, cause: &Unreadable) -> Self {
+        Self {
+            connector: connector.settings.name.clone(),
+            state: "unconfirmed",
+            error: Some(cause.to_string()),
+            ..Self::default()
+        }
+    }
+}
+
+/// The tickets of a work item or a finding.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Tickets {
+    /// At most one for each connector.
+    tickets: Vec<TicketView>,
+    /// The connectors at which the caller can still make one.
+    connectors: Vec<String>,
+}
+
+/// A connector's filters, each with its list.
+pub(crate) fn filters(settings: &Settings) -> impl Iterator<Item = (Listing, String)> + use<> {
+    let Options { work, findings, .. } = Options::of(settings);
+    [(Listing::WorkUnits, work), (Listing::Findings, findings)]
+        .into_iter()
+        .filter_map(|(listing, filter)| Some((listing, filter?)))
+}
+
+/// The query for the open subjects that pass a filter. An item stands for its units, and an incident for its parts.
+pub(crate) fn selection(
+    view: &View<'_>,
+    listing: Listing,
+    filter: &str,
+) -> Result<ListQuery, Error> {
+    let open = if listing == Listing::Findings { "status:pending" } else { "state:open" };
+    let pairs = [("filter", filter), ("filter", open), ("nested", "true"), ("columns", "")]
+        .map(|(name, value)| (name.to_owned(), value.to_owned()));
+    ListQuery::read(
+        view,
+        listing,
+        &Parameters(&pairs),
+        view.at(),
+        Want::Page { after: Vec::new(), limit: SELECTED_MAX },
+    )
+}
+
+impl QueryApi {
+    /// A reader of the sites that a connector's site and its filter's `site` terms leave.
+    pub(crate) fn ticket_reader(&self, connector: &Connector, listing: Listing) -> Principal {
+        let all = Principal::system(connector.tenant.clone());
+        let own = filters(&connector.settings)
+            .filter(|(list, _)| *list == listing)
+            .map(|(_, filter)| ("filter", filter));
+        let mut terms = stored_terms(
+            listing,
+            &url::form_urlencoded::Serializer::new(String::new()).extend_pairs(own).finish(),
+        );
+        terms.retain(|term| term.name() == "site");
+        let only = &connector.settings.site;
+        let passes = |site: &SiteId| {
+            only.as_ref().is_none_or(|only| only == site)
+                && terms.iter().all(|term| term.accepts(&site.as_str().into()))
+        };
+        let sites = (only.is_some() || !terms.is_empty()).then(|| {
+            self.view_of(&all).sites().map(|site| site.id.clone()).filter(passes).collect()
+        });
+        Principal { sites, ..all }
+    }
+
+    /// A ticket that is yet to be made, with its sites. `None` if the subject has ended, or is not at the connector's sites.
+    pub(crate) fn new_ticket(
+        &self,
+        connector: &Connector,
+        subject: Subject,
+    ) -> Option<(Ticket, Vec<SiteId>)> {
+        let listing = if matches!(subject, Subject::Work(_)) {
+            Listing::WorkUnits
+        } else {
+            Listing::Findings
+        };
+        let reader = self.ticket_reader(connector, listing);
+        let view = self.view_of(&reader);
+        let (created, sites) =
+            subject.origin(&view).filter(|_| subject.end(&view, None).is_none())?;
+        let mut ticket = Ticket::default();
+        ticket.system = connector.settings.url.clone()?;
+        // The same after a restore from a backup, or under a new name of the connector.
+        let scope = Vec::from_iter(reader.sites.iter().flatten().map(SiteId::as_str)).join(",");
+        ticket.marker = format!(
+            "wardmesh-{:016x}",
+            key_of(&format!("{} {subject} {} {scope}", connector.tenant, created.as_millis()))
+                as u64
+        );
+        ticket.scope.clone_from(&reader.sites);
+        Some((ticket, sites))
+    }
+
+    /// Refuses a ticket connector's filter that has a mistake.
+    pub async fn check_ticket_filters(
+        &self,
+        requester: &Requester,
+        settings: &Settings,
+    ) -> Result<(), Error> {
+        for (listing, filter) in filters(settings) {
+            let pointer = if listing == Listing::Findings { "/findings" } else { "/work" };
+            let query = selection(&self.view(requester), listing, &filter)?;
+            self.check_keywords(requester, &query.terms, pointer).await?;
+        }
+        Ok(())
+    }
+
+    pub fn tickets(&self, requester: &Requester, subject: Subject) -> Result<Tickets, Error> {
+        let connectors = self
+            .possible_tickets(requester, subject)?
+            .into_iter()
+            .map(|(one, _)| one.settings.name)
+            .collect();
+        Ok(Tickets { tickets: self.view(requester).tickets(subject), connectors })
+    }
+
+    /// The tickets that a caller could make. It must see all of their sites.
+    fn possible_tickets(
+        &self,
+        requester: &Requester,
+        subject: Subject,
+    ) -> Result<Vec<(Connector, Ticket)>, Error> {
+        let view = self.view(requester);
+        subject.origin(&view).ok_or_else(|| Error::no_such("work item or finding", subject))?;
+        let made = view.tickets(subject);
+        let lacks_one = |one: &&Connector| {
+            one.settings.source.has_tickets()
+                && made
+                    .iter()
+                    .all(|own| own.connector != one.settings.name || own.state == "missing")
+        };
+        let connectors = Vec::from_iter(view.connectors().filter(lacks_one).cloned());
+        drop(view);
+        let each = connectors.into_iter().filter_map(|connector| {
+            let (ticket, sites) = self.new_ticket(&connector, subject)?;
+            requester.principal.sees_all_of(&sites).then_some((connector, ticket))
+        });
+        Ok(each.collect())
+    }
+
+    /// Makes a ticket due. Asking for one that exists changes nothing.
+    pub async fn request_ticket(
+        &self,
+        requester: &Requester,
+        subject: Subject,
+        name: Option<&str>,
+    ) -> Result<(), Error> {
+        let is_meant = |connector: &str| name.is_none_or(|name| name == connector);
+        let mut possible = self.possible_tickets(requester, subject)?;
+        possible.retain(|(connector, _)| is_meant(&connector.settings.name));
+        if self
+            .view(requester)
+            .tickets(subject)
+            .iter()
+            .any(|one| is_meant(&one.connector) && one.state != "missing")
+        {
+            return Ok(());
+        }
+        let (connector, ticket) = match &possible[..] {
+            [only] => only,
+            [] => return Err(Error::new(ErrorKind::Refused, format!("No ticket connector takes {subject}.")).hint("It must be open and at the connector's sites, and you need all of the ticket's sites.")),
+            several => {
+                let names = Vec::from_iter(several.iter().map(|(one, _)| one.settings.name.as_str()));
+                return Err(Error::field("/connector", format!("name one of the connectors {}", names.join(", "))));
+            }
+        };
+        self.note(requester, "ticket", subject.key(connector)).await?;
+        let change = {
+            let system = Principal::system(connector.tenant.clone());
+            let view = self.view_of(&system);
+            let stored = view.document::<Ticket>(&subject.key(connector))?;
+            if stored.as_ref().is_some_and(|one| !one.value.is_missing) {
+                return Ok(());
+            }
+            subject
+                .store(connector, ticket, view.at())
+                .expecting(stored.map_or(ABSENT, |one| one.row.revision))
+        };
+        self.record_document(&connector.tenant, change).await?;
+        // A request would cut short the pause after a refused login or a rate limit.
+        if connector.failure.is_none() {
+            self.record_decision(
+                &connector.tenant,
+                Intent::RequestSync((connector.settings.name.clone(), false)),
+            )
+            .await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,194 @@
+//! Words a ticket from what a reader of its own sites sees.
+
+use wardmesh_analysis::findings::Host;
+use wardmesh_analysis::guides;
+use wardmesh_analysis::summary::{display_name, primary_ip};
+use wardmesh_analysis::work::{allowance, instructions};
+use wardmesh_common::id::FindingId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_connectors::tickets::{Draft, line};
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::work::{Origin, Progress, Unit, WorkItem};
+
+use super::Subject;
+use crate::access::principal::Principal;
+use crate::format::time;
+use crate::requester::Requester;
+use crate::units::AnyDevice;
+use crate::view::{Pinned, View};
+use crate::{Error, QueryApi, aside};
+
+/// Together they stay below Jira's 32,767 characters. The ticket counts the rest.
+const UNITS_MAX: usize = 100;
+const UNIT_BYTES_MAX: usize = 200;
+const STEPS_MAX: usize = 15;
+const STEP_BYTES_MAX: usize = 600;
+
+struct Content {
+    title: String,
+    severity: Severity,
+    began: Timestamp,
+    due: Timestamp,
+    steps: Vec<String>,
+    units: Vec<String>,
+    unit_count: usize,
+    path: String,
+}
+
+impl Content {
+    fn lines(&self) -> Vec<String> {
+        let rest = |count: usize, shown: usize| {
+            (count > shown).then(|| format!("and {} more: follow the link", count - shown))
+        };
+        let mut lines = vec![
+            line(&self.title, STEP_BYTES_MAX),
+            format!("Severity: {}. Due: {:.10}.", self.severity.as_str(), time(self.due)),
+            String::new(),
+            "Steps".to_owned(),
+        ];
+        lines.extend(
+            self.steps
+                .iter()
+                .take(STEPS_MAX)
+                .map(|step| format!("- {}", line(step, STEP_BYTES_MAX))),
+        );
+        lines.extend(rest(self.steps.len(), STEPS_MAX));
+        lines.extend([String::new(), format!("Units: {}", self.unit_count)]);
+        lines.extend(self.units.iter().map(|unit| format!("- {}", line(unit, UNIT_BYTES_MAX))));
+        lines.extend(rest(self.unit_count, self.units.len()));
+        lines.extend([
+            String::new(),
+            "Wardmesh has the current list. Closing this ticket clears nothing there.".to_owned(),
+        ]);
+        lines
+    }
+}
+
+fn of_finding(view: &Pinned<'_>, id: FindingId) -> Option<Content> {
+    let (finding, _) = view.finding(id)?;
+    let facts = view.finding_facts(&finding);
+    let unit = |host: &Host| {
+        Vec::from_iter(
+            [Some(host.label()), host.class.clone(), host.attachment.clone()].into_iter().flatten(),
+        )
+        .join(", ")
+    };
+    Some(Content {
+        title: format!("Wardmesh: {}", facts.title),
+        severity: finding.severity,
+        began: finding.raised_at,
+        due: finding.raised_at.plus(allowance(Origin::Finding, finding.severity)),
+        steps: guides::of(&finding.rule)
+            .map(|guide| [guide.do_not, guide.first, vec![guide.containment]].concat())
+            .unwrap_or_default(),
+        units: facts.named_devices.iter().take(UNITS_MAX).map(unit).collect(),
+        unit_count: facts.device_count,
+        path: format!("findings/{id}"),
+    })
+}
+
+/// The facts by which an engineer finds a unit.
+fn describe(view: &View<'_>, unit: &Unit, found: Option<&AnyDevice>) -> String {
+    let Some(AnyDevice { device, .. }) = found else { return unit.name.clone() };
+    let around = view.surroundings(device);
+    let ip = primary_ip(device).map(|ip| ip.to_string());
+    let facts = [
+        ("site", unit.site.as_ref().map(|site| site.as_str())),
+        ("location", around.label(device, Field::Location)),
+        ("asset tag", device.value(Field::AssetTag)),
+        ("serial", device.value(Field::Serial)),
+        ("firmware", device.firmware()),
+        ("IP", ip.as_deref()),
+    ];
+    let known = facts.iter().filter_map(|(label, value)| Some(format!(", {label} {}", (*value)?)));
+    display_name(device) + &known.collect::<String>()
+}
+
+impl QueryApi {
+    pub(crate) async fn draft_ticket(
+        &self,
+        mut reader: Principal,
+        subject: Subject,
+        marker: &str,
+    ) -> Result<Draft, Error> {
+        let missing = || Error::no_such("work item or finding", subject);
+        let (_, sites) = subject.origin(&self.view_of(&reader)).ok_or_else(missing)?;
+        // A device may have been at other sites too.
+        reader.sites = Some(sites).filter(|sites| !sites.is_empty()).or(reader.sites);
+        let content = match subject {
+            Subject::Finding(id) => {
+                let api = self.clone();
+                aside(move || of_finding(&api.pinned(&reader), id)).await?.ok_or_else(missing)?
+            }
+            Subject::Work(number) => {
+                let item =
+                    self.view_of(&reader).work_item(number).ok_or_else(missing)?.into_owned();
+                self.work_content(Requester::new(reader), item).await?
+            }
+        };
+        Ok(Draft {
+            marker: marker.to_owned(),
+            lines: content.lines(),
+            link: format!("{}/console/{}", self.backend.delivery().link_url, content.path),
+            title: content.title,
+            began: content.began,
+            due: content.due,
+        })
+    }
+
+    async fn work_content(&self, reader: Requester, mut item: WorkItem) -> Result<Content, Error> {
+        item.units.retain(|unit| unit.progress == Progress::Open);
+        let assessor =
+            self.assessor(&reader, item.units.iter().map(|unit| unit.device).collect()).await?;
+        let listed = self.units(&reader).await?;
+        let api = self.clone();
+        aside(move || {
+            let task = &item.task;
+            let catalogue = &assessor.catalogue;
+            let recall = catalogue.recalls.iter().filter(|one| one.recall.id == task.subject);
+            let mut steps = Vec::from_iter(recall.map(|one| one.recall.action.clone()));
+            steps.extend(
+                (!task.fixed_version.is_empty())
+                    .then(|| format!("Update the firmware to {}", task.fixed_version)),
+            );
+            let finding = task
+                .subject
+                .parse()
+                .ok()
+                .and_then(|id| of_finding(&api.pinned(&reader.principal), id));
+            steps.extend(finding.into_iter().flat_map(|one| one.steps));
+            let advisories = catalogue.select(&task.subject);
+            let mut scorer = assessor.scorer();
+            let mut units = Vec::new();
+            for unit in &item.units {
+                let found = api.any_device(&reader.principal, &listed, catalogue, unit.device);
+                units.extend(
+                    (units.len() < UNITS_MAX)
+                        .then(|| describe(&api.view(&reader), unit, found.as_ref())),
+                );
+                let Some(AnyDevice { device, unseen }) = &found else { continue };
+                let mut own = scorer
+                    .assess(device, unseen.as_ref(), |risk| instructions(task, &advisories, risk));
+                own.retain(|step| !steps.contains(step));
+                steps.extend(own);
+            }
+            steps.extend(steps.is_empty().then(|| item.title.clone()));
+            steps.push(
+                "Confirm at the bedside that a device is not in use before you touch it."
+                    .to_owned(),
+            );
+            Content {
+                title: format!("Work {}: {}", item.number, item.title),
+                severity: task.severity,
+                began: item.created.0,
+                due: item.due,
+                steps,
+                units,
+                unit_count: item.units.len() + item.untracked as usize,
+                path: format!("work-items/{}", item.number),
+            }
+        })
+        .await
+    }
+}
