@@ -424,6 +424,18 @@ leg_netbox() {
     programs && within 2400 unshare --net --pid --kill-child --mount-proc python3 tests/system/netbox_sync.py "$tools" "$WARDMESH_BIN"
 }
 
+# Tickets in a real Redmine, and a threat feed from a real medallion.
+leg_connect() {
+    local tools=$PWD/target/connect-tools
+    unshare --net --pid --fork true || { left_out 'namespaces need root'; return; }
+    need iproute2 redmine-sqlite redmine ruby-webrick
+    need_venv
+    [ -d /var/lib/dbconfig-common/sqlite3/redmine ] || { left_out "Debian's Redmine is not installed with SQLite"; return; }
+    { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet --disable-pip-version-check medallion==3.0.0 flask==3.1.3; } \
+        || { left_out 'medallion cannot be installed'; return; }
+    programs && within 1200 unshare --net --pid --kill-child --mount-proc python3 tests/system/connect.py "$tools/bin/medallion" "$WARDMESH_BIN"
+}
+
 release_programs() {
     within 3600 cargo build --locked --release --bin wardmesh --bin wardmesh-aggregator --bin wardmesh-sensor
 }

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.load import Sensor
-from harness.nodes import HTTP, TIMEOUT, Client, Node, run, until
+from harness.nodes import HTTP, TIMEOUT, Client, Node, run, start_with_secrets, until
 
 TOOLS, BUILD = (Path(argument).resolve() for argument in sys.argv[1:])
 LISTED, OBSERVED, BOTH = 2_000, 2_000, 1_000
@@ -95,16 +95,7 @@ def pump_reports(path: Path) -> None:
 
 
 def start_cluster(folder: Path, token: str) -> tuple[list[Node], Client]:
-    nodes = [Node(folder, number) for number in (1, 2, 3)]
-    run(BUILD / "wardmesh", "certs", "create", folder / "ca")
-    (folder / "secrets").mkdir()
-    (folder / "secrets/netbox").write_text(token)
-    for node in nodes:
-        node.config.write_text(f'{node.config.read_text()}[delivery]\nsecrets="{folder}/secrets"\n')
-        node.start(BUILD, "livez")
-    seeds = ",".join(node.raft for node in nodes)
-    cli = Client(BUILD, Client(BUILD)(nodes[0], f"cluster init --expect 3 --seeds {seeds}")["admin_token"])
-    cli(nodes[0], "sites add a --title A")
+    nodes, cli = start_with_secrets(BUILD, folder, {"netbox": token})
     sensor = Sensor(BUILD, folder, "a", nodes)
     sensor.enrol(cli(nodes[0], "token create --site a --name a")["token"])
     pump_reports(folder / "pumps.pcap")

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
 
 import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
+import { connectors } from "./connectors.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
 import { figures } from "./figures.js";
 import { listLooks, listTasks } from "./lists.js";
@@ -297,6 +298,8 @@ scenario("revoking a token ends its session and its live queue", async () => {
   await eventually(async () => assert.match((await tab.reload()).url(), /\/console\/sign-in/));
   await tab.close();
 });
+
+connectors({ scenario, shows, inspect, tab: () => page });
 
 scenario("a closed site's equipment leaves the figures", async () => {
   const medical = async () => (await demo.list("/figures")).find((one) => one.key === "medical_devices").value;

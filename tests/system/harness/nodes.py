@@ -114,3 +114,19 @@ class Client:
             assert all(reason in str(error) for reason in reasons), error
         else:
             raise AssertionError(f"'{words}' was not refused")
+
+
+def start_with_secrets(build: Path, folder: Path, secrets: dict[str, str]) -> tuple[list[Node], Client]:
+    """Start a cluster of three nodes with the site `a`, and with secret files in `folder/secrets`."""
+    nodes = [Node(folder, number) for number in (1, 2, 3)]
+    run(build / "wardmesh", "certs", "create", folder / "ca")
+    (folder / "secrets").mkdir()
+    for name, secret in secrets.items():
+        (folder / "secrets" / name).write_text(secret)
+    for node in nodes:
+        node.config.write_text(f'{node.config.read_text()}[delivery]\nsecrets="{folder}/secrets"\n')
+        node.start(build, "livez")
+    seeds = ",".join(node.raft for node in nodes)
+    cli = Client(build, Client(build)(nodes[0], f"cluster init --expect 3 --seeds {seeds}")["admin_token"])
+    cli(nodes[0], "sites add a --title A")
+    return nodes, cli
