@@ -211,7 +211,8 @@ impl<O: Outlet> Reader<O> {
                 continue;
             }
             let since = std::mem::replace(&mut asked, Instant::now());
-            let dropped = capture.counts().map_or(0, |counts| counts.dropped);
+            let dropped = capture.counts().map_or(0, |counts| counts.dropped)
+                + std::mem::take(&mut capture.lost_at_start);
             if dropped > 0 {
                 self.pipeline.count_dropped("capture.kernel", dropped);
             }

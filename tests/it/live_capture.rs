@@ -94,6 +94,29 @@ fn seen(events: impl Iterator<Item = Value>) -> BTreeMap<String, BTreeMap<String
     seen
 }
 
+fn counted(seen: &BTreeMap<String, BTreeMap<String, u64>>) -> u64 {
+    seen.values().filter_map(|counts| counts.get("packets")).sum()
+}
+
+/// The events that one reader makes of a site's capture.
+fn inspected(site: &Site) -> Vec<Value> {
+    let output = Command::new(PROGRAM)
+        .args(["sensor", "inspect"])
+        .arg(&site.capture)
+        .output()
+        .unwrap()
+        .stdout;
+    serde_json::Deserializer::from_slice(&output).into_iter().map(Result::unwrap).collect()
+}
+
+/// Makes a VXLAN tunnel across the wire, and returns its interface.
+fn lay_tunnel() -> &'static str {
+    sh(&format!("ip address add 192.0.2.1/24 dev {WIRE}; ip neighbour add 192.0.2.2 lladdr 02:00:00:00:00:02 dev {WIRE}
+        ip link add mirror type vxlan id 1 remote 192.0.2.2 dstport 4789 dev {WIRE}
+        sysctl -qw net.ipv6.conf.mirror.disable_ipv6=1; ip link set mirror up"));
+    "mirror"
+}
+
 /// The fields of a process's status that say what it may do (proc(5)).
 fn rights(pid: &str) -> Vec<String> {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
@@ -151,18 +174,12 @@ fn an_interface_gives_what_its_capture_gives_and_nothing_is_sent() {
     let played = Command::new("python3").args(["-c", PLAYER, WIRE]).arg(&site.capture).status();
     assert!(played.unwrap().success());
 
-    let inspect = Command::new(PROGRAM).args(["sensor", "inspect"]).arg(&site.capture).output();
-    let output = inspect.unwrap().stdout;
-    let lines = output.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
-    let expected = seen(lines.map(|line| serde_json::from_slice(line).unwrap()));
+    let expected = seen(inspected(&site).into_iter());
     // What it ends, it reports; the next start sends what is left.
     Child::stop_all(vec![sensor]).unwrap();
     let sensor = world.mesh.start_sensor(&site.files, &["run".into()]).unwrap();
     let found = || seen(world.events(0, site.files.sensor).0.into_iter());
     // The parts of a flow come one after the other.
-    let counted = |seen: &BTreeMap<String, BTreeMap<String, u64>>| -> u64 {
-        seen.values().filter_map(|counts| counts.get("packets")).sum()
-    };
     wait_until("everything has arrived", || {
         let found = found();
         found.len() >= expected.len() && counted(&found) >= counted(&expected)
@@ -178,10 +195,10 @@ fn an_interface_gives_what_its_capture_gives_and_nothing_is_sent() {
     Child::stop_all(vec![sensor]).unwrap();
 }
 
-/// The kernel divides these attacks among the readers by flow.
+/// The kernel divides these attacks among the readers by their addresses.
 #[test]
-fn four_readers_raise_the_signals_of_one() {
-    if !on_a_network("live_capture::four_readers_raise_the_signals_of_one") {
+fn four_readers_of_a_tunnel_give_the_signals_and_flows_of_one() {
+    if !on_a_network("live_capture::four_readers_of_a_tunnel_give_the_signals_and_flows_of_one") {
         return;
     }
     lay_wire();
@@ -198,7 +215,8 @@ fn four_readers_raise_the_signals_of_one() {
     let log = || std::fs::read_to_string(sensor.log()).unwrap_or_default();
     wait_until("all readers listen", || log().matches("listening").count() >= 4);
 
-    let played = Command::new("python3").args(["-c", PLAYER, WIRE]).arg(&site.capture).status();
+    let played =
+        Command::new("python3").args(["-c", PLAYER, lay_tunnel()]).arg(&site.capture).status();
     assert!(played.unwrap().success());
     for expected in [
         "host-scan",
@@ -214,5 +232,21 @@ fn four_readers_raise_the_signals_of_one() {
             })
         });
     }
+    Child::stop_all(vec![sensor]).unwrap();
+    let sensor = world.mesh.start_sensor(&site.files, &["run".into()]).unwrap();
+    let flows = |events: Vec<Value>| {
+        seen(
+            events
+                .into_iter()
+                .filter(|one| one["kind"] == "flow" && !one.to_string().contains("192.0.2.2\"")),
+        )
+    };
+    let expected = flows(inspected(&site));
+    let found = || flows(world.events(0, site.files.sensor).0);
+    wait_until("every flow has arrived", || counted(&found()) >= counted(&expected));
+    let found = found();
+    let differing =
+        Vec::from_iter(expected.iter().filter(|(flow, counts)| found.get(*flow) != Some(counts)));
+    assert!(differing.is_empty() && found.len() == expected.len(), "{differing:?}");
     Child::stop_all(vec![sensor]).unwrap();
 }

@@ -16,6 +16,7 @@ mod documents;
 mod enrolment;
 mod every_node_answers;
 mod failed_sync;
+mod fanout;
 mod feeds;
 mod hand_over;
 mod harness;

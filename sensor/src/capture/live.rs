@@ -16,6 +16,8 @@ use self::sys::Memory;
 use super::{Frame, LinkType};
 
 mod block;
+mod bpf;
+mod fanout;
 mod filter;
 pub mod link;
 mod sys;
@@ -43,6 +45,9 @@ const PAUSE_MAX: Duration = Duration::from_millis(20);
 const ETHERNET: u16 = 1;
 const LOOPBACK: u16 = 772;
 const NONE: u16 = 65_534;
+
+/// Of linux/if_packet.h.
+const PACKET_FANOUT_DATA: i32 = 22;
 
 /// How frames are received.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
@@ -90,6 +95,8 @@ pub struct LiveCapture {
     index: u32,
     address: MacAddress,
     fanout: Option<u16>,
+    /// The frames since an earlier reader of the socket last counted. They were lost with it, or with its ring.
+    pub(crate) lost_at_start: u64,
 }
 
 impl LiveCapture {
@@ -100,10 +107,11 @@ impl LiveCapture {
     pub fn open(socket: OwnedFd, settings: &Settings) -> io::Result<Self> {
         let blocks = (settings.ring_bytes / BLOCK_BYTES).max(2);
         set_up_ring(&socket, blocks)?;
+        let (received, _) = sys::statistics(&socket)?;
         let memory = Memory::map(&socket, BLOCK_BYTES, blocks)?;
         let Filter(program) = &settings.filter;
         if !program.is_empty() {
-            sys::filter(&socket, program)?;
+            sys::set_program(&socket, (libc::SOL_SOCKET, libc::SO_ATTACH_FILTER), program)?;
         }
         let interface = settings.interface.clone();
         let (link, is_loopback, index) = (LinkType::Ethernet, false, 0);
@@ -119,6 +127,7 @@ impl LiveCapture {
             index,
             address: MacAddress::default(),
             fanout: settings.fanout,
+            lost_at_start: received.into(),
         };
         match capture.attach() {
             Err(cause) if matches!(cause.raw_os_error(), Some(libc::ENODEV | libc::ENETDOWN)) => {
@@ -170,10 +179,15 @@ impl LiveCapture {
         let option = (libc::SOL_PACKET, libc::PACKET_ADD_MEMBERSHIP);
         sys::set(&self.socket, option, &membership)?;
         if let Some(group) = self.fanout {
-            // By flow, fragments joined before: both directions of a conversation come to one socket.
-            let kind = libc::PACKET_FANOUT_HASH | libc::PACKET_FANOUT_FLAG_DEFRAG;
+            // Only a tunnel's first fragment has the inner addresses, so the kernel joins them before.
+            let kind = libc::PACKET_FANOUT_CBPF | libc::PACKET_FANOUT_FLAG_DEFRAG;
             let argument = u32::from(group) | kind << 16;
             sys::set(&self.socket, (libc::SOL_PACKET, libc::PACKET_FANOUT), &argument)?;
+            sys::set_program(
+                &self.socket,
+                (libc::SOL_PACKET, PACKET_FANOUT_DATA),
+                &fanout::program(),
+            )?;
         }
         Ok(())
     }

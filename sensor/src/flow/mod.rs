@@ -32,7 +32,8 @@ pub(crate) mod tuple;
 
 use host_names::HostNames;
 use lru::{LruMap, Slot};
-use names::{Names, PeerName};
+pub(crate) use names::Names;
+use names::PeerName;
 pub use reassembly::{GAP_WAIT_MAX, OUT_OF_ORDER_BYTES_MAX, OUT_OF_ORDER_SEGMENTS_MAX};
 use record::Flow;
 pub(crate) use record::flow_counters;
@@ -274,8 +275,10 @@ impl FlowTable {
     /// Ends the `count` oldest flows. No packet may follow before [`Self::finish`].
     pub(crate) fn finish_some(&mut self, count: usize, sink: &mut Sink<'_>) {
         if self.ending.is_empty() {
-            let mut order: Vec<_> =
-                self.flows.values().map(|(slot, flow)| (flow.serial, slot)).collect();
+            // The order takes as much memory as the timers, which have no further use.
+            self.timers = Timers::default();
+            let mut order = Vec::with_capacity(self.flows.len());
+            order.extend(self.flows.values().map(|(slot, flow)| (flow.serial, slot)));
             order.sort_unstable();
             self.ending = order.into_iter().rev().map(|(_, slot)| slot).collect();
         }

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_common::event::{Attribute, Event, EventKind};
+use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::is_public;
 use wardmesh_common::time::Timestamp;
@@ -46,7 +46,11 @@ impl PeerName {
 }
 
 /// Names by server and client. One address may serve many names, so a client's own lookup comes first.
-pub(crate) struct Names(LruMap<(u128, u128), (PeerName, Timestamp)>);
+pub(crate) struct Names {
+    known: LruMap<(u128, u128), (PeerName, Timestamp)>,
+    /// A reader that shares an interface sees only some lookups, so it passes them to one [`Self::take_lookup`].
+    pub(crate) forwarded: Option<Vec<Event>>,
+}
 
 /// Numbers are hashed and compared faster than addresses. No client has the highest, which is a multicast address.
 fn pair(server: IpAddr, client: Option<IpAddr>) -> (u128, u128) {
@@ -54,8 +58,8 @@ fn pair(server: IpAddr, client: Option<IpAddr>) -> (u128, u128) {
 }
 
 impl Names {
-    pub(super) fn new(key: HashKey) -> Self {
-        Self(LruMap::new(key))
+    pub(crate) fn new(key: HashKey) -> Self {
+        Self { known: LruMap::new(key), forwarded: None }
     }
 
     /// Learns from a DNS response to `client`.
@@ -63,9 +67,31 @@ impl Names {
         let Some((name, servers)) = resolved(response, is_public) else { return };
         let Some(name) = PeerName::new(&name) else { return };
         for server in servers {
-            for client in [Some(client), None] {
-                self.0.put(pair(server, client), (name.clone(), now), NAMES_MAX);
+            if let Some(forwarded) = &mut self.forwarded {
+                let mut lookup = Event::health(now, Vec::new());
+                lookup.device.ip = Some(client);
+                lookup.peer = Some(Peer { ip: Some(server), ..Peer::default() });
+                lookup.attributes.push(name.attribute());
+                forwarded.push(lookup);
+            } else {
+                self.remember(client, server, &name, now);
             }
+        }
+    }
+
+    /// Learns from a lookup that a reader has forwarded.
+    pub(crate) fn take_lookup(&mut self, lookup: &Event) {
+        if let Some((client, server)) = lookup.device.ip.zip(lookup.peer.and_then(|peer| peer.ip))
+            && let Some(name) =
+                lookup.values("peer.name").first().and_then(|name| PeerName::new(name))
+        {
+            self.remember(client, server, &name, lookup.observed_at);
+        }
+    }
+
+    fn remember(&mut self, client: IpAddr, server: IpAddr, name: &PeerName, now: Timestamp) {
+        for client in [Some(client), None] {
+            self.known.put(pair(server, client), (name.clone(), now), NAMES_MAX);
         }
     }
 
@@ -79,7 +105,7 @@ impl Names {
             return None;
         }
         [Some(client), None].into_iter().find_map(|client| {
-            let known = self.0.get(&pair(server, client));
+            let known = self.known.get(&pair(server, client));
             let (name, used) = known.filter(|(_, used)| now.since(*used) <= AGE_MAX)?;
             *used = now;
             Some(name.clone())
@@ -95,7 +121,7 @@ impl Names {
         if event.kind == EventKind::Flow {
             event.attributes.extend(self.of(client, server, now).map(|name| name.attribute()));
         } else if let Some(name) = PeerName::requested(event) {
-            self.0.put(pair(server, Some(client)), (name, now), NAMES_MAX);
+            self.known.put(pair(server, Some(client)), (name, now), NAMES_MAX);
         }
     }
 }

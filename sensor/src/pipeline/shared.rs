@@ -1,8 +1,8 @@
 //! Detection across the readers of one interface.
 //!
-//! The kernel divides packets among readers by flow, so each sees a fraction of a scan or one of two DHCP servers.
+//! The kernel divides packets among readers by their addresses, so each sees a fraction of a scan or one of two DHCP servers.
 //! Each reader therefore forwards its handshakes and a few observations, its *clues*, to one [`SharedSignals`].
-//! Flow reports go the same way, so that their sums do not depend on how the flows were divided.
+//! Flow reports and DNS lookups go the same way, so that sums and names do not depend on how the flows were divided.
 
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use wardmesh_common::time::Timestamp;
 
 use super::summaries::Summaries;
 use super::{Pipeline, SET_BACK, Settings};
+use crate::flow::Names;
 use crate::privacy;
 use crate::signal::Signals;
 use crate::tally::Tally;
@@ -22,27 +23,42 @@ const TRANSIT: Duration = Duration::from_secs(1);
 /// The last counter of a flow report on its way here. Without it, a flow is a clue for a detector.
 const REPORT: &str = "report";
 
+/// The same for a DNS lookup.
+const LOOKUP: &str = "lookup";
+
+fn marked(events: &mut Option<Vec<Event>>, mark: &'static str) -> impl Iterator<Item = Event> {
+    events.iter_mut().flat_map(|all| all.drain(..)).map(move |mut event| {
+        event.counters.push(Counter { key: Name::Borrowed(mark), value: 1 });
+        event
+    })
+}
+
 impl Pipeline {
     /// Collects clues from now on and leaves their evaluation to a [`SharedSignals`].
     pub(crate) fn forward_clues(&mut self) {
         self.track.signals.clues = Some(Vec::new());
+        self.track.flows.names.forwarded =
+            (self.track.last.condenser.summarises != Some(false)).then(Vec::new);
         self.track.last.condenser.forwarded = Some(Vec::new());
     }
 
     pub(crate) fn take_clues(&mut self) -> impl Iterator<Item = Event> {
-        let reports =
-            self.track.last.condenser.forwarded.iter_mut().flat_map(|reports| reports.drain(..));
-        let marked = reports.map(|mut report| {
-            report.counters.push(Counter { key: Name::Borrowed(REPORT), value: 1 });
-            report
-        });
-        self.track.signals.clues.iter_mut().flat_map(|clues| clues.drain(..)).chain(marked)
+        let lookups = marked(&mut self.track.flows.names.forwarded, LOOKUP);
+        let reports = marked(&mut self.track.last.condenser.forwarded, REPORT);
+        self.track
+            .signals
+            .clues
+            .iter_mut()
+            .flat_map(|clues| clues.drain(..))
+            .chain(lookups)
+            .chain(reports)
     }
 }
 
 pub(crate) struct SharedSignals {
     signals: Signals,
     summaries: Summaries,
+    names: Names,
     key: HashKey,
     masks_names: bool,
     has_utilisation: bool,
@@ -55,6 +71,7 @@ impl SharedSignals {
         let masks_names = settings.privacy.mask_owner_names;
         Self {
             signals: Signals::new(key),
+            names: Names::new(key),
             summaries: Summaries::new(key, settings.pipeline.observations_max),
             key,
             masks_names,
@@ -65,8 +82,15 @@ impl SharedSignals {
     }
 
     pub(crate) fn push(&mut self, mut clue: Event) {
-        match clue.counters.pop_if(|last| last.key == REPORT) {
-            Some(_) => self.summaries.push(clue, &mut self.found, &mut Tally::default()),
+        match clue.counters.pop_if(|last| last.key == REPORT || last.key == LOOKUP) {
+            Some(mark) if mark.key == LOOKUP => self.names.take_lookup(&clue),
+            Some(_) => {
+                let at = clue.observed_at;
+                if clue.values("peer.name").is_empty() {
+                    self.names.complete(&mut clue, at);
+                }
+                self.summaries.push(clue, &mut self.found, &mut Tally::default());
+            }
             None => self.signals.clue(&clue, &mut self.found),
         }
     }

@@ -15,10 +15,10 @@ pub struct Filter(pub(super) Vec<Instruction>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[repr(C)]
 pub(super) struct Instruction {
-    code: u16,
-    when_true: u8,
-    when_false: u8,
-    operand: u32,
+    pub(super) code: u16,
+    pub(super) when_true: u8,
+    pub(super) when_false: u8,
+    pub(super) operand: u32,
 }
 
 /// A text that is no filter.

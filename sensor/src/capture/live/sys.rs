@@ -113,12 +113,16 @@ pub(super) fn set<T: Copy>(
     answer(unsafe { libc::setsockopt(socket, level, option, value, length) }).map(drop)
 }
 
-/// Has the kernel pass on only frames that a program of classic BPF accepts.
-pub(super) fn filter(socket: &impl AsFd, program: &[Instruction]) -> io::Result<()> {
+/// Sets an option whose value is a program of classic BPF.
+pub(super) fn set_program(
+    socket: &impl AsFd,
+    option: (c_int, c_int),
+    program: &[Instruction],
+) -> io::Result<()> {
     let length = u16::try_from(program.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
     // The kernel copies the program and does not write to it.
     let program = libc::sock_fprog { len: length, filter: program.as_ptr().cast_mut().cast() };
-    set(socket, (libc::SOL_SOCKET, libc::SO_ATTACH_FILTER), &program)
+    set(socket, option, &program)
 }
 
 /// Frames received and dropped since this was last asked (`PACKET_STATISTICS`).

@@ -103,7 +103,11 @@ fn a_readers_successor_goes_on_with_its_socket() {
     drop(LiveCapture::open(socket.try_clone().unwrap(), &settings).unwrap());
     // The filter also holds between two readers, so this is not counted.
     other.send_to(b"unrelated", other.local_addr().unwrap()).unwrap();
-    captures_all(LiveCapture::open(socket, &settings).unwrap(), &own);
+    own.send_to(b"lost", own.local_addr().unwrap()).unwrap();
+    own.recv(&mut [0; 4]).unwrap();
+    let successor = LiveCapture::open(socket, &settings).unwrap();
+    assert_eq!(successor.lost_at_start, 2, "once leaving, and once arriving");
+    captures_all(successor, &own);
 }
 
 #[track_caller]

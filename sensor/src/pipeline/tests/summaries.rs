@@ -1,6 +1,6 @@
 //! Which flow reports are summed, and when they are sent.
 
-use super::wire::{Sent, run_with};
+use super::wire::{CLIENT, SERVER, Sent, run_with, values};
 use super::*;
 use crate::capture::LinkType;
 use crate::decode::tests::frame;
@@ -83,4 +83,23 @@ fn several_readers_send_the_flow_reports_of_one() {
         events.extend(shared.poll(now));
     }
     assert_eq!(flows(&events), flows(&run_with(&Settings::default(), 60_000_000, polls(9_000))));
+}
+
+#[test]
+fn a_flow_has_the_name_whose_lookup_another_reader_saw() {
+    let answer = Sent::udp(
+        [53, 2_000],
+        "0001 8180 0001 0001 00*4 016100 00010001 c00c 0001 0001 00*4 0004 0b000001",
+    );
+    let mut shared = crate::pipeline::SharedSignals::new(KEY, &Settings::default());
+    for Sent(bytes) in
+        [answer.between(SERVER, CLIENT), Sent::tcp("02", b"").between(CLIENT, [11, 0, 0, 1])]
+    {
+        let mut reader = Pipeline::new(&[], KEY, Limits::default());
+        reader.forward_clues();
+        reader.push(&Frame { at: at(1_000), ..frame(LinkType::Ethernet, &bytes) }, &mut Vec::new());
+        reader.tick(at(1_100), &mut Vec::new());
+        reader.take_clues().for_each(|clue| shared.push(clue));
+    }
+    assert_eq!(values(&shared.poll(at(1_100)), "peer.name"), ["a"]);
 }
