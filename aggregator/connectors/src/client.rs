@@ -77,6 +77,11 @@ pub enum Fault {
     /// The server may have carried the request out.
     #[error("{0}")]
     Unanswered(String),
+    /// The server carried the request out, and its answer lacks what it should have.
+    #[error(
+        "the response lacks a ticket's fields; check the connector's type and URL, and that its user may read tickets"
+    )]
+    Unexpected,
     /// The server objects to this request.
     #[error("{0}")]
     Rejected(String),
@@ -118,6 +123,8 @@ pub struct Client {
     pub(crate) url: Url,
     credential: Option<Credential>,
     accept: &'static str,
+    /// A feed's pages cannot be resumed at any place, so it waits out a short rate limit.
+    is_patient: bool,
 }
 
 impl Client {
@@ -144,7 +151,13 @@ impl Client {
             Source::Taxii => ("application/taxii+json;version=2.1", TIMEOUT),
             _ => ("application/json", TICKET_TIMEOUT),
         };
-        Ok(Self { agent: trust.agent(&url, timeout), url, credential, accept })
+        Ok(Self {
+            agent: trust.agent(&url, timeout),
+            url,
+            credential,
+            accept,
+            is_patient: settings.source == Source::Taxii,
+        })
     }
 
     /// It may hold a secret.
@@ -159,37 +172,48 @@ impl Client {
         }
     }
 
-    /// Waits and repeats the request if the server asks for that.
+    /// Repeats a request while the server asks for a pause that is shorter than `pause_max`.
+    fn patiently(
+        &self,
+        method: &str,
+        url: &Url,
+        body: Option<&Value>,
+        pause_max: Duration,
+    ) -> Result<Response<Vec<u8>>, String> {
+        for _ in 0..WAITS_MAX {
+            let response = self.once(method, url, body)?;
+            let pause = retry_after(response.headers());
+            if response.status() != 429 || pause >= pause_max {
+                return Ok(response);
+            }
+            std::thread::sleep(pause.clamp(Duration::from_secs(1), WAIT_MAX));
+        }
+        self.once(method, url, body)
+    }
+
     pub(crate) fn send(
         &self,
         method: &str,
         url: &Url,
         body: Option<&Value>,
     ) -> Result<(u16, Download), String> {
-        let mut response = self.once(method, url, body)?;
-        for _ in 0..WAITS_MAX {
-            if response.status() != 429 {
-                break;
-            }
-            std::thread::sleep(
-                retry_after(response.headers()).clamp(Duration::from_secs(1), WAIT_MAX),
-            );
-            response = self.once(method, url, body)?;
-        }
+        let response = self.patiently(method, url, body, Duration::MAX)?;
         let is_framed = ["content-length", "transfer-encoding"]
             .iter()
             .any(|name| response.headers().contains_key(*name));
         Ok((response.status().as_u16(), Download { bytes: response.into_body(), is_framed }))
     }
 
-    /// Sends one request, and never repeats it. An empty body is null.
+    ///  An empty body is null.
     pub(crate) fn json(
         &self,
         method: &str,
         url: &Url,
         body: Option<&Value>,
     ) -> Result<Response<Value>, Fault> {
-        let (head, bytes) = self.once(method, url, body).map_err(Fault::Unanswered)?.into_parts();
+        let pause_max = if self.is_patient { WAIT_MAX } else { Duration::ZERO };
+        let (head, bytes) =
+            self.patiently(method, url, body, pause_max).map_err(Fault::Unanswered)?.into_parts();
         let value =
             if bytes.trim_ascii().is_empty() { Ok(Value::Null) } else { files::json(&bytes) };
         Err(match (head.status.as_u16(), value) {

@@ -197,7 +197,7 @@ impl Api {
     }
 
     fn call(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Fault> {
-        let url = format!("{}/{path}", self.base()).parse().map_err(|_| unexpected())?;
+        let url = format!("{}/{path}", self.base()).parse().map_err(|_| Fault::NotFound)?;
         Ok(self.client.json(method, &url, body)?.into_body())
     }
 
@@ -225,15 +225,8 @@ impl Api {
     }
 }
 
-fn unexpected() -> Fault {
-    Fault::Unanswered(
-        "the response is not that of this ticket system; check the connector's type and URL"
-            .to_owned(),
-    )
-}
-
 fn items(list: &Value) -> Result<&Vec<Value>, Fault> {
-    list.as_array().ok_or_else(unexpected)
+    list.as_array().ok_or(Fault::Unexpected)
 }
 
 /// An open ticket without a link.
@@ -241,7 +234,7 @@ fn remote(id: &Value, number: &Value, status: &str) -> Result<RemoteTicket, Faul
     let checked = |value: &Value| {
         let text =
             value.as_str().map(str::to_owned).or(value.as_u64().map(|number| number.to_string()));
-        text.filter(|text| is_id(text)).ok_or_else(unexpected)
+        text.filter(|text| is_id(text)).ok_or(Fault::Unexpected)
     };
     let mut ticket = RemoteTicket::default();
     ticket.id = checked(id)?;

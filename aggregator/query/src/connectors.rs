@@ -56,6 +56,8 @@ pub struct SyncResult {
     tickets_made: usize,
     /// Existing tickets whose state was read.
     tickets_read: usize,
+    /// Tickets that their system no longer shows.
+    tickets_missing: usize,
     /// Tickets that wait for a later sync.
     tickets_waiting: usize,
     /// Comments that were added to tickets.
@@ -87,6 +89,7 @@ impl SyncResult {
             (self.staged, "devices staged"),
             (self.tickets_made, "tickets made"),
             (self.tickets_read, "tickets read"),
+            (self.tickets_missing, "tickets missing"),
             (self.tickets_waiting, "tickets waiting"),
             (self.comments, "comments added"),
             (self.rejected, "changes rejected"),

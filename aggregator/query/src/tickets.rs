@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use serde::Serialize;
-use wardmesh_analysis::lists::key_of;
+use wardmesh_analysis::lists::{Type, key_of};
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::Options;
@@ -31,6 +31,9 @@ pub(crate) const TICKET_STATES: &[&str] =
 
 /// Subjects that one filter may select. More would flood the ticket system.
 pub(crate) const SELECTED_MAX: usize = 2_000;
+
+/// After this many creations without an answer, only a person asks for another.
+pub(crate) const ATTEMPTS_MAX: u8 = 2;
 
 /// A ticket is remembered for this long after it has ended on both sides. Later, its marker finds it again.
 const KEPT: Duration = Duration::from_hours(180 * 24);
@@ -135,14 +138,31 @@ pub struct TicketView {
     status: Option<String>,
     /// The reason why the state may be outdated.
     error: Option<String>,
+    /// Whether a person can ask for another in its place.
+    replaceable: bool,
     /// Time at which it was last read.
     checked_at: Option<String>,
+}
+
+fn is_replaceable(ticket: &Ticket) -> bool {
+    match &ticket.remote {
+        Some(remote) => remote.is_closed || ticket.is_missing(),
+        None => ticket.failures >= ATTEMPTS_MAX && ticket.rejection.is_some(),
+    }
+}
+
+fn marker(of: &str) -> String {
+    format!("wardmesh-{:016x}", key_of(of) as u64)
+}
+
+pub(crate) fn system_of(connector: &Connector) -> &str {
+    connector.settings.url.as_deref().unwrap_or_default().trim_end_matches('/')
 }
 
 impl TicketView {
     pub(crate) fn of(connector: &Connector, ticket: Ticket, is_open_here: bool) -> Self {
         let (state, summary) = match &ticket.remote {
-            Some(_) if ticket.is_missing => ("missing", "deleted or hidden there"),
+            Some(_) if ticket.is_missing() => ("missing", "deleted or hidden there"),
             Some(remote) if remote.is_closed && is_open_here => {
                 ("closed", "closed there, not yet seen fixed")
             }
@@ -158,6 +178,7 @@ impl TicketView {
             connector: connector.settings.name.clone(),
             state,
             summary: summary.to_owned(),
+            replaceable: is_open_here && is_replaceable(&ticket),
             number: remote.map(|one| one.number.clone()),
             url: remote.map(|one| one.url.clone()),
             status: remote.map(|one| one.status.clone()),
@@ -214,17 +235,22 @@ pub(crate) fn selection(
 }
 
 impl QueryApi {
-    /// A reader of the sites that a connector's site and its filter's `site` terms leave.
+    /// A reader of the sites that a connector's site and a list's site terms leave. A list without any takes the other's.
     pub(crate) fn ticket_reader(&self, connector: &Connector, listing: Listing) -> Principal {
         let all = Principal::system(connector.tenant.clone());
-        let own = filters(&connector.settings)
-            .filter(|(list, _)| *list == listing)
-            .map(|(_, filter)| ("filter", filter));
-        let mut terms = stored_terms(
-            listing,
-            &url::form_urlencoded::Serializer::new(String::new()).extend_pairs(own).finish(),
-        );
-        terms.retain(|term| term.name() == "site");
+        let mut both = Vec::from_iter(filters(&connector.settings));
+        both.sort_by_key(|(list, _)| *list != listing);
+        let mut each = both.into_iter().map(|(list, filter)| {
+            let query = url::form_urlencoded::Serializer::new(String::new())
+                .append_pair("filter", &filter)
+                .finish();
+            Vec::from_iter(
+                stored_terms(list, &query)
+                    .into_iter()
+                    .filter(|term| term.path().is_some_and(|path| path.kind == Type::Site)),
+            )
+        });
+        let terms = each.find(|terms| !terms.is_empty()).unwrap_or_default();
         let only = &connector.settings.site;
         let passes = |site: &SiteId| {
             only.as_ref().is_none_or(|only| only == site)
@@ -252,14 +278,11 @@ impl QueryApi {
         let (created, sites) =
             subject.origin(&view).filter(|_| subject.end(&view, None).is_none())?;
         let mut ticket = Ticket::default();
-        ticket.system = connector.settings.url.clone()?;
+        ticket.system = system_of(connector).into();
         // The same after a restore from a backup, or under a new name of the connector.
         let scope = Vec::from_iter(reader.sites.iter().flatten().map(SiteId::as_str)).join(",");
-        ticket.marker = format!(
-            "wardmesh-{:016x}",
-            key_of(&format!("{} {subject} {} {scope}", connector.tenant, created.as_millis()))
-                as u64
-        );
+        ticket.marker =
+            marker(&format!("{} {subject} {} {scope}", connector.tenant, created.as_millis()));
         ticket.scope.clone_from(&reader.sites);
         Some((ticket, sites))
     }
@@ -298,9 +321,7 @@ impl QueryApi {
         let made = view.tickets(subject);
         let lacks_one = |one: &&Connector| {
             one.settings.source.has_tickets()
-                && made
-                    .iter()
-                    .all(|own| own.connector != one.settings.name || own.state == "missing")
+                && made.iter().all(|own| own.connector != one.settings.name || own.replaceable)
         };
         let connectors = Vec::from_iter(view.connectors().filter(lacks_one).cloned());
         drop(view);
@@ -311,12 +332,13 @@ impl QueryApi {
         Ok(each.collect())
     }
 
-    /// Makes a ticket due. Asking for one that exists changes nothing.
+    /// Makes a ticket due. Asking for one that exists changes nothing, unless it `replaces` one that is closed, missing or given up.
     pub async fn request_ticket(
         &self,
         requester: &Requester,
         subject: Subject,
         name: Option<&str>,
+        replaces: bool,
     ) -> Result<(), Error> {
         let is_meant = |connector: &str| name.is_none_or(|name| name == connector);
         let mut possible = self.possible_tickets(requester, subject)?;
@@ -325,7 +347,7 @@ impl QueryApi {
             .view(requester)
             .tickets(subject)
             .iter()
-            .any(|one| is_meant(&one.connector) && one.state != "missing")
+            .any(|one| is_meant(&one.connector) && !(replaces && one.replaceable))
         {
             return Ok(());
         }
@@ -342,11 +364,20 @@ impl QueryApi {
             let system = Principal::system(connector.tenant.clone());
             let view = self.view_of(&system);
             let stored = view.document::<Ticket>(&subject.key(connector))?;
-            if stored.as_ref().is_some_and(|one| !one.value.is_missing) {
+            if stored.as_ref().is_some_and(|one| !replaces || !is_replaceable(&one.value)) {
                 return Ok(());
             }
+            let mut ticket = ticket.clone();
+            if let Some(before) = stored.as_ref().map(|one| &one.value) {
+                // A search must not find the ticket that this one replaces.
+                ticket.marker = if before.remote.is_some() {
+                    marker(&before.marker)
+                } else {
+                    before.marker.clone()
+                };
+            }
             subject
-                .store(connector, ticket, view.at())
+                .store(connector, &ticket, view.at())
                 .expecting(stored.map_or(ABSENT, |one| one.row.revision))
         };
         self.record_document(&connector.tenant, change).await?;

@@ -83,6 +83,9 @@ struct New {
     /// Match findings about this domain, address or prefix as the target
     #[arg(long)]
     target: Option<String>,
+    /// Match the rule's findings with this subject, such as a harmless indicator
+    #[arg(long, requires = "rule")]
+    subject: Option<String>,
     /// Start at this time, such as 2027-01-30T22:00:00Z (default: now)
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
@@ -108,7 +111,7 @@ fn print(access: &Access, query: Query, out: &mut dyn Write) -> Result<(), Failu
 }
 
 fn add(access: &Access, new: &New, out: &mut dyn Write) -> Result<(), Failure> {
-    let New { rule, site, host, target, from, until, tz, role, reason, preview } = new;
+    let New { rule, site, host, target, subject, from, until, tz, role, reason, preview } = new;
     let client = access.client();
     if role.is_some() {
         for address in host {
@@ -122,8 +125,10 @@ fn add(access: &Access, new: &New, out: &mut dyn Write) -> Result<(), Failure> {
     }
     let mut body = json!({"rule": rule, "site": site, "hosts": host, "target": target, "from": from, "until": until, "reason": reason});
     // An older node refuses a member that it does not know, even a null one.
-    if let Some(tz) = tz {
-        body["tz"] = json!(tz);
+    for (member, value) in [("tz", tz), ("subject", subject)] {
+        if value.is_some() {
+            body[member] = json!(value);
+        }
     }
     let answer = client.post(&format!("{PATH}?preview={preview}"), &body)?;
     match preview {

@@ -149,6 +149,9 @@ enum Verb {
         /// Use this ticket connector, if there are several
         #[arg(long, value_name = "NAME")]
         connector: Option<String>,
+        /// Replace a ticket that is closed, missing or never confirmed
+        #[arg(long)]
+        again: bool,
     },
     /// Show or set the deadlines by urgency, and the share of work done in time
     #[command(
@@ -334,10 +337,10 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
     let client = access.client();
     let change = |id: &u64, body: &Value| client.patch(&format!("{PATH}/{id}"), "*", body);
     let (done, item) = match verb {
-        Verb::Ticket { subject, connector } => {
+        Verb::Ticket { subject, connector, again } => {
             let answer = client.post(
                 &format!("/api/v1/tickets/{}", segment(subject)),
-                &json!({"connector": connector}),
+                &json!({"connector": connector, "again": again}),
             )?;
             return match access.output {
                 Format::Table => Ok(tickets(&answer)

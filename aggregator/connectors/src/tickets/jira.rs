@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Api, Draft, Fault, Found, RemoteTicket, System, items, line, remote, unexpected};
+use super::{Api, Draft, Fault, Found, RemoteTicket, System, items, line, remote};
 
 /// A page of Cloud's search may be empty although another follows.
 const SEARCH_PAGES_MAX: usize = 10;
@@ -81,7 +81,7 @@ impl System for Jira {
             let site = server["baseUrl"]
                 .as_str()
                 .filter(|url| url.starts_with("https://"))
-                .ok_or_else(unexpected)?;
+                .ok_or(Fault::Unexpected)?;
             self.site.get_or_init(|| line(site, 200));
         }
         Ok(())

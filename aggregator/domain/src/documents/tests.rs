@@ -326,7 +326,7 @@ fn kinds_keep_their_encoding() {
                     status: text("g"),
                     is_closed: true,
                 }),
-                is_missing: false,
+                failures: 2,
                 is_end_reported: true,
                 rejection: Some(text("h")),
                 checked_at: None,

@@ -36,10 +36,10 @@ pub struct Ticket {
     pub marker: String,
     /// The start of a creation whose outcome is unknown.
     pub attempted_at: Option<Timestamp>,
+    /// The creations in a row without an answer or, once it exists, the reads in a row that did not find it.
+    pub failures: u8,
     /// `None` until it is known to exist.
     pub remote: Option<RemoteTicket>,
-    /// Its system no longer shows it.
-    pub is_missing: bool,
     /// Its latest comment says that the work has ended here.
     pub is_end_reported: bool,
     /// The reason why its system rejected the latest request.
@@ -53,12 +53,19 @@ record!(Ticket {
     scope,
     marker,
     attempted_at,
+    failures,
     remote,
-    is_missing,
     is_end_reported,
     rejection,
     checked_at
 });
+
+impl Ticket {
+    /// Whether its system no longer shows it.
+    pub const fn is_missing(&self) -> bool {
+        self.remote.is_some() && self.failures > 0
+    }
+}
 
 impl Kind for Ticket {
     const NAME: &str = "ticket";

@@ -22,7 +22,7 @@ use wardmesh_domain::state::work::{Edit, WorkItem};
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::requester::Requester;
-use crate::tickets::{SELECTED_MAX, Subject, filters, selection};
+use crate::tickets::{ATTEMPTS_MAX, SELECTED_MAX, Subject, filters, selection, system_of};
 use crate::{Error, ErrorKind, aside};
 
 /// Tickets in one sync. New ones go first, and then those that were read longest ago.
@@ -31,6 +31,7 @@ const TURNS_MAX: usize = 250;
 /// A leader that has stalled for this long since it committed an attempt does not send it.
 const ATTEMPT_VALID_FOR: Duration = Duration::from_secs(20);
 
+const GIVEN_UP: &str = "it was sent, but no search finds it; look for it there, check that the connector's user may read it, and only then ask for another";
 const REOPENED: &str = "This is open again in Wardmesh.";
 
 /// One ticket's part of a sync.
@@ -104,6 +105,12 @@ impl Sync {
                 Ok(()) => {}
             }
         }
+        if self.result.tickets_missing > 1 && self.result.tickets_read == 0 {
+            self.fault = Some(
+                "every ticket is deleted or hidden; check that the connector's user may read them"
+                    .to_owned(),
+            );
+        }
         Ok(())
     }
 
@@ -145,17 +152,27 @@ impl Sync {
         for mut turn in all.into_values() {
             let is_unsent = turn.ticket.remote.is_none() && turn.ticket.attempted_at.is_none();
             // The connector's URL or sites may have changed, or the subject may have ended.
-            if is_unsent || self.connector.settings.url.as_ref() != Some(&turn.ticket.system) {
-                let Some((mut new, _)) = self.api.new_ticket(&self.connector, turn.subject) else {
+            if is_unsent || turn.ticket.system != system_of(&self.connector) {
+                let Some((new, _)) = self.api.new_ticket(&self.connector, turn.subject) else {
                     self.forget(&turn).await?;
                     continue;
                 };
-                new.checked_at = turn.ticket.checked_at;
-                turn.ticket = new;
+                if turn.revision == ABSENT {
+                    turn.ticket = new;
+                } else {
+                    // The same system may have a new address, where the marker finds the ticket.
+                    if turn.ticket.remote.take().is_some() {
+                        turn.ticket.attempted_at = Some(self.now());
+                        turn.ticket.failures = 0;
+                    }
+                    turn.ticket.system = new.system;
+                    turn.ticket.scope = new.scope;
+                }
             }
             let ticket = &turn.ticket;
             let is_closed = ticket.remote.as_ref().is_some_and(|one| one.is_closed);
-            let has_ended_there = ticket.is_missing || ticket.is_end_reported && is_closed;
+            let has_ended_there = ticket.failures == u8::MAX
+                || ticket.is_end_reported && (is_closed || ticket.is_missing());
             if !has_ended_there || self.end_of(&turn).is_none() {
                 due.push(turn);
             }
@@ -248,6 +265,9 @@ impl Sync {
                 self.result.tickets_waiting += 1;
                 return Ok(());
             }
+            _ if turn.ticket.failures >= ATTEMPTS_MAX => {
+                return Err(Stop::There(Fault::Rejected(GIVEN_UP.to_owned())));
+            }
             _ => self.create(turn).await?,
         };
         self.result.tickets_made += 1;
@@ -255,6 +275,7 @@ impl Sync {
             (self.result.tickets_made <= NAMED_MAX)
                 .then(|| format!("made {} for {}", remote.number, turn.subject)),
         );
+        turn.ticket.failures = 0;
         turn.ticket.attempted_at = None;
         turn.ticket.remote = Some(remote);
         Ok(())
@@ -264,6 +285,7 @@ impl Sync {
         let draft =
             self.api.draft_ticket(self.reader(turn), turn.subject, &turn.ticket.marker).await?;
         let began = Instant::now();
+        turn.ticket.failures += 1;
         turn.ticket.attempted_at = Some(self.now());
         self.save(turn).await?;
         let outcome = turn
@@ -274,23 +296,29 @@ impl Sync {
                 }
             })
             .await;
-        if let Err(Stop::There(Fault::Refused(_) | Fault::Rejected(_) | Fault::NotFound)) = outcome
-        {
-            turn.ticket.attempted_at = None;
+        match outcome {
+            Err(Stop::There(Fault::Refused(_) | Fault::Rejected(_) | Fault::NotFound)) => {
+                turn.ticket.attempted_at = None;
+                turn.ticket.failures -= 1;
+            }
+            Err(Stop::There(Fault::Unexpected)) => turn.ticket.failures = ATTEMPTS_MAX,
+            _ => {}
         }
         outcome
     }
 
     async fn follow(&mut self, turn: &mut Turn, id: String) -> Result<(), Stop> {
         let remote = match turn.ask(move |system| system.read(&id)).await {
-            Err(Stop::There(Fault::NotFound)) => None,
-            // A ticket that was made private must not fail the connector for good.
-            Err(Stop::There(Fault::Rejected(_))) if self.end_of(turn).is_some() => None,
+            Err(Stop::There(Fault::NotFound | Fault::Rejected(_))) => None,
             other => Some(other?),
         };
+        let Some(remote) = remote else {
+            self.result.tickets_missing += 1;
+            turn.ticket.failures = turn.ticket.failures.saturating_add(1);
+            return Ok(());
+        };
         self.result.tickets_read += 1;
-        turn.ticket.is_missing = remote.is_none();
-        let Some(remote) = remote else { return Ok(()) };
+        turn.ticket.failures = 0;
         turn.ticket.remote = Some(remote.clone());
         let end = self.end_of(turn);
         if end.is_some() != turn.ticket.is_end_reported {
@@ -315,7 +343,7 @@ impl Sync {
         let (Subject::Work(number), Some(remote)) = (turn.subject, &turn.ticket.remote) else {
             return Ok(());
         };
-        // A new ticket replaces one of the same system, which was deleted.
+        // A new ticket replaces one of the same system.
         let is_free = |item: &WorkItem| {
             !has_ticket(item) || is_new && item.ticket_url.starts_with(&turn.ticket.system)
         };

@@ -19,11 +19,11 @@ use crate::units::AnyDevice;
 use crate::view::{Pinned, View};
 use crate::{Error, QueryApi, aside};
 
-/// Together they stay below Jira's 32,767 characters. The ticket counts the rest.
+/// Together they stay below Jira's 32,767 characters, also as JSON. The ticket counts the rest.
 const UNITS_MAX: usize = 100;
-const UNIT_BYTES_MAX: usize = 200;
+const UNIT_BYTES_MAX: usize = 160;
 const STEPS_MAX: usize = 15;
-const STEP_BYTES_MAX: usize = 600;
+const STEP_BYTES_MAX: usize = 450;
 
 struct Content {
     title: String,

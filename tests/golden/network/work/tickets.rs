@@ -145,7 +145,12 @@ fn each_outage_is_named_and_loses_nothing() {
 
 #[test]
 fn a_ticket_holds_only_its_own_sites() {
-    for settings in [json!({"site": "south"}), json!({"work": "-site:north"})] {
+    for settings in [
+        json!({"site": "south"}),
+        json!({"work": "-site:north"}),
+        json!({"work": "device.site:south"}),
+        json!({"work": "*", "findings": "site:south severity:critical"}),
+    ] {
         let (group, desk) = Group::with_desk("jira", settings.clone());
         if settings["work"].is_null() {
             assert_eq!(
@@ -168,7 +173,7 @@ fn a_ticket_holds_only_its_own_sites() {
 }
 
 #[test]
-fn a_person_makes_a_ticket_once_and_again_if_it_was_deleted() {
+fn a_person_makes_a_ticket_once_and_again_if_it_was_deleted_or_closed() {
     let (group, desk) = Group::with_desk("jira", json!({}));
     assert_eq!(group.synced_ticket(), Value::Null);
     assert_eq!(
@@ -181,9 +186,19 @@ fn a_person_makes_a_ticket_once_and_again_if_it_was_deleted() {
     }
     desk.state().tickets[0] = Value::Null;
     assert_eq!(group.synced_ticket()["state"], "missing");
-    group.send("POST tickets/1", json!({}));
+    group.send("POST tickets/1", json!({"again": true}));
     assert_eq!(group.synced_ticket()["number"], "T-1");
     assert_eq!(group.cluster.get("work-items/1")["ticket"], "T-1");
+    for (is_closed, again, number) in
+        [(false, true, "T-1"), (true, false, "T-1"), (true, true, "T-2")]
+    {
+        desk.state().is_closed = is_closed;
+        group.synced_ticket();
+        group.send("POST tickets/1", json!({"again": again}));
+        assert_eq!(group.synced_ticket()["number"], number);
+    }
+    group.send("POST connectors", json!({"name": "desk", "type": "jira", "url": desk.url.replace("http", "HTTP"), "project": "BIO", "replace": true}));
+    assert_eq!(group.synced_ticket()["number"], "T-2", "it is found at the new URL");
 }
 
 #[test]
@@ -205,4 +220,18 @@ fn a_filter_selects_findings_and_skips_work_that_has_a_ticket() {
         wrong[member] = value.into();
         assert_eq!(group.ask(None, "POST connectors", wrong).0, 400, "{value}");
     }
+}
+
+#[test]
+fn a_ticket_that_its_maker_may_not_read_is_not_made_again() {
+    let (mut group, desk) = Group::with_desk("servicenow", json!({"work": "*"}));
+    desk.state().refusal = Some(reply("201 Created", json!({"result": {}})));
+    group.synced_ticket();
+    group.wait(1);
+    assert_eq!(group.synced_ticket()["replaceable"], true);
+    assert!(
+        group.connector_error().contains("no search finds it") && desk.state().tickets.is_empty()
+    );
+    group.send("POST tickets/1", json!({"again": true}));
+    assert_eq!(group.synced_ticket()["number"], "T-0");
 }

@@ -14,6 +14,9 @@ operations! {
 struct NewTicket {
     /// Name of the connector; required if several could make it.
     connector: Option<String>,
+    /// Replace a ticket that is `replaceable`.
+    #[serde(default)]
+    again: bool,
 }
 
 /// Get the tickets of a work item or a finding
@@ -41,7 +44,7 @@ async fn request(
 ) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let subject = subject.parse()?;
-    api.request_ticket(&asked, subject, new.connector.as_deref()).await?;
+    api.request_ticket(&asked, subject, new.connector.as_deref(), new.again).await?;
     let tickets = api.tickets(&asked, subject)?;
     Ok(applied_at(
         api.view(&asked).applied(),

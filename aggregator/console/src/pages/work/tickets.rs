@@ -20,7 +20,12 @@ pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Markup,
             }
         }
         @for name in offered {
-            (page.form(Link::console("/tickets").join(subject), html! { button name="connector" value=(name.text()) { "Create ticket in " (name.text()) } }))
+            (page.form(Link::console("/tickets").join(subject), html! {
+                (ui::hidden("connector", name.text()))
+                @if answer["tickets"].items().iter().any(|one| one["connector"] == *name) {
+                    button.small name="again" value="true" data-confirm="Make a new ticket, and stop following this one?" { "Create another in " (name.text()) }
+                } @else { button { "Create ticket in " (name.text()) } }
+            }))
         }
     };
     Ok(html! { @if !body.0.is_empty() { (ui::card("Ticket", body)) } })
@@ -30,7 +35,7 @@ pub(super) async fn create(page: Page, Path(subject): Path<String>, form: Form) 
     page.send(
         "POST",
         Link::api("/tickets").join(subject),
-        &json!({ "connector": form.optional("connector") }),
+        &json!({ "connector": form.optional("connector"), "again": form.optional("again").is_some() }),
     )
     .await?;
     page.done(page.back(), "Ticket requested.")
