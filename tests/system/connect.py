@@ -169,8 +169,9 @@ def check_feed(node: Node, cli: Client, sensor: Sensor) -> None:
     assert sync()["summary"] == "indicators unchanged: 94"
 
     publish(indicator(added), indicator(common), indicator(revoked, revoked=True))
+    publish(indicator(plain, valid_until=stamp(time.time() + HOUR)))
     result = sync()
-    assert (result["added"], result["removed"]) == (2, 1), result
+    assert (result["added"], result["updated"], result["removed"]) == (2, 1, 1), result
     expected |= {added: once, common: HOSTS * once}
     assert hits(node.get(path)) == expected, node.get(path)["hits"]
     assert [one["subject"] for one in node.rows("findings") if "harmless" in one["title"]] == [f"93.184.216.{common}"]

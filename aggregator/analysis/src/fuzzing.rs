@@ -40,7 +40,19 @@ pub fn documents(bytes: &[u8]) -> bool {
         | records(bytes)
         | sbom::read(bytes, Model::default()).is_ok()
         | files::json(bytes).is_ok_and(|file| segmentation::mud::import(&file).is_ok())
-        | IndicatorList::default().add_file(bytes).is_ok()
+        | indicators(bytes)
+}
+
+/// A file, a page of a feed, or one entry.
+fn indicators(bytes: &[u8]) -> bool {
+    let mut feed = super::indicators::feed::Feed::default();
+    feed.read(&files::json::<Vec<_>>(bytes).unwrap_or_default(), Timestamp::EPOCH);
+    feed.trim(Timestamp::EPOCH);
+    let mut list = IndicatorList::default();
+    let is_read = list.add_file(bytes).is_ok();
+    _ = list.add(&String::from_utf8_lossy(bytes));
+    std::hint::black_box((feed.lines(), list.lines()));
+    is_read
 }
 
 fn records(bytes: &[u8]) -> bool {

@@ -22,7 +22,9 @@ pub struct Scan {
     pub search: Search,
     matcher: Matcher,
     /// The log index before which the archive is searched.
-    pub before: u64,
+    before: u64,
+    /// The periods in which an earlier pass has counted the events.
+    counted: BTreeMap<(Ioc, SiteId), Spell>,
     /// The results since the last report, apart from the hits.
     report: SearchReport,
     hits: BTreeMap<(Ioc, SiteId), IndicatorHit>,
@@ -41,6 +43,7 @@ impl Scan {
         Self {
             report: SearchReport { hunt: search.id, ..SearchReport::default() },
             before: search.id,
+            counted: BTreeMap::new(),
             search,
             matcher: Matcher::new(list),
             hits: BTreeMap::new(),
@@ -57,6 +60,19 @@ impl Scan {
         let mut scan = Self { position, covered: Some(reported), ..Self::of_archive(search, list) };
         (scan.report.is_live, scan.report.after) = (true, position);
         Some(scan)
+    }
+
+    /// Makes this a further pass of a hunt that has some hits, up to a log index.
+    pub fn repeat_until(&mut self, index: u64, hits: Vec<IndicatorHit>) {
+        self.before = index;
+        self.counted = hits
+            .into_iter()
+            .filter_map(|hit| Some(((Ioc::canonical(&hit.indicator)?, hit.site), hit.period)))
+            .collect();
+    }
+
+    pub const fn end(&self) -> EventRef {
+        end_of(self.before)
     }
 
     /// Goes on with a revised list.
@@ -124,19 +140,21 @@ impl Scan {
             .filter(|ioc| self.matcher.is_valid(ioc, at, now))
         {
             let period = Spell { from: at, to: at, evidence: stored.reference };
-            let hit =
-                self.hits.entry((ioc, stored.site.clone())).or_insert_with_key(|(ioc, site)| {
-                    self.size += 1;
-                    IndicatorHit {
-                        indicator: ioc.to_string(),
-                        site: site.clone(),
-                        count: 0,
-                        period,
-                        devices: Vec::new(),
-                        has_more_devices: false,
-                    }
-                });
-            hit.count += 1;
+            let key = (ioc, stored.site.clone());
+            let is_counted =
+                self.counted.get(&key).is_some_and(|known| (known.from..=known.to).contains(&at));
+            let hit = self.hits.entry(key).or_insert_with_key(|(ioc, site)| {
+                self.size += 1;
+                IndicatorHit {
+                    indicator: ioc.to_string(),
+                    site: site.clone(),
+                    count: 0,
+                    period,
+                    devices: Vec::new(),
+                    has_more_devices: false,
+                }
+            });
+            hit.count += u64::from(!is_counted);
             hit.period = spanning(hit.period, period);
             // An external sender is not a device: its traffic concerns the receiver.
             if let Some(device) = stored.device.or_else(|| peer(stored))

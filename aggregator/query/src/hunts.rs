@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::sync::OwnedSemaphorePermit;
-use wardmesh_analysis::hunts::{Scan, end_of};
+use wardmesh_analysis::hunts::Scan;
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::clickhouse::coverage::Cause;
 use wardmesh_connectors::clickhouse::{KeyFilter, Recalled};
@@ -76,7 +76,7 @@ impl Runner {
         let Self { api, principal, .. } = self;
         let since = scan.search.options.since;
         let started = scan.search.at;
-        let end = end_of(scan.before);
+        let end = scan.end();
         let (oldest, is_complete) = self.oldest_event(scan).await?;
         let mut query =
             EventQuery { since, ..EventQuery::all(principal.tenant.clone(), EVENTS_PER_PAGE_MAX) };

@@ -106,6 +106,6 @@ fn a_widespread_indicator_is_one_finding_that_one_answer_hides() {
         let finding = &cluster.list("findings?rule=indicator-seen")[0];
         assert_eq!(finding["title"].to_string().contains("is it harmless?"), matched > 1);
         cluster.post("exceptions", &json!({"rule": "indicator-seen", "subject": finding["subject"], "reason": "Our resolver"}));
-        assert_eq!(cluster.alarms().len(), rules.len() - 1);
+        assert_eq!(cluster.alarms(), [""; 0]);
     }
 }

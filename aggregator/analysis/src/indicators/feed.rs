@@ -47,13 +47,20 @@ impl Feed {
             .by_id
             .get(&id)
             .map(|one| Version { is_revoked: one.is_revoked, modified: one.modified });
-        if known > Some(version) {
-            return;
-        }
         let mut list = IndicatorList {
             remarks: std::mem::take(&mut self.remarks),
             ..IndicatorList::default()
         };
+        if let Some(known) = known.filter(|known| *known > version) {
+            if version.modified > known.modified {
+                list.skip(
+                    pattern,
+                    "an earlier version was revoked; a sync with --allow-removals takes this one",
+                );
+            }
+            self.remarks = list.remarks;
+            return;
+        }
         stix::read(object, &mut list);
         let mut indicator = FeedIndicator::default();
         indicator.modified = version.modified;

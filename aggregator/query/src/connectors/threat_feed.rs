@@ -122,11 +122,15 @@ fn poll(
         connector.allows_removals || !stored.source.is_empty() && stored.source != source;
     let mut cursor = if starts_again { FeedCursor::default() } else { stored.clone() };
     let mut feed = Feed::of(before.values().filter(|_| !starts_again).cloned());
-    let outcome =
-        taxii::read(client, &mut cursor.added_after, &mut |objects| feed.read(objects, now));
+    let mut has_page = false;
+    let outcome = taxii::read(client, &mut cursor.added_after, &mut |objects| {
+        has_page = true;
+        feed.read(objects, now);
+    });
     feed.trim(now);
     let after = feed.parts();
-    if starts_again || after.is_empty() {
+    // A part of the collection must not replace the whole.
+    if connector.allows_removals || !has_page && stored.source != source {
         outcome.clone()?;
     }
     cursor.source = source;
@@ -205,7 +209,7 @@ impl Sync {
         };
         self.result.hunt = Some(hunt.id);
         let was_interrupted = hunt.state(now) != "watching" || hunt.has_failed_read;
-        let lines = if was_interrupted { lines } else { changed };
+        let lines = if was_interrupted { lines } else { changed.clone() };
         let mut watch_until = hunt.options.watch_until.unwrap_or(now);
         let is_ageing = watch_until.since(now) < WATCH / 12 * 11;
         let mut revision = |removed, lines| {
@@ -217,7 +221,8 @@ impl Sync {
             self.change_hunt(revision(removed, Vec::new())).await?;
         }
         if !lines.is_empty() {
-            let index = self.change_hunt(revision(Vec::new(), lines.clone())).await?;
+            let sent = if changed.is_empty() { lines[..1].to_vec() } else { changed };
+            let index = self.change_hunt(revision(Vec::new(), sent)).await?;
             self.search_history(hunt.id, index, lines).await?;
         }
         Ok(())
@@ -252,9 +257,14 @@ impl Sync {
         let mut hunt =
             self.api.view(&self.requester).hunt(id).ok_or_else(|| Error::no_such("hunt", id))?;
         hunt.at = self.api.view(&self.requester).at();
+        let hits = self.api.view(&self.requester).hits_of(&hunt);
         let (runner, mut scan) =
             Runner::prepare(&self.api, &self.requester.principal, hunt, lines.join("\n")).await?;
-        scan.before = before;
-        runner.search(&mut scan).await
+        scan.repeat_until(before, hits);
+        runner.search(&mut scan).await?;
+        if self.api.view(&self.requester).hunt(id).is_some_and(|hunt| hunt.has_failed_read) {
+            self.result.remarks.push("ClickHouse was unavailable or lacked events, so the next sync searches the history again".to_owned());
+        }
+        Ok(())
     }
 }

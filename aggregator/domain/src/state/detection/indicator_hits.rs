@@ -6,8 +6,9 @@ use wardmesh_common::indicator::Indicator;
 use super::context::Share;
 use super::finding_devices::Member;
 use super::findings::{Cause, Finding, Severity};
+use super::suppressions::Scope;
 use super::v1::hunts::{self, Hit};
-use crate::correlate::{INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
+use crate::correlate::{CAMPAIGN, INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
 use crate::state::storage::record::record;
 use crate::state::{Entry, Feature, State};
 
@@ -17,6 +18,9 @@ const DEVICES_MAX: usize = 256;
 /// An indicator is widespread from this many devices on, if they are also this part of those at its sites.
 const WIDESPREAD_DEVICES_MIN: u64 = 10;
 const WIDESPREAD_ONE_IN: u64 = 5;
+
+/// Below the devices in a hunt's first report, which decides whether a campaign is raised.
+const WIDESPREAD_IN_ANY_FLEET: u64 = 250;
 
 /// The key in the detail of such a finding.
 pub(super) const WIDESPREAD: &str = "widespread";
@@ -159,6 +163,8 @@ impl State {
         // Its severity stays until a person has answered, because a worm looks the same.
         if self.is_widespread(&next, context.device_count.into()) {
             next.detail.insert(WIDESPREAD.to_owned(), "yes".to_owned());
+        } else {
+            next.detail.remove(WIDESPREAD);
         }
         let is_widespread = next.detail.contains_key(WIDESPREAD);
         next.title = title(&next, context.device_count as usize);
@@ -185,10 +191,18 @@ impl State {
         }
     }
 
+    /// Whether a scope excuses an indicator everywhere, and the finding is that indicator's campaign.
+    pub(super) fn excuses_indicator_of(&self, scope: &Scope, finding: &Finding) -> bool {
+        finding.rule == CAMPAIGN
+            && self.has(Feature::WidespreadIndicators)
+            && matches!(scope, Scope { rule: Some(rule), subject: Some(subject), site: None, device: None } if rule == INDICATOR_SEEN && *subject == finding.cause.subject)
+    }
+
     fn is_widespread(&self, finding: &Finding, matched: u64) -> bool {
         let sites = finding.sites.iter().filter_map(|site| self.site(&finding.cause.tenant, site));
         self.has(Feature::WidespreadIndicators)
             && matched >= WIDESPREAD_DEVICES_MIN
-            && matched * WIDESPREAD_ONE_IN >= sites.map(|site| site.devices).sum()
+            && (matched >= WIDESPREAD_IN_ANY_FLEET
+                || matched * WIDESPREAD_ONE_IN >= sites.map(|site| site.devices).sum())
     }
 }

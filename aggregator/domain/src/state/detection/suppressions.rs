@@ -238,6 +238,7 @@ impl State {
     pub(in crate::state) fn hides(&self, scope: &Scope, finding: &Finding) -> bool {
         scope.covers_as(finding, |id| if self.is_v1() { id } else { self.whole_of(id) })
             || self.dissolves_campaign(scope, finding)
+            || self.excuses_indicator_of(scope, finding)
     }
 
     /// What has become of a finding, as people see it.

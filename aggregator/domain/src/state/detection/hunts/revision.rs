@@ -1,6 +1,6 @@
 //! Changes the indicators of a watch, so that one hunt can follow a threat feed. Since apply version 5.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use wardmesh_common::time::Timestamp;
 
@@ -18,7 +18,7 @@ pub struct ListRevision {
     pub hunt: u64,
     /// Indicators that stop matching. Their hits stay.
     pub removed: Vec<String>,
-    /// New and changed lines. Their hits start again, with a new search of the archive.
+    /// New and changed lines. Any line starts a new search of the archive.
     pub lines: Vec<String>,
     /// Later with each revision, which tells the leader to compile the list again.
     pub watch_until: Timestamp,
@@ -59,13 +59,8 @@ impl State {
             ));
         }
 
-        let changed: BTreeSet<_> = revision.lines.iter().map(|line| indicator_of(line)).collect();
-        let outdated =
-            self.hit_rows(&search).filter(|row| changed.contains(row.hit.indicator.as_str()));
-        let outdated = Vec::from_iter(outdated.map(Entity::key));
-        search.hit_count = search.hit_count.saturating_sub(outdated.len() as u32);
         search.options.watch_until = Some(revision.watch_until);
-        if !changed.is_empty() {
+        if !revision.lines.is_empty() {
             search.past = Some((EventRef::default(), call.entry.at));
             search.has_failed_read = false;
             // The new search reports the start of the history again.
@@ -73,7 +68,6 @@ impl State {
             search.gaps.sort_by_key(|gap| (gap.from, gap.until));
             search.gaps.dedup();
         }
-        self.tables.search_hits.remove(outdated);
         self.tables.search_lists.insert(SearchList { hunt: search.key(), list });
         self.tables.searches.insert(search);
         Receipt::Accepted
