@@ -105,7 +105,7 @@ pub(in crate::routes) struct FindingView {
     linked: Vec<String>,
     /// IDs of up to 32 supporting events, in commit order.
     evidence: Vec<String>,
-    /// Rule-specific details.
+    /// Rule-specific details. `widespread` marks an indicator that matches much of the fleet.
     detail: BTreeMap<String, String>,
     /// Revision, starting at 1. Incremented by triage and by changes to the rule, severity, sites,
     /// devices or status, but not to `count`, `last_seen`, `evidence` or `detail`.
