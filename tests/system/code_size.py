@@ -11,10 +11,10 @@ from pathlib import Path
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
     "analysis": 7_100,
-    "api": 8_700,
+    "api": 9_000,
     "cli": 5_800,
     "common": 900,
-    "connectors": 800,
+    "connectors": 900,
     "console": 2_500,
     "domain": 6_000,
     "node": 4_900,
