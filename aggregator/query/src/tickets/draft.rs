@@ -147,7 +147,16 @@ impl QueryApi {
             let task = &item.task;
             let catalogue = &assessor.catalogue;
             let recall = catalogue.recalls.iter().filter(|one| one.recall.id == task.subject);
-            let mut steps = Vec::from_iter(recall.map(|one| one.recall.action.clone()));
+            let advice = recall.map(|one| &one.recall).flat_map(|one| {
+                [
+                    format!(
+                        "Follow the manufacturer's letter for recall {}. {}",
+                        one.id, one.reason
+                    ),
+                    one.action.clone(),
+                ]
+            });
+            let mut steps = Vec::from_iter(advice.filter(|step| !step.is_empty()));
             steps.extend(
                 (!task.fixed_version.is_empty())
                     .then(|| format!("Update the firmware to {}", task.fixed_version)),
