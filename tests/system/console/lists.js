@@ -31,6 +31,16 @@ async function elsewhere(page, settings, run) {
 
 /** Registers the scenarios for the untouched demo. */
 export function listLooks({ scenario, shows, tab }) {
+  scenario("a view keeps the typed word, and an export has the parts of incidents", async () => {
+    const page = tab();
+    await page.goto("/console/devices?filter=fluxpmup");
+    await shows(page, "nearest words");
+    assert.match(await page.locator("[name=query]").first().inputValue(), /fluxpmup/);
+    await page.goto("/console/findings?filter=*");
+    const file = await page.evaluate(async () => (await fetch("/console/lists/findings/export?filter=*")).text());
+    assert.ok(file.trim().split("\n").length - 1 > (await total(page)), file);
+  });
+
   scenario("every list fits the screen, and has two lines a row on a phone", async () => {
     const page = tab();
     for (const list of LISTS) {
