@@ -56,7 +56,7 @@ pub struct Pipeline {
 }
 
 /// Tunnels within each other that are opened: a mirror's, a site's and a device's own.
-pub(crate) const TUNNELS_MAX: usize = 3;
+const TUNNELS_MAX: usize = 3;
 
 /// Frames that are so much older than the latest tell that the clock was set: no capture is so much out of order.
 const SET_BACK: Duration = Duration::from_mins(10);

@@ -7,22 +7,22 @@ use super::bytes::{at_most, header, malformed, split};
 use super::link::Link;
 
 /// EtherTypes (IEEE registry) that decoding itself knows.
-pub(crate) mod ethertype {
-    pub(crate) const IPV4: u16 = 0x0800;
-    pub(crate) const IPV6: u16 = 0x86dd;
-    pub(crate) const PPP: u16 = 0x880b;
+pub(super) mod ethertype {
+    pub(in crate::decode) const IPV4: u16 = 0x0800;
+    pub(in crate::decode) const IPV6: u16 = 0x86dd;
+    pub(in crate::decode) const PPP: u16 = 0x880b;
     /// Cisco's VN-Tag, TrustSec metadata and time tag.
-    pub(crate) const VN_TAG: u16 = 0x8926;
-    pub(crate) const TRUSTSEC: u16 = 0x8909;
-    pub(crate) const TIME_TAG: u16 = 0x8988;
+    pub(super) const VN_TAG: u16 = 0x8926;
+    pub(super) const TRUSTSEC: u16 = 0x8909;
+    pub(super) const TIME_TAG: u16 = 0x8988;
     /// IEEE 802.1BR, the standard form of VN-Tag.
-    pub(crate) const E_TAG: u16 = 0x893f;
+    pub(super) const E_TAG: u16 = 0x893f;
     /// IEEE 802.1ah: a service tag, then the customer's frame.
-    pub(crate) const BACKBONE: u16 = 0x88e7;
+    pub(super) const BACKBONE: u16 = 0x88e7;
     /// A session's frames; those that find a server are 0x8863.
-    pub(crate) const PPPOE: u16 = 0x8864;
-    pub(crate) const MPLS: u16 = 0x8847;
-    pub(crate) const MPLS_MULTICAST: u16 = 0x8848;
+    pub(super) const PPPOE: u16 = 0x8864;
+    pub(super) const MPLS: u16 = 0x8847;
+    pub(super) const MPLS_MULTICAST: u16 = 0x8848;
 
     /// 802.1Q, 802.1ad, and two that switches used for stacked tags before 802.1ad.
     pub(super) fn is_tag(ethertype: u16) -> bool {

@@ -18,7 +18,7 @@ mod tunnel;
 mod wlan;
 
 pub use decoder::Decoder;
-pub(crate) use ethernet::{ethertype, is_link_protocol};
+pub(crate) use ethernet::is_link_protocol;
 pub use fragment::FragmentCounts;
 pub(crate) use tunnel::Tunnels;
 

@@ -3,7 +3,7 @@
 //! The kernel's own hash reads a tunnel's outer header. It separates the two directions of a connection in VXLAN, whose
 //! source port differs for each (RFC 7348, section 5), and gives all of ERSPAN to one reader.
 //!
-//! The program follows [`crate::decode`] through tags, VXLAN, GENEVE, GRE, ERSPAN and IP in IP. Other tunnels go by their outer
+//! The program follows the decoder through tags, VXLAN, GENEVE, GRE, ERSPAN and IP in IP. Other tunnels go by their outer
 //! addresses. A frame without IP goes to the first reader, as does one that ends within these headers.
 //!
 //! Between steps, the accumulator holds the next header's type, and the index register its offset.
@@ -17,10 +17,21 @@ use libc::{
 use super::bpf::{Label, Program};
 use super::filter::Instruction;
 use super::{ETHERNET, LOOPBACK};
-use crate::decode::ethertype::{
-    BACKBONE, E_TAG, IPV4, IPV6, MPLS, MPLS_MULTICAST, PPPOE, TIME_TAG, TRUSTSEC, VN_TAG,
-};
-use crate::pipeline::TUNNELS_MAX;
+
+/// Tunnels within each other, as many as the pipeline opens.
+const TUNNELS_MAX: usize = 3;
+
+/// EtherTypes (IEEE registry).
+const IPV4: u16 = 0x0800;
+const IPV6: u16 = 0x86dd;
+const MPLS: u16 = 0x8847;
+const MPLS_MULTICAST: u16 = 0x8848;
+const PPPOE: u16 = 0x8864;
+const BACKBONE: u16 = 0x88e7;
+const TRUSTSEC: u16 = 0x8909;
+const VN_TAG: u16 = 0x8926;
+const E_TAG: u16 = 0x893f;
+const TIME_TAG: u16 = 0x8988;
 
 /// An Ethernet header, tags and labels before one IP header.
 const LINK_HEADERS_MAX: usize = 6;
