@@ -247,6 +247,8 @@ impl Node {
         }
         match self.hand_over(None).await {
             Some(_) => Err(ChangeError::NoLeader),
+            // It has stepped back, so an election follows.
+            None if self.voters().len() > 1 => Err(ChangeError::NoLeader),
             None => Err(ChangeError::Refused("no other voter has taken over in time".to_owned())),
         }
     }

@@ -12,6 +12,7 @@ use super::versions::upgrade_target;
 use crate::network::Peer;
 use crate::proposer::Unavailable;
 use crate::proposer::forward::{lost, unavailable};
+use crate::proposer::gate::Pending;
 use crate::rpc::{COMMAND_LENGTH_MAX, Reply, Request};
 
 /// How long a command waits for somebody to lead who has room for it: two elections.
@@ -47,9 +48,14 @@ impl Node {
         }
     }
 
+    /// Puts a command into this node's log. After [`Unavailable::NoLeader`], nothing was written.
+    pub(crate) async fn append_own(&self, action: Action) -> Result<Pending, Unavailable> {
+        self.gate.propose(action, || self.leads()).await
+    }
+
     pub(super) async fn propose_here(&self, action: Action) -> Result<(Receipt, u64), Unavailable> {
         let Some(version) = upgrade_target(&action) else {
-            return self.gate.propose(action).await?.outcome().await;
+            return self.append_own(action).await?.outcome().await;
         };
         // Held until the upgrade is applied, so that no older build joins after the check.
         let Ok(_turn) = self.changing.try_lock() else {
@@ -57,7 +63,7 @@ impl Node {
             return Ok(self.refusal(why.to_owned()));
         };
         match self.check_upgrade(version).await {
-            Ok(()) => self.gate.propose(action).await?.outcome().await,
+            Ok(()) => self.append_own(action).await?.outcome().await,
             Err(why) => Ok(self.refusal(why)),
         }
     }

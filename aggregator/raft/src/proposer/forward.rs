@@ -70,20 +70,17 @@ async fn deliver(node: &Node, mut joined: Vec<Waiting>) {
                 Some(joined) => joined,
             },
             // It became leader itself in the meantime.
-            Route::Own => return propose(node, joined).await,
+            Route::Own => match node.append_own(Action::Ingest(submissions(&joined))).await {
+                Ok(pending) => return settle(joined, pending).await,
+                Err(Unavailable::NoLeader { .. }) => joined,
+                Err(unavailable) => return refuse(joined, &unavailable),
+            },
             Route::Nobody => joined,
         };
         if Instant::now() >= deadline {
             return refuse(joined, &Unavailable::no_leader());
         }
         tokio::time::sleep(LEADERLESS_POLL).await;
-    }
-}
-
-async fn propose(node: &Node, joined: Vec<Waiting>) {
-    match node.gate.propose(Action::Ingest(submissions(&joined))).await {
-        Ok(pending) => settle(joined, pending).await,
-        Err(unavailable) => refuse(joined, &unavailable),
     }
 }
 

@@ -151,7 +151,13 @@ impl Gate {
 
     /// Stamps the command and hands it over. When this returns, its place among the commands of this
     /// node is settled; whether it gets into the log is told by the [`Pending`].
-    pub(crate) async fn propose(&self, action: Action) -> Result<Pending, Unavailable> {
+    ///
+    /// `leads` is asked while no hand-over can begin, so that no command follows one.
+    pub(crate) async fn propose(
+        &self,
+        action: Action,
+        leads: impl FnOnce() -> bool,
+    ) -> Result<Pending, Unavailable> {
         if let Some(refusal) = self.refusal(&action) {
             return Err(refusal);
         }
@@ -163,6 +169,9 @@ impl Gate {
         let (responder, receiver) = ProgressResponder::complete_only();
         let handed = {
             let _order = self.order.lock().await;
+            if !leads() {
+                return Err(Unavailable::succeeded());
+            }
             let command = Command::new(self.clock.stamp(&action), action);
             self.logged.fetch_add(command.length() as u64, Ordering::Relaxed);
             self.raft.client_write_ff(command, Some(responder)).await

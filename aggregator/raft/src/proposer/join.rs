@@ -27,10 +27,18 @@ pub(crate) async fn run(node: Arc<Node>, mut queue: mpsc::UnboundedReceiver<Wait
         let alone = in_flight.available_permits() + 1 == PROPOSALS_IN_FLIGHT_MAX;
         let linger = if alone { Duration::ZERO } else { LINGER };
         let joined = join(first, &mut queue, linger).await;
-        match settled(&node, &mut leaderless).await {
-            Route::Own => propose(&node, joined, place).await,
-            Route::Other(_) => joined.into_iter().for_each(|waiting| forwarders.put(waiting)),
-            Route::Nobody => refuse(joined, &Unavailable::no_leader()),
+        loop {
+            match settled(&node, &mut leaderless).await {
+                Route::Own => match node.append_own(Action::Ingest(submissions(&joined))).await {
+                    Ok(pending) => settle_later(joined, pending, place),
+                    // A hand-over began meanwhile.
+                    Err(Unavailable::NoLeader { .. }) => continue,
+                    Err(unavailable) => refuse(joined, &unavailable),
+                },
+                Route::Other(_) => joined.into_iter().for_each(|waiting| forwarders.put(waiting)),
+                Route::Nobody => refuse(joined, &Unavailable::no_leader()),
+            }
+            break;
         }
     }
 }
@@ -82,18 +90,11 @@ pub(super) async fn join(
     joined
 }
 
-/// The proposal is in the log's order when this returns; its receipts come later.
-async fn propose(node: &Node, joined: Vec<Waiting>, place: OwnedSemaphorePermit) {
-    let submissions = submissions(&joined);
-    match node.gate.propose(Action::Ingest(submissions)).await {
-        Ok(pending) => {
-            tokio::spawn(async move {
-                settle(joined, pending).await;
-                drop(place);
-            });
-        }
-        Err(unavailable) => refuse(joined, &unavailable),
-    }
+fn settle_later(joined: Vec<Waiting>, pending: Pending, place: OwnedSemaphorePermit) {
+    tokio::spawn(async move {
+        settle(joined, pending).await;
+        drop(place);
+    });
 }
 
 pub(super) async fn settle(joined: Vec<Waiting>, pending: Pending) {

@@ -1,9 +1,9 @@
-//! Hand-overs that nobody waits for any more.
+//! Hand-overs that race with their caller or with a batch.
 
 use std::sync::atomic::Ordering;
 
 use super::trio::Trio;
-use super::{bounded, site};
+use super::{bounded, site, submission};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_is_gone_before_a_hand_over_ends_stops_nothing() {
@@ -27,6 +27,26 @@ async fn who_is_gone_before_a_hand_over_ends_stops_nothing() {
             trio.node(now).transfer_leader(Some(leader)).await;
         }
         trio.node(leader).propose(site()).await.unwrap();
+        trio.shutdown().await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_batch_that_waits_behind_a_hand_over_goes_to_the_successor() {
+    bounded(async {
+        let trio = Trio::start().await;
+        trio.initialise(1).await;
+        let leader = trio.node(trio.leader().await);
+        let held = leader.node.gate.hold().await;
+        let mut hand_over = std::pin::pin!(leader.node.hand_over(None));
+        assert!(futures::poll!(hand_over.as_mut()).is_pending());
+        let release = async {
+            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+            drop(held);
+        };
+        let (_, answer, ()) = tokio::join!(hand_over, leader.enqueue(submission(1, 0)), release);
+        assert!(answer.is_ok(), "{answer:?}");
         trio.shutdown().await;
     })
     .await;
