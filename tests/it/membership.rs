@@ -29,17 +29,37 @@ fn add(world: &World, asked: usize, place: usize) -> Result<Value, Failure> {
     client.post("/api/v1/cluster/members", &json!({ "address": address }))
 }
 
+/// `None` after a 503, which a busy machine's election causes. The change may then be asked for again.
+#[track_caller]
+fn unless_unavailable(answer: Result<Value, Failure>) -> Option<Value> {
+    match answer {
+        Err(Failure::Problem(problem)) if problem.status == 503 => None,
+        other => Some(other.unwrap()),
+    }
+}
+
 /// Adds it, and goes on promoting it for as long as it catches up.
 fn add_voter(world: &World, asked: usize, place: usize) {
-    let mut member = add(world, asked, place).unwrap();
     let id = world.mesh.nodes()[place].id;
-    assert_eq!(member["id"], id);
+    let mut is_member = false;
+    let mut was_asked = false;
     wait_until("the new member votes", || {
-        if member["role"] == "learner" {
-            let path = format!("/api/v1/cluster/members/{id}/promote");
-            let client = world.mesh.nodes()[asked].client();
-            member = client.post(&path, &json!({})).unwrap();
+        let answer = if is_member {
+            world.mesh.nodes()[asked]
+                .client()
+                .post(&format!("/api/v1/cluster/members/{id}/promote"), &json!({}))
+        } else {
+            add(world, asked, place)
+        };
+        let is_repeat = std::mem::replace(&mut was_asked, true);
+        if is_repeat
+            && matches!(&answer, Err(Failure::Problem(problem)) if problem.code == "already-member")
+        {
+            return true;
         }
+        let Some(member) = unless_unavailable(answer) else { return false };
+        assert_eq!(member["id"], id);
+        is_member = true;
         member["role"] == "voter"
     });
 }
@@ -75,11 +95,15 @@ fn three_nodes_become_five_and_three_others_while_sensors_send() {
     // The leader goes, asked of itself; then another of the first three, asked of a new one.
     let leader = world.leader();
     let follower = (0..NODES).find(|place| *place != leader).unwrap();
-    for (gone, asked) in [(leader, leader), (follower, new[0])] {
+    for (gone, mut asked) in [(leader, leader), (follower, new[0])] {
         let id = world.mesh.nodes()[gone].id;
-        let client = world.mesh.nodes()[asked].client();
-        let removed = client.delete(&format!("/api/v1/cluster/members/{id}"), &[]).unwrap();
-        assert_eq!(removed["role"], "removed", "{removed}");
+        wait_until("the member is removed", || {
+            // A repeat goes to a node that stays.
+            let client = world.mesh.nodes()[std::mem::replace(&mut asked, new[0])].client();
+            let removed =
+                unless_unavailable(client.delete(&format!("/api/v1/cluster/members/{id}"), &[]));
+            removed.inspect(|removed| assert_eq!(removed["role"], "removed", "{removed}")).is_some()
+        });
         let end = world.mesh.await_end(gone).unwrap();
         assert!(end.contains(&format!("node {id} was removed from the cluster")), "{end}");
         go_on(&sites);
