@@ -62,6 +62,7 @@ pub(crate) fn routes(world: &World) -> Vec<String> {
         ("changes", "/api/v1/changes", "/data/0/id"),
         ("views", "/api/v1/views", "/data/0/name"),
         ("work-items", "/api/v1/work-items", "/data/0/id"),
+        ("tickets", "/api/v1/work-items", "/data/0/id"),
     ]
     .map(|(kind, path, id)| {
         let id = world.get(0, path, &[]).pointer(id).cloned().unwrap();
@@ -85,7 +86,9 @@ pub(crate) fn routes(world: &World) -> Vec<String> {
             .replace("/models/products", "/models/products?model=Helix+64")
             .replace("/models/traffic", "/models/traffic?model=Helix+64&since=2026-01-01");
         let Some((_, id)) = id else { return path };
-        ["{id}", "{rule}", "{name}"].iter().fold(path, |path, hole| path.replace(hole, id))
+        ["{id}", "{rule}", "{name}", "{subject}"]
+            .iter()
+            .fold(path, |path, hole| path.replace(hole, id))
     })
     .collect()
 }
