@@ -39,7 +39,7 @@ async fn a_batch_that_waits_behind_a_hand_over_goes_to_the_successor() {
         trio.initialise(1).await;
         let leader = trio.node(trio.leader().await);
         let held = leader.node.gate.hold().await;
-        let mut hand_over = std::pin::pin!(leader.node.hand_over(None));
+        let mut hand_over = Box::pin(leader.node.hand_over(None));
         assert!(futures::poll!(hand_over.as_mut()).is_pending());
         let release = async {
             tokio::time::sleep(std::time::Duration::from_millis(100)).await;
