@@ -55,7 +55,7 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
         }
     };
     let with_lists: BTreeSet<_> =
-        List::all(&api.backend.state()).map(|list| list.tenant.clone()).collect();
+        crate::inserted(List::all(&api.backend.state()).map(|list| list.tenant.clone()));
     for tenant in with_lists {
         log("listed units", api.relocate_records(&tenant, None).await);
     }

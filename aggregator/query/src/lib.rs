@@ -175,6 +175,13 @@ pub async fn aside<T: Send + 'static>(
     Ok(*done)
 }
 
+/// Like `collect`, which for a B-tree compiles some 6 kB of sorting code for each caller.
+fn inserted<T, C: Default + Extend<T>>(items: impl IntoIterator<Item = T>) -> C {
+    let mut all = C::default();
+    all.extend(items);
+    all
+}
+
 type Outcome = Box<dyn Any + Send>;
 
 /// Tokio compiles some 10 kB of code for each type of task, so all work has this one.

@@ -36,7 +36,7 @@ pub async fn record_due(api: &QueryApi) {
         }
     }
     let tenants: BTreeSet<_> =
-        Site::all(&api.backend.state()).map(|site| site.tenant.clone()).collect();
+        crate::inserted(Site::all(&api.backend.state()).map(|site| site.tenant.clone()));
     for tenant in tenants.into_iter().filter(|_| api.has_people()) {
         if let Err(cause) = super::figures::history::record_due(api, tenant).await {
             tracing::warn!(?cause, "yesterday's figures were not recorded; retrying in a minute");
@@ -113,13 +113,10 @@ fn measure(
         let view = api.view_at(pins(), &scoped);
         (site, view.assessor(Arc::clone(catalogue), view.open_findings_by_device()))
     };
-    let assessors: BTreeMap<_, _> = sites.into_iter().chain([None]).map(assessor).collect();
-    let mut scopes: BTreeMap<_, _> = assessors
-        .iter()
-        .map(|(site, one)| {
-            (site.clone(), (one.scorer(), RiskTally::default(), SiteCounts::default()))
-        })
-        .collect();
+    let assessors: BTreeMap<_, _> = crate::inserted(sites.into_iter().chain([None]).map(assessor));
+    let mut scopes: BTreeMap<_, _> = crate::inserted(assessors.iter().map(|(site, one)| {
+        (site.clone(), (one.scorer(), RiskTally::default(), SiteCounts::default()))
+    }));
     let mut count = |site: Option<SiteId>, device: &Device| {
         if let Some((scorer, tally, counts)) = scopes.get_mut(&site) {
             scorer.assess(device, None, |risk| {

@@ -56,7 +56,7 @@ impl Found<'_> {
     }
 
     fn units_among(&self, ids: &[DeviceId]) -> BTreeMap<DeviceId, &ListedUnit> {
-        let wanted: BTreeSet<_> = ids.iter().filter(|id| is_stand_in(**id)).collect();
+        let wanted: BTreeSet<DeviceId> = crate::inserted(ids.iter().filter(|id| is_stand_in(**id)));
         listed(&self.units, self.principal)
             .filter(|(id, _)| wanted.contains(id))
             .take(wanted.len())

@@ -32,7 +32,8 @@ pub fn review_secrets(api: &QueryApi, caller: &Principal) -> SecretReview {
     let idle = idle.map(|name| {
         format!("the binding of {name} protects nothing, because no secret has that name")
     });
-    let in_use: BTreeSet<_> = outlets.iter().flat_map(|one| one.bindings(&delivery)).collect();
+    let in_use: BTreeSet<_> =
+        crate::inserted(outlets.iter().flat_map(|one| one.bindings(&delivery)));
     SecretReview {
         has_outlets: !outlets.is_empty(),
         in_use: in_use.into_iter().collect(),

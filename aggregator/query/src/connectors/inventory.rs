@@ -119,8 +119,9 @@ impl Sync {
     }
 
     async fn import_networks(&mut self, theirs: Vec<Network>) -> Result<(), String> {
-        let mut before: BTreeMap<_, _> =
-            self.connector.networks.iter().map(|one| ((&one.site, one.prefix), one)).collect();
+        let mut before: BTreeMap<_, _> = crate::inserted(
+            self.connector.networks.iter().map(|one| ((&one.site, one.prefix), one)),
+        );
         let mut change = NetworkChange::default();
         for network in &theirs {
             let view = self.api.view(&self.requester);
@@ -151,7 +152,8 @@ impl Sync {
     }
 
     async fn netbox(&mut self, netbox: Arc<NetBox>) -> Result<(), String> {
-        let (reader, settings) = (Arc::clone(&netbox), self.connector.settings.clone());
+        let reader = Arc::clone(&netbox);
+        let settings = self.connector.settings.clone();
         let snapshot = aside(move || reader.read()).await.map_err(cause)??;
         self.api
             .backend
@@ -189,7 +191,8 @@ impl Sync {
             }
         }
         if settings.writes_back || settings.stages {
-            let (api, principal) = (self.api.clone(), self.requester.principal.clone());
+            let api = self.api.clone();
+            let principal = self.requester.principal.clone();
             let packs = api.packs(&self.requester).await.map_err(cause)?;
             let catalogue = api.catalogue(&self.requester).await.map_err(cause)?;
             let observed = aside(move || observed(&api, &principal, catalogue, &packs.knowledge))

@@ -71,8 +71,9 @@ pub(super) fn list(
         view.findings().filter(|one| site.is_none_or(|site| one.sites.contains(site))),
     );
     let unused = |name| Counted { name, ..Counted::default() };
-    let mut rules: BTreeMap<_, _> =
-        RULES.iter().flat_map(|rule| rule.names()).map(|name| (*name, unused(name))).collect();
+    let mut rules: BTreeMap<_, _> = crate::inserted(
+        RULES.iter().flat_map(|rule| rule.names()).map(|name| (*name, unused(name))),
+    );
     for finding in &findings {
         let rule = rules.entry(&finding.rule).or_insert_with(|| unused(&finding.rule));
         rule.findings += 1;

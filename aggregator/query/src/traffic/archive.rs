@@ -97,12 +97,13 @@ impl QueryApi {
     ) -> Result<Vec<Row>, Error> {
         let (since, until, mut parts) = (query.since, query.until, Vec::new());
         let is_within = |at| since <= Some(at) && until.is_none_or(|until| at < until);
-        let hours: BTreeSet<_> = [since, until]
-            .into_iter()
-            .flatten()
-            .filter(|at| floor(*at, HOUR) != *at)
-            .map(|at| floor(at, HOUR))
-            .collect();
+        let hours: BTreeSet<_> = crate::inserted(
+            [since, until]
+                .into_iter()
+                .flatten()
+                .filter(|at| floor(*at, HOUR) != *at)
+                .map(|at| floor(at, HOUR)),
+        );
         for hour in hours {
             let whole = Query {
                 since: Some(hour),

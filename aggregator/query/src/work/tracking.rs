@@ -112,7 +112,7 @@ impl Tracker<'_> {
 
     fn follow_open(&mut self, item: &WorkItem, needed: Vec<Unit>) -> Tracked {
         let mut needed: BTreeMap<_, _> =
-            needed.into_iter().map(|unit| (unit.device, unit)).collect();
+            crate::inserted(needed.into_iter().map(|unit| (unit.device, unit)));
         let mut units = Vec::new();
         for unit in &item.units {
             let is_needed = needed.remove(&unit.device).is_some();
