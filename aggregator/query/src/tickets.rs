@@ -14,7 +14,7 @@ use wardmesh_domain::state::connectors::{Connector, Settings};
 use wardmesh_domain::state::documents::{ABSENT, Change};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::views::Listing;
-use wardmesh_domain::state::work::{Progress, Unit};
+use wardmesh_domain::state::work::{Progress, Unit, WorkItem};
 
 use crate::access::principal::Principal;
 use crate::format::time_of;
@@ -91,23 +91,7 @@ impl Subject {
         match self {
             Self::Work(number) => {
                 let Some(item) = view.work_item(number) else { return gone() };
-                let is_own = |unit: &&Unit| {
-                    scope.is_none_or(|sites| {
-                        unit.site.as_ref().is_some_and(|site| sites.contains(site))
-                    })
-                };
-                let count = |progress| {
-                    item.units
-                        .iter()
-                        .filter(is_own)
-                        .filter(|unit| unit.progress == progress)
-                        .count()
-                };
-                let left = count(Progress::Open) + count(Progress::Deferred);
-                let is_done = left == 0 && item.untracked == 0 && !item.units.is_empty();
-                (is_done || item.closed_at.is_some()).then(|| format!(
-                    "This work has ended in Wardmesh. Units seen fixed: {}. Marked done: {}. Not fixed: {left}.", count(Progress::Fixed), count(Progress::Done)
-                ))
+                end_of_work(&item, scope)
             }
             Self::Finding(id) => {
                 let Some(status) = view.finding_outline(id).map(|finding| finding.status) else {
@@ -118,6 +102,33 @@ impl Subject {
             }
         }
     }
+}
+
+fn end_of_work(item: &WorkItem, scope: Option<&[SiteId]>) -> Option<String> {
+    let is_own = |unit: &&Unit| {
+        scope.is_none_or(|sites| unit.site.as_ref().is_some_and(|site| sites.contains(site)))
+    };
+    let count = |progress| {
+        item.units.iter().filter(is_own).filter(|unit| unit.progress == progress).count()
+    };
+    let left = count(Progress::Open) + count(Progress::Deferred);
+    let is_done = left == 0 && item.untracked == 0 && !item.units.is_empty();
+    if !is_done && item.closed_at.is_none() {
+        return None;
+    }
+    let mut words = "This work has ended in Wardmesh.".to_owned();
+    if !item.units.is_empty() {
+        let fixed = count(Progress::Fixed);
+        let done = count(Progress::Done);
+        words += &format!(" Units seen fixed: {fixed}. Marked done: {done}. Not fixed: {left}.");
+    }
+    if let removed @ 1.. = count(Progress::Removed) {
+        words += &format!(" Retired, merged or no longer listed, and not checked: {removed}.");
+    }
+    if item.untracked > 0 {
+        words += " Further units exceeded the limit of one item, and were not checked.";
+    }
+    Some(words)
 }
 
 /// A ticket in another system.
@@ -147,7 +158,7 @@ pub struct TicketView {
 fn is_replaceable(ticket: &Ticket) -> bool {
     match &ticket.remote {
         Some(remote) => remote.is_closed || ticket.is_missing(),
-        None => ticket.failures >= ATTEMPTS_MAX && ticket.rejection.is_some(),
+        None => ticket.unanswered >= ATTEMPTS_MAX && ticket.rejection.is_some(),
     }
 }
 
@@ -281,8 +292,17 @@ impl QueryApi {
         ticket.system = system_of(connector).into();
         // The same after a restore from a backup, or under a new name of the connector.
         let scope = Vec::from_iter(reader.sites.iter().flatten().map(SiteId::as_str)).join(",");
-        ticket.marker =
-            marker(&format!("{} {subject} {} {scope}", connector.tenant, created.as_millis()));
+        let options = Options::of(&connector.settings);
+        let queue = options
+            .project
+            .as_ref()
+            .or(options.fields.get("assignment_group"))
+            .map_or("", String::as_str);
+        ticket.marker = marker(&format!(
+            "{} {subject} {} {scope} {queue}",
+            connector.tenant,
+            created.as_millis()
+        ));
         ticket.scope.clone_from(&reader.sites);
         Some((ticket, sites))
     }
@@ -368,6 +388,7 @@ impl QueryApi {
                 return Ok(());
             }
             let mut ticket = ticket.clone();
+            ticket.is_requested = true;
             if let Some(before) = stored.as_ref().map(|one| &one.value) {
                 // A search must not find the ticket that this one replaces.
                 ticket.marker = if before.remote.is_some() {

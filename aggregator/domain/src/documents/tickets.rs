@@ -34,10 +34,14 @@ pub struct Ticket {
     pub scope: Option<Vec<SiteId>>,
     /// The text by which a search finds it.
     pub marker: String,
+    /// A person asked for it, so it needs no filter.
+    pub is_requested: bool,
     /// The start of a creation whose outcome is unknown.
     pub attempted_at: Option<Timestamp>,
-    /// The creations in a row without an answer or, once it exists, the reads in a row that did not find it.
-    pub failures: u8,
+    /// The creations in a row that got no answer.
+    pub unanswered: u8,
+    /// The reads in a row that did not find it.
+    pub misses: u8,
     /// `None` until it is known to exist.
     pub remote: Option<RemoteTicket>,
     /// Its latest comment says that the work has ended here.
@@ -52,8 +56,10 @@ record!(Ticket {
     system,
     scope,
     marker,
+    is_requested,
     attempted_at,
-    failures,
+    unanswered,
+    misses,
     remote,
     is_end_reported,
     rejection,
@@ -63,7 +69,7 @@ record!(Ticket {
 impl Ticket {
     /// Whether its system no longer shows it.
     pub const fn is_missing(&self) -> bool {
-        self.remote.is_some() && self.failures > 0
+        self.remote.is_some() && self.misses > 0
     }
 }
 

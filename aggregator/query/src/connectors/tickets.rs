@@ -8,7 +8,7 @@
 //! syncs only search, until the system has had time to show the ticket.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -66,6 +66,12 @@ impl Turn {
 
 const fn has_ticket(item: &WorkItem) -> bool {
     !item.ticket.is_empty() || !item.ticket_url.is_empty()
+}
+
+fn lacks_sites_of(ticket: &Ticket, other: &Ticket) -> bool {
+    ticket.scope.as_ref().is_some_and(|own| {
+        other.scope.as_ref().is_none_or(|sites| sites.iter().any(|site| !own.contains(site)))
+    })
 }
 
 impl Sync {
@@ -145,39 +151,51 @@ impl Sync {
                 all.insert(subject, turn(subject, stored.value, stored.row.revision));
             }
         }
-        for subject in selected {
+        for &subject in &selected {
             all.entry(subject).or_insert_with(|| turn(subject, Ticket::default(), ABSENT));
         }
         let mut due = Vec::new();
+        let mut narrower = 0;
         for mut turn in all.into_values() {
-            let is_unsent = turn.ticket.remote.is_none() && turn.ticket.attempted_at.is_none();
-            // The connector's URL or sites may have changed, or the subject may have ended.
-            if is_unsent || turn.ticket.system != system_of(&self.connector) {
-                let Some((new, _)) = self.api.new_ticket(&self.connector, turn.subject) else {
-                    self.forget(&turn).await?;
-                    continue;
-                };
+            // The connector's filters, URL or sites may have changed, or the subject may have ended.
+            let new = self.api.new_ticket(&self.connector, turn.subject).map(|(new, _)| new);
+            if turn.ticket.remote.is_some() || turn.ticket.attempted_at.is_some() {
+                narrower += usize::from(new.is_some_and(|new| lacks_sites_of(&turn.ticket, &new)));
+            } else if let Some(new) =
+                new.filter(|_| turn.ticket.is_requested || selected.contains(&turn.subject))
+            {
                 if turn.revision == ABSENT {
                     turn.ticket = new;
-                } else {
-                    // The same system may have a new address, where the marker finds the ticket.
-                    if turn.ticket.remote.take().is_some() {
-                        turn.ticket.attempted_at = Some(self.now());
-                        turn.ticket.failures = 0;
-                    }
-                    turn.ticket.system = new.system;
-                    turn.ticket.scope = new.scope;
                 }
+            } else {
+                self.forget(&turn).await?;
+                continue;
             }
             let ticket = &turn.ticket;
             let is_closed = ticket.remote.as_ref().is_some_and(|one| one.is_closed);
-            let has_ended_there = ticket.failures == u8::MAX
+            let has_ended_there = ticket.misses == u8::MAX
                 || ticket.is_end_reported && (is_closed || ticket.is_missing());
             if !has_ended_there || self.end_of(&turn).is_none() {
-                due.push(turn);
+                due.push(self.at_current_url(turn));
             }
         }
+        self.result.remarks.extend((narrower > 0).then(|| format!(
+"tickets that lack sites which the connector has gained: {narrower}; give those sites a connector of their own"
+)));
         Ok(due)
+    }
+
+    /// The same system may have a new address, where the marker finds the ticket.
+    fn at_current_url(&self, mut turn: Turn) -> Turn {
+        let ticket = &mut turn.ticket;
+        let before = std::mem::replace(&mut ticket.system, system_of(&self.connector).into());
+        if ticket.remote.take_if(|_| before != ticket.system).is_some() {
+            ticket.attempted_at = Some(self.now());
+            ticket.misses = 0;
+            // Its own number on the work item keeps the filter from selecting it.
+            ticket.is_requested = true;
+        }
+        turn
     }
 
     async fn forget(&self, turn: &Turn) -> Result<(), Error> {
@@ -191,8 +209,8 @@ impl Sync {
     }
 
     /// The subjects that pass a filter, without the work that has another ticket.
-    async fn selected(&mut self) -> Result<Vec<Subject>, Error> {
-        let mut all = Vec::new();
+    async fn selected(&mut self) -> Result<BTreeSet<Subject>, Error> {
+        let mut all = BTreeSet::new();
         for (listing, filter) in filters(&self.connector.settings) {
             let query = selection(&self.api.view(&self.requester), listing, &filter)?;
             let listed = self
@@ -255,27 +273,32 @@ impl Sync {
             .attempted_at
             .is_some_and(|at| self.now().since(at) < turn.system.settles_within());
         let marker = turn.ticket.marker.clone();
-        let remote = match turn.ask(move |system| system.find(&marker)).await? {
-            Found::Ticket(remote) => remote,
-            Found::Unsearchable(reason) if turn.ticket.attempted_at.is_some() => {
+        let found = turn.ask(move |system| system.find(&marker)).await?;
+        let wanted = self.api.new_ticket(&self.connector, turn.subject).filter(|_| !may_be_hidden);
+        let remote = match (found, wanted) {
+            (Found::Ticket(remote), _) => remote,
+            (Found::Unsearchable(reason), _) if turn.ticket.attempted_at.is_some() => {
                 return Err(Stop::There(Fault::Rejected(reason.to_owned())));
             }
-            _ if may_be_hidden || self.end_of(turn).is_some() => {
+            (_, None) => {
                 turn.ticket.attempted_at.take_if(|_| !may_be_hidden);
                 self.result.tickets_waiting += 1;
                 return Ok(());
             }
-            _ if turn.ticket.failures >= ATTEMPTS_MAX => {
+            _ if turn.ticket.unanswered >= ATTEMPTS_MAX => {
                 return Err(Stop::There(Fault::Rejected(GIVEN_UP.to_owned())));
             }
-            _ => self.create(turn).await?,
+            (_, Some((current, _))) => {
+                turn.ticket.scope = current.scope;
+                self.create(turn).await?
+            }
         };
         self.result.tickets_made += 1;
         self.result.changes.extend(
             (self.result.tickets_made <= NAMED_MAX)
                 .then(|| format!("made {} for {}", remote.number, turn.subject)),
         );
-        turn.ticket.failures = 0;
+        turn.ticket.unanswered = 0;
         turn.ticket.attempted_at = None;
         turn.ticket.remote = Some(remote);
         Ok(())
@@ -285,7 +308,7 @@ impl Sync {
         let draft =
             self.api.draft_ticket(self.reader(turn), turn.subject, &turn.ticket.marker).await?;
         let began = Instant::now();
-        turn.ticket.failures += 1;
+        turn.ticket.unanswered += 1;
         turn.ticket.attempted_at = Some(self.now());
         self.save(turn).await?;
         let outcome = turn
@@ -299,9 +322,9 @@ impl Sync {
         match outcome {
             Err(Stop::There(Fault::Refused(_) | Fault::Rejected(_) | Fault::NotFound)) => {
                 turn.ticket.attempted_at = None;
-                turn.ticket.failures -= 1;
+                turn.ticket.unanswered -= 1;
             }
-            Err(Stop::There(Fault::Unexpected)) => turn.ticket.failures = ATTEMPTS_MAX,
+            Err(Stop::There(Fault::Unexpected)) => turn.ticket.unanswered = ATTEMPTS_MAX,
             _ => {}
         }
         outcome
@@ -314,11 +337,11 @@ impl Sync {
         };
         let Some(remote) = remote else {
             self.result.tickets_missing += 1;
-            turn.ticket.failures = turn.ticket.failures.saturating_add(1);
+            turn.ticket.misses = turn.ticket.misses.saturating_add(1);
             return Ok(());
         };
         self.result.tickets_read += 1;
-        turn.ticket.failures = 0;
+        turn.ticket.misses = 0;
         turn.ticket.remote = Some(remote.clone());
         let end = self.end_of(turn);
         if end.is_some() != turn.ticket.is_end_reported {

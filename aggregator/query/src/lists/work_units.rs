@@ -21,14 +21,14 @@ pub(super) static SCHEMA: Schema = Schema {
 };
 
 wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
-    "id" "Unit ID" Text => format!("{}~{}", row.item.number, row.reference());
-    "device" "Device" Device => Cell::from_iter(row.devices()).and([&row.unit.name]);
+    "id" "Unit ID" Text => format!("{}~{}", row.item.number, row.unit.map(reference).unwrap_or_default());
+    "device" "Device" Device => Cell::from_iter(row.devices()).and(row.unit.map(|unit| &unit.name));
     "work" "Work" Text => &row.item.title;
     "item" "Work number" Number => row.item.number;
     "kind" "Kind of work" Keyword => row.item.task.origin.as_str();
     "state" "State" Choice(&["open", "deferred", "closed", "done", "fixed", "removed"]) => row.state();
     "severity" "Severity" Level(SEVERITIES) => row.item.task.severity.as_str();
-    "site" "Site" Site => row.unit.site.as_ref().map(SiteId::as_str);
+    "site" "Site" Site => Cell::from_iter(row.sites().iter().map(SiteId::as_str));
     "owner" "Work owner" Text => row.owner.clone();
     "due" "Due" Deadline => row.item.due;
     "late" "Late" Flag => row.is_late();
@@ -36,9 +36,9 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
     "ticket_state" "Ticket state" Choice(TICKET_STATES) => row.ticket_state.clone();
     "fixed_in" "Fixed in" Text => &row.item.task.fixed_version;
     "created" "Created" Time => row.item.created.0;
-    "changed" "State changed" Time => row.unit.at;
-    "by" "Changed by" Text => owner(row.view, &row.unit.by);
-    "reason" "Reason" Text => &row.unit.reason;
+    "changed" "State changed" Time => row.unit.map(|unit| unit.at);
+    "by" "Changed by" Text => row.unit.map(|unit| owner(row.view, &unit.by)).unwrap_or_default();
+    "reason" "Reason" Text => row.unit.map(|unit| &unit.reason);
 }
 
 struct Shown<'a> {
@@ -46,32 +46,30 @@ struct Shown<'a> {
     item: &'a WorkItem,
     owner: &'a Cell<'a>,
     ticket_state: &'a Cell<'a>,
-    unit: &'a Unit,
+    /// `None` in the only row of an item without units, such as the work for a sensor's finding.
+    unit: Option<&'a Unit>,
+}
+
+fn reference(unit: &Unit) -> String {
+    if unit.is_seen { unit.device.to_string() } else { Unseen::reference_to(unit.device) }
 }
 
 impl Shown<'_> {
-    fn reference(&self) -> String {
-        if self.unit.is_seen {
-            self.unit.device.to_string()
-        } else {
-            Unseen::reference_to(self.unit.device)
-        }
+    fn sites(&self) -> &[SiteId] {
+        self.unit.map_or(&self.item.task.sites, |unit| unit.site.as_slice())
     }
 
     /// A unit that its closed item left open is nobody's work.
     fn state(&self) -> &'static str {
-        match self.unit.progress {
+        match self.unit.map_or(Progress::Open, |unit| unit.progress) {
             Progress::Open if self.item.closed_at.is_some() => "closed",
             other => other.as_str(),
         }
     }
 
     fn is_late(&self) -> bool {
-        let ended = if self.unit.progress == Progress::Open {
-            self.item.closed_at
-        } else {
-            Some(self.unit.at)
-        };
+        let finished = self.unit.filter(|unit| unit.progress != Progress::Open);
+        let ended = finished.map(|unit| unit.at).or(self.item.closed_at);
         ended.unwrap_or_else(|| self.view.at()) > self.item.due
     }
 }
@@ -82,11 +80,12 @@ impl Row for Shown<'_> {
     }
 
     fn text(&self) -> String {
-        [&*self.item.title, &self.item.task.subject, &self.item.ticket, &self.unit.name].join("\n")
+        let name = self.unit.map_or("", |unit| &unit.name);
+        [&*self.item.title, &self.item.task.subject, &self.item.ticket, name].join("\n")
     }
 
     fn devices(&self) -> Vec<DeviceId> {
-        vec![self.view.whole_of(self.unit.device)]
+        Vec::from_iter(self.unit.map(|unit| self.view.whole_of(unit.device)))
     }
 }
 
@@ -101,7 +100,14 @@ pub(super) fn list(
         Cell::from_iter(view.tickets(Subject::Work(item.number)).iter().map(|one| one.state))
     }));
     let rows = items.iter().zip(&owners).zip(&tickets).flat_map(|((item, owner), ticket_state)| {
-        item.units.iter().map(move |unit| Shown { view, item, owner, ticket_state, unit })
+        let alone = (query.is_nested && item.units.is_empty()).then_some(None);
+        item.units.iter().map(Some).chain(alone).map(move |unit| Shown {
+            view,
+            item,
+            owner,
+            ticket_state,
+            unit,
+        })
     });
     let all = Vec::from_iter(rows);
     let fold = |rows: &mut Vec<u32>| {

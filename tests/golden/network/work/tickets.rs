@@ -1,5 +1,9 @@
 //! Tickets in stand-ins for ServiceNow and Jira. The leg `connect` uses a real Redmine.
 
+use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::testkit::tenant;
+
 use super::desk::Desk;
 use super::*;
 use crate::network::stand_in::{StandIn, reply};
@@ -25,6 +29,11 @@ impl Group {
     fn synced_ticket(&self) -> Value {
         self.cluster.sync_connectors();
         self.cluster.get("work-items/1")["tickets"][0].clone()
+    }
+
+    /// Adds or replaces a Jira connector for all work.
+    fn connect(&self, name: &str, url: &str, project: &str, site: Option<&str>) {
+        self.send("POST connectors", json!({"name": name, "type": "jira", "url": url, "project": project, "site": site, "work": "*", "replace": name == "desk"}));
     }
 
     fn connector_error(&self) -> String {
@@ -234,4 +243,83 @@ fn a_ticket_that_its_maker_may_not_read_is_not_made_again() {
     );
     group.send("POST tickets/1", json!({"again": true}));
     assert_eq!(group.synced_ticket()["number"], "T-0");
+}
+
+#[test]
+fn the_last_comment_counts_a_retired_unit() {
+    let (mut group, desk) = Group::with_desk("jira", json!({"work": "*"}));
+    group.synced_ticket();
+    group.send("POST devices/labels?serial=SN001", json!({"labels": {"lifecycle": "retired"}}));
+    group.wait(31 * 24);
+    group.send(
+        "PATCH work-items/1",
+        json!({"done": Vec::from_iter((2..=6).map(|pump| group.id(pump)))}),
+    );
+    group.synced_ticket();
+    let comments = desk.state().comments.concat();
+    assert!(comments.contains("and not checked: 1."), "{comments}");
+}
+
+#[test]
+fn work_without_units_gets_a_ticket() {
+    let (mut group, desk) = Group::with_desk("jira", json!({"work": "kind:finding"}));
+    let key = AlertKey::new("backup-failing", None, "backups");
+    let raise = vec![Alert::new(key, Severity::Medium, "The backup failed".into(), group.wait(1))];
+    group.cluster.offline.apply(Alerts { raise, clear: Vec::new() }.into_action(tenant()));
+    let failing = &group.cluster.list("findings?rule=backup-failing")[0];
+    group.send("POST work-items", json!({"finding": failing["id"]}));
+    assert!(group.cluster.list("lists/work-units?filter=item:2").is_empty());
+    group.cluster.sync_connectors();
+    assert_eq!(group.cluster.get("work-items/2")["ticket"], "T-0");
+    assert_eq!(desk.state().tickets.len(), 1);
+}
+
+#[test]
+fn a_rejected_ticket_that_a_person_has_filed_meanwhile_is_not_made() {
+    let (group, desk) = Group::with_desk("jira", json!({"work": "*"}));
+    desk.state().refusal = Some(reply("400 Bad Request", json!({"errors": {"team": "required"}})));
+    assert_eq!(group.synced_ticket()["state"], "rejected");
+    group.send("PATCH work-items/1", json!({"ticket": "BIO-9"}));
+    assert_eq!(group.synced_ticket(), Value::Null);
+    assert!(desk.state().tickets.is_empty());
+}
+
+#[test]
+fn a_retry_has_the_current_sites_and_a_made_ticket_keeps_its_own() {
+    let (mut group, desk) = Group::with_desk("jira", json!({"work": "*"}));
+    desk.state().refusal = Some(reply("504 Gateway Timeout", ""));
+    assert_eq!(group.synced_ticket()["state"], "unconfirmed");
+    group.connect("desk", &desk.url, "BIO", Some("south"));
+    group.wait(1);
+    group.synced_ticket();
+    let sent = desk.state().tickets[0].to_string();
+    assert!(sent.contains("SN004") && !sent.contains("SN001"), "{sent}");
+    group.connect("desk", &desk.url, "BIO", None);
+    let preview = group.send("POST connectors/desk/test", json!({}));
+    assert!(preview["remarks"].to_string().contains("has gained: 1"), "{preview}");
+}
+
+#[test]
+fn each_project_of_one_system_gets_its_own_ticket() {
+    let (group, desk) = Group::with_desk("jira", json!({"work": "*"}));
+    group.synced_ticket();
+    group.connect("soc", &desk.url, "SEC", None);
+    group.send("POST tickets/1", json!({"connector": "soc"}));
+    group.synced_ticket();
+    assert_eq!(desk.state().tickets.len(), 2);
+}
+
+#[test]
+fn work_that_ends_before_a_change_of_the_url_gets_its_comment() {
+    let (group, desk) = Group::with_desk("jira", json!({"work": "*"}));
+    group.synced_ticket();
+    group.send(
+        "PATCH work-items/1",
+        json!({"done": Vec::from_iter((1..=6).map(|pump| group.id(pump)))}),
+    );
+    group.connect("desk", &desk.url.replace("http", "HTTP"), "BIO", None);
+    for _ in 0..2 {
+        group.synced_ticket();
+    }
+    assert_eq!(desk.state().comments.len(), 1);
 }
