@@ -231,7 +231,7 @@ impl Sync {
     /// Counts the differences from a hunt's list. Returns the new or changed lines, and the removed indicators.
     fn compare(&mut self, list: &str, lines: &[String]) -> (Vec<String>, Vec<String>) {
         let mut known: BTreeMap<_, _> =
-            list.lines().map(|line| (indicator_of(line), line)).collect();
+            crate::inserted(list.lines().map(|line| (indicator_of(line), line)));
         let mut changed = Vec::new();
         for line in lines {
             let before = known.remove(indicator_of(line));
@@ -263,7 +263,8 @@ impl Sync {
         scan.repeat_until(before, hits);
         runner.search(&mut scan).await?;
         if self.api.view(&self.requester).hunt(id).is_some_and(|hunt| hunt.has_failed_read) {
-            self.result.remarks.push("ClickHouse was unavailable or lacked events, so the next sync searches the history again".to_owned());
+            let fault = "ClickHouse was unavailable or lacked events, so the next sync searches the history again";
+            self.fault.get_or_insert_with(|| fault.to_owned());
         }
         Ok(())
     }
