@@ -113,9 +113,9 @@ impl Source<'_> {
                     start..positions.len()
                 };
                 let own = match &codes {
-                    Some(codes) => {
-                        by_code[(codes.of)(row) as usize].get_or_insert_with(read).clone()
-                    }
+                    Some(codes) => by_code[codes.by_row[row as usize] as usize]
+                        .get_or_insert_with(read)
+                        .clone(),
                     None => read(),
                 };
                 if members.len() < values.all.len() {

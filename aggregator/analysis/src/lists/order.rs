@@ -79,6 +79,13 @@ impl Source<'_> {
         page
     }
 
+    /// Appends the start of a row's place. Its key completes that.
+    pub fn append_place(self, place: &mut Vec<u8>, row: u32, sort: &[Sort]) {
+        for Sort { path, is_descending } in sort {
+            append_key(place, path.kind, self.cell(row, path).shown().next(), *is_descending);
+        }
+    }
+
     fn first(self, rows: &[u32], sort: &[Sort], after: &[u8], count: usize) -> Vec<(Vec<u8>, u32)> {
         let mut best = BinaryHeap::<(Vec<u8>, u32)>::new();
         let mut key = Vec::new();
@@ -89,19 +96,13 @@ impl Source<'_> {
         // For each code, a row's key from which on its rows are behind the page.
         let mut late_from = vec![u128::MAX; codes.as_ref().map_or(0, |codes| codes.count)];
         for &row in rows {
-            let late = codes.as_ref().map(|codes| &mut late_from[(codes.of)(row) as usize]);
+            let late =
+                codes.as_ref().map(|codes| &mut late_from[codes.by_row[row as usize] as usize]);
             if late.as_ref().is_some_and(|from| **from == 0 || **from < self.table.key(row)) {
                 continue;
             }
             key.clear();
-            for Sort { path, is_descending } in sort {
-                append_key(
-                    &mut key,
-                    path.kind,
-                    self.cell(row, path).shown().next(),
-                    *is_descending,
-                );
-            }
+            self.append_place(&mut key, row, sort);
             let is_late = |key: &Vec<u8>| {
                 best.len() == count && best.peek().is_some_and(|(worst, _)| key > worst)
             };

@@ -14,7 +14,7 @@ use crate::search::{Search, keep, narrow_by_code, notations};
 /// Numbers the cells of a column. Rows with one number have equal cells, which are then read once.
 pub struct Codes<'a> {
     pub count: usize,
-    pub of: Box<dyn Fn(u32) -> u32 + 'a>,
+    pub by_row: &'a [u32],
 }
 
 /// Rows of one kind, within the reader's scope.
@@ -23,6 +23,11 @@ pub trait Table {
 
     fn codes(&self, _field: usize) -> Option<Codes<'_>> {
         None
+    }
+
+    /// Narrows rows by a term without reading cells. Returns `false` if it has no such shortcut.
+    fn narrow(&self, _rows: &mut Vec<u32>, _term: &Term) -> bool {
+        false
     }
 
     /// Tells a row from the others, on every node and over time.
@@ -41,6 +46,11 @@ pub trait Table {
 pub trait Row {
     fn cell(&self, field: usize) -> Cell<'_>;
 
+    /// A test for a term, before its negation, that is faster than reading the cell.
+    fn shortcut(_term: &Term) -> Option<impl Fn(&Self) -> bool> {
+        None::<fn(&Self) -> bool>
+    }
+
     fn key(&self) -> u128 {
         match self.cell(0).first() {
             Some(Value::Text(id)) => key_of(id),
@@ -49,6 +59,10 @@ pub trait Row {
     }
 
     fn text(&self) -> String;
+
+    fn lower_text(&self) -> Cow<'_, str> {
+        self.text().to_lowercase().into()
+    }
 
     fn devices(&self) -> Vec<DeviceId> {
         Vec::new()
@@ -65,12 +79,18 @@ impl<R: Row> Table for Vec<R> {
         self[row as usize].cell(field)
     }
 
+    fn narrow(&self, rows: &mut Vec<u32>, term: &Term) -> bool {
+        let Some(matches) = R::shortcut(term) else { return false };
+        keep(rows, |row| matches(&self[row as usize]) != term.is_negated);
+        true
+    }
+
     fn key(&self, row: u32) -> u128 {
         self[row as usize].key()
     }
 
     fn text(&self, row: u32) -> Cow<'_, str> {
-        self[row as usize].text().to_lowercase().into()
+        self[row as usize].lower_text()
     }
 
     fn devices(&self, row: u32) -> Vec<DeviceId> {
@@ -134,6 +154,7 @@ impl<'a> Source<'a> {
         });
         for term in terms {
             match &term.subject {
+                _ if self.table.narrow(rows, term) => {}
                 Subject::Field(path) => {
                     let is_own = path.custom.is_none() && !path.needs_devices();
                     let accepts = |row| match is_own {
@@ -141,7 +162,12 @@ impl<'a> Source<'a> {
                         false => term.accepts(&self.cell(row, path)),
                     };
                     match self.codes(path, rows.len()) {
-                        Some(codes) => narrow_by_code(rows, codes.count, &*codes.of, accepts),
+                        Some(codes) => narrow_by_code(
+                            rows,
+                            codes.count,
+                            move |row| codes.by_row[row as usize],
+                            accepts,
+                        ),
                         None => keep(rows, accepts),
                     }
                 }

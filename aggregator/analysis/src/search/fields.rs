@@ -4,9 +4,9 @@ use std::borrow::Cow;
 
 use wardmesh_common::id::DeviceId;
 
-use super::{Attribute, Entry, Scored, Search, Slot};
+use super::{Attribute, Entry, Scored, Search, Slot, Test, keep};
 use crate::exposures::Unseen;
-use crate::lists::{Cell, Codes, Schema, Source, Table, Value};
+use crate::lists::{Cell, Codes, Schema, Source, Table, Term, Value};
 use crate::risk::Remedy;
 
 pub static DEVICES: Schema = Schema {
@@ -118,17 +118,25 @@ impl Table for Search<'_> {
 
     fn codes(&self, field: usize) -> Option<Codes<'_>> {
         match FIELDS[field].name {
-            "risk" | "remedy" | "end_of_life" | "support_ends" => Some(Codes {
-                count: self.index.profiles.len(),
-                of: Box::new(|slot| self.entry(slot).profile),
-            }),
+            "remedy" | "end_of_life" | "support_ends" => Some(self.row_codes(Attribute::Risk)),
             // These read more than their attribute.
             "subnet" | "port" => None,
-            name => Attribute::named(name).map(|one| Codes {
-                count: self.column(one).len(),
-                of: Box::new(Search::codes(self, one)),
-            }),
+            name => Attribute::named(name).map(|one| self.row_codes(one)),
         }
+    }
+
+    fn narrow(&self, slots: &mut Vec<Slot>, term: &Term) -> bool {
+        let times = match term.path().map(|path| FIELDS[path.own].name) {
+            Some("first_seen") => &self.index.first_seen,
+            Some("seen") => &self.index.last_seen,
+            _ => return false,
+        };
+        let [Test::Times(period)] = &term.tests[..] else { return false };
+        keep(slots, |slot| {
+            let time = At { search: self, slot }.if_seen(times);
+            time.is_some_and(|at| period.contains(&at)) != term.is_negated
+        });
+        true
     }
 
     fn key(&self, slot: Slot) -> u128 {
@@ -143,6 +151,18 @@ impl Table for Search<'_> {
 impl Search<'_> {
     pub fn source(&self) -> Source<'_> {
         Source { table: self, devices: None }
+    }
+
+    pub(super) fn row_codes(&self, attribute: Attribute) -> Codes<'_> {
+        match attribute.assessed() {
+            Some(_) => {
+                Codes { count: self.index.profiles.len(), by_row: &self.index.profile_numbers }
+            }
+            None => Codes {
+                count: self.column(attribute).len(),
+                by_row: &self.index.cells[attribute as usize],
+            },
+        }
     }
 
     pub(crate) fn all_slots(&self) -> Vec<Slot> {

@@ -134,9 +134,12 @@ impl Search<'_> {
         slots
     }
 
-    /// Narrows some rows by one condition at a time, so that only the tested columns are read.
     pub(super) fn select_among(&self, slots: Vec<Slot>, filter: &Filter) -> Selection<'_> {
-        let mut slots = self.visible(slots, filter);
+        self.passing(self.visible(slots, filter), filter)
+    }
+
+    /// Narrows some rows by one condition at a time, so that only the tested columns are read.
+    fn passing(&self, mut slots: Vec<Slot>, filter: &Filter) -> Selection<'_> {
         if filter.without_retired {
             keep(&mut slots, |slot| !self.scored(slot).is_retired);
         }
@@ -155,7 +158,12 @@ impl Search<'_> {
         if !filter.scores.is_empty() {
             let is_wanted =
                 |slot| filter.scores.iter().any(|range| range.contains(&self.scored(slot).score));
-            narrow_by_code(&mut slots, 256, |slot| self.scored(slot).score.into(), is_wanted);
+            narrow_by_code(
+                &mut slots,
+                self.index.profiles.len(),
+                |slot| self.profile(slot),
+                is_wanted,
+            );
         }
         if !filter.remedies.is_empty() {
             narrow_by_code(
@@ -169,10 +177,13 @@ impl Search<'_> {
             );
         }
         for (attribute, tests) in &filter.conditions {
-            let column = self.column(*attribute);
-            narrow_by_code(&mut slots, column.len(), self.codes(*attribute), |slot| {
-                passes(self.cell(slot, *attribute), tests)
-            });
+            let codes = self.row_codes(*attribute);
+            narrow_by_code(
+                &mut slots,
+                codes.count,
+                move |slot| codes.by_row[slot as usize],
+                |slot| passes(self.cell(slot, *attribute), tests),
+            );
         }
         self.source().narrow(&mut slots, &filter.terms);
         if let Some(phrase) = &filter.search {
@@ -182,14 +193,25 @@ impl Search<'_> {
     }
 }
 
+impl Selection<'_> {
+    /// Those of its rows that pass a filter's conditions.
+    #[must_use]
+    pub fn narrowed(&self, filter: &Filter) -> Self {
+        self.index.passing(self.slots.clone(), filter)
+    }
+}
+
 fn passes(cell: &str, tests: &[Test]) -> bool {
     cell.split('\n').any(|value| tests.iter().any(|test| test.accepts(value)))
 }
 
 /// Like `Vec::retain`, but without a branch on the verdict, which the processor could not predict.
 pub(crate) fn keep(slots: &mut Vec<Slot>, mut test: impl FnMut(Slot) -> bool) {
-    let (all, mut kept) = (&mut slots[..], 0);
-    for at in 0..all.len() {
+    let all = &mut slots[..];
+    // Most tests pass every row, which needs no write.
+    let Some(mut kept) = all.iter().position(|slot| !test(*slot)) else { return };
+    let rest = kept + 1..all.len();
+    for at in rest {
         let slot = all[at];
         all[kept] = slot;
         kept += usize::from(test(slot));
@@ -213,8 +235,8 @@ pub(crate) fn narrow_by_code(
     if slots.len() < count {
         return keep(slots, test);
     }
-    let mut verdicts = vec![None; count];
-    keep(slots, |slot| {
+    let verdicts = &mut vec![None; count][..];
+    keep(slots, move |slot| {
         let code = code_of(slot);
         *verdicts[code as usize].get_or_insert_with(|| test(slot))
     });

@@ -63,7 +63,6 @@ pub struct Row<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct Entry {
     pub(super) scope: Scope,
-    pub(super) profile: u32,
     pub(super) is_shared: bool,
     pub(super) is_stand_in: bool,
     /// A stand-in for equipment that is retired or only planned.
@@ -82,6 +81,8 @@ pub struct Index {
     pub(super) ids: Vec<DeviceId>,
     pub(super) first_seen: Vec<Timestamp>,
     pub(super) last_seen: Vec<Timestamp>,
+    /// Numbers in `profiles`.
+    pub(super) profile_numbers: Vec<u32>,
     /// Numbers in `texts`.
     pub(super) searchable: Vec<u32>,
     /// Numbers in `columns`, by attribute. Those of assessed attributes stay empty.
@@ -112,6 +113,7 @@ impl Index {
             ids: Vec::new(),
             first_seen: Vec::new(),
             last_seen: Vec::new(),
+            profile_numbers: Vec::new(),
             searchable: Vec::new(),
             cells: std::array::from_fn(|_| Vec::new()),
             columns: std::array::from_fn(|_| Dictionary::new(key)),
@@ -138,9 +140,9 @@ impl Index {
         });
         let cell = |one: Attribute| self.columns[one as usize].get(cells[one as usize]);
         let searchable = self.texts.intern(&text::of(device, &row.around, cell));
+        let profile = self.profiles.acquire(row.profile, device, row.unseen);
         let entry = Entry {
             scope: row.scope,
-            profile: self.profiles.acquire(row.profile, device, row.unseen),
             is_shared: row.is_shared,
             is_stand_in: is_stand_in(device.id),
             is_dormant: row.unseen.is_some_and(|one| !one.listed.is_in_service()),
@@ -157,6 +159,7 @@ impl Index {
         self.vacate(device.id, row.scope);
         let slot = self.vacant.pop().unwrap_or(self.entries.len() as Slot);
         set(&mut self.entries, slot, entry);
+        set(&mut self.profile_numbers, slot, profile);
         set(&mut self.ids, slot, device.id);
         set(&mut self.first_seen, slot, device.first_seen);
         set(&mut self.last_seen, slot, device.last_seen);
@@ -178,8 +181,8 @@ impl Index {
         let Some(&slot) = self.slots.get(&(row.device.id, row.scope)) else { return false };
         let (slot, device) = (slot as usize, row.device);
         (self.first_seen[slot], self.last_seen[slot]) = (device.first_seen, device.last_seen);
-        let Entry { profile, is_shared, .. } = self.entries[slot];
-        is_shared == row.is_shared
+        let profile = self.profile_numbers[slot];
+        self.entries[slot].is_shared == row.is_shared
             && self.contexts[slot] == self.context_of(row)
             && self.profiles.get(profile).is_some_and(|known| known.key == row.profile)
     }
@@ -243,7 +246,7 @@ impl Index {
             self.stand_ins.remove(&(unit, slot));
         }
         let entry = &mut self.entries[slot as usize];
-        self.profiles.release(entry.profile);
+        self.profiles.release(self.profile_numbers[slot as usize]);
         (entry.scope, entry.is_shared) = (Scope::VACANT, false);
         self.vacant.push(slot);
     }
@@ -257,10 +260,9 @@ impl Index {
 
     /// All that a survey reads of a row.
     fn surveyed(&self, slot: Slot) -> impl PartialEq + use<> {
-        let Entry { profile, is_shared, is_external, is_at_retired_site, .. } =
-            self.entries[slot as usize];
+        let Entry { is_shared, is_external, is_at_retired_site, .. } = self.entries[slot as usize];
         (
-            profile,
+            self.profile_numbers[slot as usize],
             is_shared,
             (is_external, is_at_retired_site),
             self.cells[Attribute::Site as usize][slot as usize],

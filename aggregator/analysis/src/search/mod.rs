@@ -69,7 +69,7 @@ impl<'a> Search<'a> {
     pub fn findings(&self, ids: &[DeviceId]) -> OpenFindings {
         let each = ids.iter().filter_map(|id| {
             let slot = self.slot_of(*id)?;
-            let findings = self.index.profiles.get(self.entry(slot).profile)?.findings();
+            let findings = self.index.profiles.get(self.profile(slot))?.findings();
             (!findings.is_empty()).then(|| (*id, findings.to_vec()))
         });
         each.collect()
@@ -82,7 +82,8 @@ impl<'a> Search<'a> {
         for slot in self.slots_where(|entry| {
             !entry.is_stand_in && !entry.is_external && !entry.is_at_retired_site
         }) {
-            let (profile, cell) = (self.entry(slot).profile, self.code(slot, Attribute::Site));
+            let profile = self.profile(slot);
+            let cell = self.code(slot, Attribute::Site);
             let group = groups[profile as usize].get_or_insert_with(|| {
                 surveyor.group_of(&profiles.get(profile)?.assessed(surveyor.matcher()))
             });
@@ -115,8 +116,12 @@ impl<'a> Search<'a> {
         &self.index.entries[slot as usize]
     }
 
+    fn profile(&self, slot: Slot) -> u32 {
+        self.index.profile_numbers[slot as usize]
+    }
+
     fn scored(&self, slot: Slot) -> &'a Scored {
-        self.scores.get(self.entry(slot).profile)
+        self.scores.get(self.profile(slot))
     }
 
     fn column(&self, attribute: Attribute) -> &'a Dictionary {
