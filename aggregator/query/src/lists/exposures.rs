@@ -1,17 +1,18 @@
 //! The list of exposures: one row for each device and advisory.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_analysis::exposures::{SharedExposure, Survey, Urgency};
-use wardmesh_analysis::lists::{Cell, Path, Row, Schema, Source, Term};
+use wardmesh_analysis::lists::{Cell, Path, Row, Schema, Sort, Source, Term, key_of};
 use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, SiteId};
 
-use super::{Job, ListQuery, Listed};
+use super::{Job, ListQuery, Listed, Want};
 use crate::Error;
 use crate::format::{cvss, severity};
 
-/// A large fleet has hundreds of millions of exposures, so a filter must leave fewer than this.
+/// A large fleet has hundreds of millions of exposures, so a query that must read each one takes at most this many.
 const ROWS_MAX: usize = 500_000;
 
 pub(super) static SCHEMA: Schema = Schema {
@@ -45,6 +46,8 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Exposure<'a>|
 #[derive(Clone, Copy)]
 struct Exposure<'a> {
     shared: SharedExposure<'a>,
+    /// A hash of the advisory's ID.
+    flaw: u64,
     device: DeviceId,
     sites: &'a [SiteId],
 }
@@ -52,6 +55,12 @@ struct Exposure<'a> {
 impl Row for Exposure<'_> {
     fn cell(&self, field: usize) -> Cell<'_> {
         read(self, field)
+    }
+
+    /// The rows of one advisory stay together.
+    fn key(&self) -> u128 {
+        const MIXER: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
+        u128::from(self.flaw) << 64 | self.device.0.0.wrapping_mul(MIXER) >> 64
     }
 
     fn text(&self) -> String {
@@ -65,51 +74,129 @@ impl Row for Exposure<'_> {
     }
 }
 
+/// Each of these flaws on each of these devices.
+struct Block<'a> {
+    flaws: Vec<Exposure<'a>>,
+    devices: Vec<(DeviceId, &'a [SiteId])>,
+}
+
+impl<'a> Block<'a> {
+    fn rows(&self, flaw: Exposure<'a>) -> impl Iterator<Item = Exposure<'a>> {
+        self.devices.iter().map(move |&(device, sites)| Exposure { device, sites, ..flaw })
+    }
+}
+
+fn is_of_device(path: &Path) -> bool {
+    path.name == "site" || path.needs_devices()
+}
+
 fn passing<'a>(
-    all: &Vec<Exposure<'a>>,
+    all: Vec<Exposure<'a>>,
     terms: &[Term],
     devices: Option<&Search<'_>>,
-) -> Vec<Exposure<'a>> {
+) -> impl Iterator<Item = Exposure<'a>> + use<'a> {
     let mut rows = Vec::from_iter(0..all.len() as u32);
-    Source { table: all, devices }.narrow(&mut rows, terms);
-    rows.into_iter().map(|row| all[row as usize]).collect()
+    Source { table: &all, devices }.narrow(&mut rows, terms);
+    rows.into_iter().map(move |row| all[row as usize])
+}
+
+/// The exposures that pass some terms, each of which reads only the flaw or only the device.
+fn blocks<'a>(survey: &'a Survey, terms: Vec<Term>, index: Option<&Search<'_>>) -> Vec<Block<'a>> {
+    let (of_devices, of_flaws): (Vec<_>, Vec<_>) =
+        terms.into_iter().partition(|term| term.path().is_some_and(is_of_device));
+    let each = survey.cohorts().filter_map(|cohort| {
+        let (device, sites) = cohort.devices().next()?;
+        let flaws = cohort.exposures().into_iter().map(|shared| Exposure {
+            shared,
+            flaw: key_of(&shared.advisory.notice.id) as u64,
+            device,
+            sites,
+        });
+        let flaws = Vec::from_iter(passing(flaws.collect(), &of_flaws, index));
+        let any = *flaws.first()?;
+        let mut block = Block { flaws, devices: cohort.devices().collect() };
+        if !of_devices.is_empty() {
+            block.devices = passing(block.rows(any).collect(), &of_devices, index)
+                .map(|row| (row.device, row.sites))
+                .collect();
+        }
+        Some(block)
+    });
+    each.collect()
+}
+
+/// A superset of the first `count` rows after a place, in an order that reads only the flaws.
+fn first_rows<'a>(
+    blocks: &[Block<'a>],
+    sort: &[Sort],
+    after: &[u8],
+    count: usize,
+) -> Vec<Exposure<'a>> {
+    let mut runs = Vec::new();
+    for block in blocks {
+        for (row, flaw) in (0..).zip(&block.flaws) {
+            let mut start = Vec::new();
+            Source { table: &block.flaws, devices: None }.append_place(&mut start, row, sort);
+            start.extend(flaw.flaw.to_be_bytes());
+            runs.extend(
+                (*start > *after || after.starts_with(&start)).then_some((start, block, *flaw)),
+            );
+        }
+    }
+    runs.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+    let mut rows = Vec::new();
+    for tied in runs.chunk_by(|a, b| a.0 == b.0) {
+        let mut best = BTreeMap::new();
+        for (start, block, flaw) in tied {
+            let rest = after
+                .strip_prefix(&start[..])
+                .and_then(|rest| rest.try_into().ok())
+                .map(u64::from_be_bytes);
+            for row in block.rows(*flaw) {
+                let key = row.key() as u64;
+                let is_late = best.len() >= count
+                    && best.last_key_value().is_some_and(|(last, _)| *last < key);
+                if Some(key) > rest && !is_late {
+                    best.insert(key, row);
+                    if best.len() > count {
+                        best.pop_last();
+                    }
+                }
+            }
+        }
+        rows.extend(best.into_values());
+        if rows.len() >= count {
+            break;
+        }
+    }
+    rows
 }
 
 fn list(query: &ListQuery, survey: &Survey, index: Option<&Search<'_>>) -> Result<Listed, Error> {
-    let one_sided = query.all_terms().into_iter().filter(|term| !matches!(term.name(), "q" | "id"));
-    let (of_devices, of_flaws): (Vec<_>, Vec<_>) = one_sided
-        .partition(|term| term.name() == "site" || term.path().is_some_and(Path::needs_devices));
-    let mut rows = Vec::new();
-    for cohort in survey.cohorts() {
-        let Some((device, sites)) = cohort.devices().next() else { continue };
-        let flaws = passing(
-            &cohort
-                .exposures()
-                .into_iter()
-                .map(|shared| Exposure { shared, device, sites })
-                .collect(),
-            &of_flaws,
-            index,
-        );
-        let Some(&Exposure { shared, .. }) = flaws.first() else { continue };
-        let devices = passing(
-            &cohort.devices().map(|(device, sites)| Exposure { shared, device, sites }).collect(),
-            &of_devices,
-            index,
-        );
-        if rows.len() + flaws.len() * devices.len() > ROWS_MAX {
-            let cause = format!(
-                "more than {ROWS_MAX} exposures match; add a term such as urgency:now or device.category:medical"
-            );
-            return Err(Error::parameter("filter", cause));
-        }
-        rows.extend(
-            flaws.iter().flat_map(|flaw| {
-                devices.iter().map(|one| Exposure { shared: flaw.shared, ..*one })
-            }),
-        );
+    let (of_pairs, others): (Vec<_>, Vec<_>) =
+        query.all_terms().into_iter().partition(|term| matches!(term.name(), "q" | "id"));
+    let blocks = blocks(survey, others, index);
+    let total = blocks.iter().map(|block| block.flaws.len() * block.devices.len()).sum();
+    let sorts_pairs = query.sort.iter().any(|key| key.path.name == "id" || is_of_device(&key.path));
+    if let Want::Page { after, limit } = &query.want
+        && of_pairs.is_empty()
+        && query.group.is_empty()
+        && !sorts_pairs
+    {
+        let mut listed =
+            query.answer_from(&first_rows(&blocks, &query.sort, after, limit + 1), index)?;
+        listed.summary.total = total;
+        return Ok(listed);
     }
-    query.answer_from(&rows, index)
+    if total > ROWS_MAX {
+        let cause = format!(
+            "more than {ROWS_MAX} exposures match, too many to search, group, watch or sort by device; add a term such as urgency:now or device.category:medical"
+        );
+        return Err(Error::parameter("filter", cause));
+    }
+    let rows =
+        blocks.iter().flat_map(|block| block.flaws.iter().flat_map(|flaw| block.rows(*flaw)));
+    query.answer_from(&rows.collect(), index)
 }
 
 pub(super) fn job(survey: Arc<Survey>) -> Job {
