@@ -283,9 +283,15 @@ pub fn site_name<'a>(state: &'a State, tenant: &TenantId, id: &str) -> Option<&'
     Some(state.site(tenant, &id.parse().ok()?)?.title.as_str()).filter(|title| !title.is_empty())
 }
 
-/// The number of affected devices, and some of them with the latest last. A large finding of one site is not walked.
+/// The number of affected devices, and some of them with the latest last. A large finding is walked only for a site's part.
 fn affected(state: &State, finding: &Finding) -> (usize, Vec<DeviceId>) {
-    let context = state.context_of(finding).filter(|_| finding.rule != INDICATOR_SEEN);
+    let is_whole = || {
+        state
+            .finding(&finding.cause.tenant, finding.id)
+            .is_some_and(|one| one.sites == finding.sites)
+    };
+    let context =
+        state.context_of(finding).filter(|_| finding.rule != INDICATOR_SEEN || is_whole());
     if let Some(context) = context.filter(|context| context.device_count > WALKED_MAX) {
         return (context.device_count as usize, finding.devices.clone());
     }

@@ -261,8 +261,9 @@ impl QueryApi {
             let until = running.started + TOLERANT_WAIT_MAX;
             return Step::Wait(running, Some((previous, until)));
         }
-        // A tenant's value is rebuilt within half a core. The others change with almost every command.
-        let rest = if R::KEPT_FOR.is_none() { 2 * built.cost } else { tolerance.max_age / 10 };
+        // A value is rebuilt within half a core. Those of a scope or a query change with almost every command, so they rest longer.
+        let rest =
+            R::KEPT_FOR.map_or(Duration::ZERO, |_| tolerance.max_age / 10).max(2 * built.cost);
         if built.stamp.taken.elapsed() > rest {
             self.running(key, recipe, entry);
         }

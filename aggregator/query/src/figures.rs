@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use wardmesh_analysis::finding_query::FindingQuery;
-use wardmesh_analysis::search::Filter;
+use wardmesh_analysis::search::{Filter, Selection};
 use wardmesh_analysis::segmentation::level::Level;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
@@ -82,7 +82,7 @@ pub const FIGURES: [Figure; 15] = [
 ];
 
 /// The value of one figure.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Measured {
     /// `None` for a median of nothing.
     pub total: Option<u64>,
@@ -93,6 +93,17 @@ pub struct Measured {
 }
 
 impl Measured {
+    /// Adds some devices, at one of their sites or at all.
+    fn and(mut self, devices: &Selection<'_>, only: Option<&SiteId>) -> Self {
+        *self.total.get_or_insert(0) += devices.total();
+        for (site, count) in devices.totals_by_site() {
+            if only.is_none_or(|only| only.as_str() == site) {
+                *self.by_site.entry(site.to_owned()).or_default() += count;
+            }
+        }
+        self
+    }
+
     /// Counts things by their sites. An empty `chosen` stands for all sites.
     fn of<S: IntoIterator<Item = SiteId>>(
         things: impl Iterator<Item = S>,
@@ -100,10 +111,9 @@ impl Measured {
     ) -> Self {
         let (mut total, mut by_site) = (0, BTreeMap::new());
         for sites in things {
-            let here: BTreeSet<_> = sites
-                .into_iter()
-                .filter(|site| chosen.is_empty() || chosen.contains(site))
-                .collect();
+            let here: BTreeSet<_> = crate::inserted(
+                sites.into_iter().filter(|site| chosen.is_empty() || chosen.contains(site)),
+            );
             total += u64::from(chosen.is_empty() || !here.is_empty());
             here.iter().for_each(|site| *by_site.entry(site.to_string()).or_default() += 1);
         }
@@ -193,11 +203,10 @@ fn days_to_remediate(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
     Measured { total: days.get(days.len() / 2).copied(), ..Measured::default() }
 }
 
-/// The filter of a figure's own device list.
-fn filter_of(figure: &Figure, site: Option<&SiteId>, now: Timestamp) -> Result<Filter, Error> {
-    let own = figure.list.split_once('?').map(|(_, query)| query.to_owned());
-    let query: Vec<_> = own.into_iter().chain(site.map(|site| format!("site={site}"))).collect();
-    let filter = device_filter::read(&device_filter::stored(&query.join("&"))?.parameters(), now)?;
+/// The filter of a device list's address.
+fn filter_of(list: &str, now: Timestamp) -> Result<Filter, Error> {
+    let query = list.split_once('?').map_or("", |(_, query)| query);
+    let filter = device_filter::read(&device_filter::stored(query)?.parameters(), now)?;
     Ok(Filter { external: Some(false), ..filter })
 }
 
@@ -207,14 +216,20 @@ pub async fn measure(
     requester: &Requester,
     site: Option<SiteId>,
 ) -> Result<Vec<Measured>, Error> {
-    let (reader, caller, chosen) = (api.clone(), requester.clone(), Vec::from_iter(site.clone()));
+    let reader = api.clone();
+    let caller = requester.clone();
+    let chosen = Vec::from_iter(site.clone());
+    let summaries = api.finding_summaries(requester).await?;
     let (mut all, filters) = aside(move || {
-        let (view, mut all, mut filters) = (reader.pinned_for(&caller), Vec::new(), Vec::new());
+        let view = reader.pinned_for(&caller);
+        view.read_summaries(summaries);
+        let mut all = Vec::new();
+        let mut filters = Vec::new();
         for (place, figure) in FIGURES.iter().enumerate() {
             all.push(match figure.source {
                 Source::State(count) => count(&view, &chosen),
                 Source::Devices => {
-                    filters.push((place, filter_of(figure, chosen.first(), view.at())?));
+                    filters.push((place, filter_of(figure.list, view.at())?));
                     Measured::default()
                 }
             });
@@ -222,18 +237,15 @@ pub async fn measure(
         Ok::<_, Error>((all, filters))
     })
     .await??;
+    let place = site.as_ref().map(|site| format!("?site={site}")).unwrap_or_default();
+    let there = filter_of(&place, api.view(requester).at())?;
     api.search(requester, move |found| {
-        let count = |filter: &Filter| {
-            let selection = found.index.select(filter);
-            let sites = selection.totals_by_site().into_iter();
-            let sites =
-                sites.filter(|(id, _)| site.as_ref().is_none_or(|only| only.as_str() == *id));
-            let by_site = sites.map(|(id, count)| (id.to_owned(), count)).collect();
-            Measured { total: Some(selection.total()), by_site, with_listed: None }
-        };
+        let seen = found.index.select(&there);
+        let unseen = found.index.select(&Filter { with_unseen: true, without_seen: true, ..there });
         for (place, filter) in filters {
-            all[place] = count(&filter);
-            all[place].with_listed = Some(Box::new(count(&Filter { with_unseen: true, ..filter })));
+            let own = Measured::default().and(&seen.narrowed(&filter), site.as_ref());
+            let with_listed = own.clone().and(&unseen.narrowed(&filter), site.as_ref());
+            all[place] = Measured { with_listed: Some(Box::new(with_listed)), ..own };
         }
         all
     })

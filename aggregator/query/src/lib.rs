@@ -47,6 +47,7 @@ pub mod events;
 mod exposures;
 pub mod faults;
 pub mod figures;
+pub mod finding_summaries;
 pub mod follow_up;
 pub mod format;
 pub mod history;

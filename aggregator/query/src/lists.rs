@@ -67,7 +67,13 @@ impl QueryApi {
                         .search(requester, move |found| devices(&query, &found.index))
                         .await?;
                 }
-                Listing::Findings => self.pinned_job(requester, findings::list),
+                Listing::Findings => {
+                    let summaries = self.finding_summaries(requester).await?;
+                    self.pinned_job(requester, |query, view, devices| {
+                        view.read_summaries(summaries);
+                        findings::list(query, view, devices)
+                    })
+                }
                 Listing::WorkUnits => self.pinned_job(requester, work_units::list),
                 Listing::DetectionRules => self.pinned_job(requester, detection_rules::list),
                 Listing::Connections => connections::job(self, requester, &query).await?,
@@ -88,7 +94,9 @@ impl QueryApi {
     fn pinned_job(
         &self,
         requester: &Requester,
-        list: fn(&ListQuery, &Pinned<'_>, Option<&Search<'_>>) -> Result<Listed, Error>,
+        list: impl FnOnce(&ListQuery, &Pinned<'_>, Option<&Search<'_>>) -> Result<Listed, Error>
+        + Send
+        + 'static,
     ) -> Job {
         let api = self.clone();
         let requester = Requester {

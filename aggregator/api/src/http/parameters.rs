@@ -106,4 +106,18 @@ impl Api {
         let api = self.clone();
         aside(move || read(&api.pinned_for(&asked), &asked)).await?
     }
+
+    /// The same for a read of findings, which may use their summaries.
+    pub(crate) async fn read_findings<T: Send + 'static>(
+        &self,
+        asked: Asked,
+        read: impl FnOnce(&Pinned<'_>, &Asked) -> Result<T, Problem> + Send + 'static,
+    ) -> Result<T, Problem> {
+        let summaries = self.finding_summaries(&asked).await?;
+        self.read_pinned(asked, |state, asked| {
+            state.read_summaries(summaries);
+            read(state, asked)
+        })
+        .await
+    }
 }

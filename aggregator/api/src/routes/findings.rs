@@ -87,7 +87,7 @@ pub(super) fn query<'a>(
 async fn list(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let among = api.filtered_findings(&asked, &asked.parameters()).await?;
-    api.read_pinned(asked, move |state, asked| {
+    api.read_findings(asked, move |state, asked| {
         let parameters = asked.parameters();
         let query =
             FindingQuery { among, ..query(&parameters, paging.cursor.as_ref(), state.at())? };
@@ -125,7 +125,7 @@ async fn one(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked)
     let packets =
         FindingPackets::of(&api, &asked, &finding.ok_or_else(|| Problem::no_such("finding", id))?)
             .await;
-    api.read_pinned(asked, move |state, _| {
+    api.read_findings(asked, move |state, _| {
         let (view, tag) = find(state, id)?;
         Ok(tag.on(fresh.one(state.applied(), view.with_packets(packets)), &headers))
     })

@@ -191,7 +191,7 @@ fn answer(api: Api, request: ListRequest, listing: Listing) -> BoxFuture<'static
         if parameters.read("nested")? != Some(true) {
             return Ok(fresh.list_with(&asked, list, wrap));
         }
-        api.read_pinned(asked, move |state, asked| {
+        api.read_findings(asked, move |state, asked| {
             for row in &mut list.data {
                 let finding = row.id.parse().ok().and_then(|id| state.finding(id));
                 row.finding = finding.and_then(|(one, _)| {

@@ -9,6 +9,8 @@ use wardmesh_store::StoredEvent;
 
 use super::fake::{Answer, Client, Fake, fake, store};
 
+use super::risks::rows;
+
 const SITES: [&str; 3] = ["north", "south", "west"];
 
 /// An event of host `number` at the site with the number `place`.
@@ -299,4 +301,53 @@ async fn released_hunts_work_before_the_upgrade_and_new_ones_are_refused() {
             refusal.text
         );
     }
+}
+
+#[tokio::test]
+async fn summaries_of_a_large_campaign_give_the_same_answers() {
+    let mut fleet = Fleet::at(&["north", "north-2", "south"]);
+    for place in 1..=3 {
+        let mut feed = fleet.feed(place);
+        let scans = (30..200).map(|number| signal(place, number, 445, &["signal.name=host-scan"]));
+        fleet.hear(&mut feed, &Vec::from_iter(worm(place).into_iter().chain(scans)));
+    }
+    let reached = fleet.device("00:14:22:00:01:14").id;
+    let (client, node) = Client::of(Fake { state: fleet.state.into(), ..fake() });
+    node.apply(wardmesh_domain::state::command::Action::Tick);
+    let north = client.granted("viewer", &json!({"sites": ["north"]})).await;
+    let paths = [
+        "findings?nested=true".to_owned(),
+        "findings?q=WS-1".to_owned(),
+        "findings?q=10.2.0.3".to_owned(),
+        format!("findings?device={reached}"),
+        format!("lists/findings?filter=device:{reached}"),
+        "lists/findings?nested=true".to_owned(),
+        "lists/findings?filter=rebooted".to_owned(),
+    ];
+    for round in 0..2 {
+        let index = node.state.lock().applied();
+        for (reader, parts) in [(&client, 513), (&north, 171)] {
+            for path in &paths {
+                assert_eq!(
+                    rows(reader, &format!("{path}&max_age=1m&min_index={index}")).await,
+                    rows(reader, path).await,
+                    "{path}"
+                );
+            }
+            assert_eq!(
+                rows(reader, "findings?rule=campaign&q=host-scan&max_age=1m").await[0]["linked"]
+                    .as_array()
+                    .unwrap()
+                    .len(),
+                parts
+            );
+        }
+        assert_eq!(rows(&client, "findings?q=rebooted&max_age=1m").await.len(), round);
+        let first = &rows(&client, "findings?q=ws-1&rule=host-scan").await[0];
+        assert_eq!(
+            patch(&client, "findings", first, json!({"note": "Rebooted"})).await.status,
+            200
+        );
+    }
+    assert!(node.rebuilt.lock().contains(&"findings"));
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use wardmesh_analysis::findings::{began, has_parts};
-use wardmesh_analysis::lists::{Cell, Row, Schema, Source};
+use wardmesh_analysis::lists::{Cell, Row, Schema, Source, Term, Type};
 use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, FindingId, MintedId, SiteId};
 use wardmesh_common::time::Timestamp;
@@ -32,7 +32,7 @@ pub(super) const SEVERITIES: &[&str] = &["informational", "low", "medium", "high
 
 wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
     "id" "Finding ID" Text => row.finding.id.to_string();
-    "title" "Finding" Text => row.view.display_title(&row.finding);
+    "title" "Finding" Text => row.view.display_title(row.finding);
     "rule" "Rule" Rule => &row.finding.rule;
     "severity" "Severity" Level(SEVERITIES) => row.finding.severity.as_str();
     "status" "Status" Choice(&["pending", "open", "ack", "in_progress", "suppressed", "resolved"]) => row.status();
@@ -41,9 +41,9 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
     "site" "Site" Site => Cell::from_iter(row.finding.sites.iter().map(SiteId::as_str));
     "ticket" "Ticket" Text => Cell::from_iter(row.view.tickets(Subject::Finding(row.finding.id)).into_iter().filter_map(|one| one.number));
     "count" "Times seen" Number => row.finding.count;
-    "technique" "ATT&CK technique" Host => Cell::from_iter(row.view.finding_facts(&row.finding).techniques);
-    "port" "Port" Number => Cell::from_iter(row.view.finding_traffic(&row.finding).ports);
-    "began" "Began" Time => began(&row.finding);
+    "technique" "ATT&CK technique" Host => Cell::from_iter(row.view.finding_facts(row.finding).techniques);
+    "port" "Port" Number => Cell::from_iter(row.view.finding_traffic(row.finding).ports);
+    "began" "Began" Time => began(row.finding);
     "raised" "Raised" Time => row.finding.raised_at;
     "seen" "Last seen" Time => row.finding.last_seen;
     "active" "Raised or last seen" Time => row.finding.last_seen.max(row.finding.raised_at);
@@ -58,7 +58,7 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
 
 struct Shown<'a> {
     view: &'a Pinned<'a>,
-    finding: Cow<'a, Finding>,
+    finding: &'a Finding,
 }
 
 /// A person's or team's name, which the stored text matches too.
@@ -71,17 +71,18 @@ pub(super) const fn is_pending(status: Status) -> bool {
 }
 
 fn distinct<'a>(devices: impl Iterator<Item = DeviceId>) -> Cell<'a> {
-    Cell::from_iter(BTreeSet::from_iter(devices))
+    let all: BTreeSet<_> = crate::inserted(devices);
+    Cell::from_iter(all)
 }
 
 impl Shown<'_> {
     fn status(&self) -> Cell<'_> {
-        let status = self.view.status_of(&self.finding);
+        let status = self.view.status_of(self.finding);
         Cell::from(status.as_str()).also(is_pending(status).then_some("pending"))
     }
 
     fn handling(&self) -> Option<&Handling> {
-        self.view.handling(&self.finding)
+        self.view.handling(self.finding)
     }
 
     fn minutes_until(&self, at: Timestamp) -> u64 {
@@ -89,12 +90,12 @@ impl Shown<'_> {
     }
 
     fn members(&self, role: Role) -> impl Iterator<Item = DeviceId> {
-        self.view.members_of(&self.finding, role).into_keys()
+        self.view.members_of(self.finding, role).into_keys()
     }
 
     fn ends(&self, wanted: &'static str) -> impl Iterator<Item = DeviceId> {
         self.view
-            .ends_of(&self.finding)
+            .ends_of(self.finding)
             .into_iter()
             .filter(move |(_, part)| *part == wanted)
             .map(|(id, _)| id)
@@ -106,13 +107,27 @@ impl Row for Shown<'_> {
         read(self, field)
     }
 
+    /// The cell would name each of a finding's devices.
+    fn shortcut(term: &Term) -> Option<impl Fn(&Self) -> bool> {
+        let ids: Vec<DeviceId> = term.named(Type::Device).flat_map(str::parse).collect();
+        (term.name() == "device" && ids.len() == term.tests.len()).then_some(move |row: &Self| {
+            ids.iter().any(|id| {
+                row.view.involvement(row.finding, *id).is_some() && row.view.device(*id).is_some()
+            })
+        })
+    }
+
     /// The newest first.
     fn key(&self) -> u128 {
         !self.finding.id.0.0
     }
 
     fn text(&self) -> String {
-        self.view.searchable(&self.finding)
+        self.lower_text().into_owned()
+    }
+
+    fn lower_text(&self) -> Cow<'_, str> {
+        self.view.searchable(self.finding)
     }
 }
 
@@ -121,13 +136,23 @@ pub(super) fn list(
     view: &Pinned<'_>,
     devices: Option<&Search<'_>>,
 ) -> Result<Listed, Error> {
-    let all = Vec::from_iter(view.findings().rev().map(|finding| Shown { view, finding }));
+    let mut all = Vec::new();
+    let mut parts = Vec::new();
+    for finding in view.findings().rev() {
+        match finding {
+            Cow::Borrowed(finding) => all.push(Shown { view, finding }),
+            Cow::Owned(part) => parts.push(part),
+        }
+    }
+    all.extend(parts.iter().map(|finding| Shown { view, finding }));
     let fold = |rows: &mut Vec<u32>| {
         if query.is_nested && query.group.is_empty() {
-            let finding = |row: &u32| &*all[*row as usize].finding;
+            let finding = |row: &u32| all[*row as usize].finding;
             let wholes = rows.iter().map(finding).filter(|one| has_parts(one));
-            let parts: BTreeSet<_> = wholes.flat_map(|whole| view.linked(whole)).collect();
-            rows.retain(|row| has_parts(finding(row)) || !parts.contains(&finding(row).id));
+            let wholes: BTreeSet<_> = crate::inserted(wholes.map(|whole| whole.id));
+            rows.retain(|row| {
+                wholes.is_empty() || !view.is_nested(finding(row), |id| wholes.contains(&id))
+            });
         }
     };
     query.answer(Source { table: &all, devices }, Vec::from_iter(0..all.len() as u32), &fold)

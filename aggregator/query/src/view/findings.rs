@@ -1,11 +1,12 @@
 //! Findings within the caller's scope.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use wardmesh_analysis::finding_query::FindingQuery;
 use wardmesh_analysis::findings::FindingFacts;
-use wardmesh_analysis::findings::{display_title, has_parts};
+use wardmesh_analysis::findings::{began, display_title, has_parts};
 use wardmesh_analysis::summary::display_name;
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_domain::state::alerts::Facts;
@@ -19,13 +20,54 @@ use wardmesh_domain::state::suppressions::Suppression;
 use super::{Pinned, View};
 use crate::access::principal::Principal;
 use crate::aside;
+use crate::finding_summaries::{Campaign, FindingSummaries};
 use crate::{Error, QueryApi};
+
+/// The parts that a campaign or an incident names.
+const FIRST_PARTS_MAX: usize = 64;
+
+const fn reach(member: &Member) -> &'static str {
+    if member.answered { "answered" } else { "reached" }
+}
 
 /// Reading one finding is a scan too, because a campaign can have as many parts as there are findings.
 impl Pinned<'_> {
+    /// Reads campaigns and search texts from these summaries, which must be those of its own scope.
+    pub fn read_summaries(&self, summaries: Arc<FindingSummaries>) {
+        _ = self.summaries.set(summaries);
+    }
+
+    fn summary(&self, finding: &Finding) -> Option<&Campaign> {
+        self.summaries.get().filter(|_| has_parts(finding))?.campaigns.get(&finding.id)
+    }
+
+    /// A finding, or the caller's part of it.
+    fn own_part<'f>(&self, finding: &'f Finding) -> Option<Cow<'f, Finding>> {
+        let Some(sites) = &self.principal.sites else { return Some(Cow::Borrowed(finding)) };
+        match self.summary(finding).and_then(|one| one.part.as_ref()) {
+            Some(part) => Some(Cow::Owned(Finding {
+                status: finding.status,
+                severity: finding.severity,
+                ..part.clone()
+            })),
+            None => self.state.finding_within(finding, sites),
+        }
+    }
+
+    /// Whether a finding is a part of a selected campaign or incident.
+    pub(crate) fn is_nested(
+        &self,
+        finding: &Finding,
+        mut is_selected: impl FnMut(FindingId) -> bool,
+    ) -> bool {
+        let known = self.summaries.get().and_then(|all| all.wholes.get(&finding.id));
+        known.is_some_and(|whole| is_selected(*whole))
+            || !has_parts(finding) && self.state.linked(finding).into_iter().any(is_selected)
+    }
+
     /// Findings in the order of their ids. Of a cross-site finding, a site-scoped caller gets its own part.
     pub fn findings(&self) -> impl DoubleEndedIterator<Item = Cow<'_, Finding>> {
-        self.state.findings(self.tenant(), None).filter_map(|finding| self.shown_finding(finding))
+        self.state.findings(self.tenant(), None).filter_map(|finding| self.own_part(finding))
     }
 
     /// The findings that a query selects, in its order.
@@ -35,17 +77,24 @@ impl Pinned<'_> {
     ) -> impl Iterator<Item = Cow<'q, Finding>> {
         // One pass for each severity, so that a first page needs no sort.
         let passes = if query.by_severity { Severity::ALL.map(Some).to_vec() } else { vec![None] };
-        let ordered = passes.into_iter().rev().flat_map(move |severity| {
+        let is_asked = |pass: &Option<Severity>| {
+            pass.is_none_or(|one| {
+                query.severities.is_empty() || query.severities.contains(&one.as_str())
+            })
+        };
+        let ordered = passes.into_iter().rev().filter(is_asked).flat_map(move |severity| {
             let all = self.state.findings(self.tenant(), None).rev();
             all.filter(move |finding| severity.is_none_or(|wanted| finding.severity == wanted))
         });
-        let is_nested = move |finding: &Finding| {
-            let wholes = self.state.linked(finding).into_iter().filter_map(|id| self.finding(id));
-            wholes.map(|(whole, _)| whole).any(|whole| self.selects(query, &whole))
+        let mut verdicts = BTreeMap::new();
+        let mut is_selected = move |id| {
+            *verdicts.entry(id).or_insert_with(|| {
+                self.finding(id).is_some_and(|(whole, _)| self.selects(query, &whole))
+            })
         };
-        ordered.filter_map(|finding| self.shown_finding(finding)).filter(move |finding| {
+        ordered.filter_map(|finding| self.own_part(finding)).filter(move |finding| {
             self.selects(query, finding)
-                && !(query.nested && !has_parts(finding) && is_nested(finding))
+                && !(query.nested && self.is_nested(finding, &mut is_selected))
         })
     }
 
@@ -60,10 +109,7 @@ impl Pinned<'_> {
                     .handling(finding)
                     .and_then(|one| one.verdict)
                     .is_some_and(|one| query.verdicts.contains(&one.as_str())))
-            && query
-                .text
-                .as_ref()
-                .is_none_or(|text| self.searchable(finding).to_lowercase().contains(text))
+            && query.text.as_ref().is_none_or(|text| self.searchable(finding).contains(text))
     }
 
     pub fn display_title(&self, finding: &Finding) -> String {
@@ -73,6 +119,9 @@ impl Pinned<'_> {
     }
 
     pub fn finding_facts(&self, finding: &Finding) -> FindingFacts {
+        if let Some(summary) = self.summary(finding) {
+            return summary.facts.clone();
+        }
         FindingFacts::seen_through(&self.state, finding, |id| {
             self.shown(self.state.device(self.tenant(), self.whole_of(id))?)
         })
@@ -96,22 +145,58 @@ impl Pinned<'_> {
 
     /// A device's part in a finding: `affected`, or reached by its source, and then `answered` or `reached`.
     pub fn involvement(&self, finding: &Finding, device: DeviceId) -> Option<&'static str> {
+        if let Some(summary) = self.summary(finding) {
+            return summary.involved.get(&self.whole_of(device)).copied();
+        }
         if self.state.involves(finding, Role::Affected, device) {
             return Some("affected");
         }
         let reached = self.members_of(finding, Role::Reached).remove(&self.whole_of(device))?;
-        Some(if reached.answered { "answered" } else { "reached" })
+        Some(reach(&reached))
+    }
+
+    /// The same for all of its devices.
+    pub(crate) fn involved(&self, finding: &Finding) -> HashMap<DeviceId, &'static str> {
+        let reached = self
+            .members_of(finding, Role::Reached)
+            .into_iter()
+            .map(|(id, member)| (id, reach(&member)));
+        reached
+            .chain(self.members_of(finding, Role::Affected).into_keys().map(|id| (id, "affected")))
+            .collect()
+    }
+
+    /// The first parts of a campaign or an incident, in the order in which they began.
+    pub fn first_parts(&self, finding: &Finding) -> Vec<FindingId> {
+        match self.summary(finding) {
+            Some(summary) => summary.first_parts.clone(),
+            None if has_parts(finding) => self.earliest(&self.linked(finding)),
+            None => Vec::new(),
+        }
+    }
+
+    pub(crate) fn earliest(&self, ids: &[FindingId]) -> Vec<FindingId> {
+        let parts =
+            ids.iter().filter_map(|id| self.own_part(self.state.finding(self.tenant(), *id)?));
+        let mut order = Vec::from_iter(parts.map(|part| (began(&part), part.id)));
+        order.sort_unstable();
+        order.into_iter().take(FIRST_PARTS_MAX).map(|(_, id)| id).collect()
     }
 
     pub fn linked(&self, finding: &Finding) -> Vec<FindingId> {
+        if let Some(summary) = self.summary(finding) {
+            return summary.linked.clone();
+        }
         let mut linked = self.state.linked(finding);
-        linked.retain(|id| self.finding(*id).is_some());
+        linked.retain(|id| {
+            self.state.finding(self.tenant(), *id).and_then(|one| self.own_part(one)).is_some()
+        });
         linked
     }
 
     /// A finding, and the hash of its row.
     pub fn finding(&self, id: FindingId) -> Option<(Cow<'_, Finding>, u64)> {
-        let shown = self.shown_finding(self.state.finding(self.tenant(), id)?)?;
+        let shown = self.own_part(self.state.finding(self.tenant(), id)?)?;
         let hash = match &shown {
             Cow::Borrowed(_) => self.state.finding_hash(self.tenant(), id)?,
             Cow::Owned(cut) => self.state.hash_of_finding(cut),
@@ -119,8 +204,11 @@ impl Pinned<'_> {
         Some((shown, hash))
     }
 
-    /// A finding's words, and the names and addresses of its devices, each on a line.
-    pub(crate) fn searchable(&self, finding: &Finding) -> String {
+    /// A finding's words, and the names and addresses of its devices, each on a line and in lower case.
+    pub(crate) fn searchable(&self, finding: &Finding) -> Cow<'_, str> {
+        if let Some(text) = self.summaries.get().and_then(|all| all.text(finding)) {
+            return Cow::Borrowed(text);
+        }
         let facts = self.finding_facts(finding);
         let mut lines = vec![
             facts.title,
@@ -138,7 +226,7 @@ impl Pinned<'_> {
             lines.extend(device.ips.iter().map(|one| one.ip.to_string()));
             lines.extend(device.macs().map(|mac| mac.to_string()));
         }
-        lines.join("\n")
+        lines.join("\n").to_lowercase().into()
     }
 }
 
@@ -158,13 +246,6 @@ impl View<'_> {
     /// `None` for a finding that the caller sees only in part.
     pub fn handling(&self, finding: &Finding) -> Option<&Handling> {
         self.state.handling(finding).filter(|_| self.owns_finding(finding.id))
-    }
-
-    fn shown_finding<'f>(&self, finding: &'f Finding) -> Option<Cow<'f, Finding>> {
-        match &self.principal.sites {
-            None => Some(Cow::Borrowed(finding)),
-            Some(sites) => self.state.finding_within(finding, sites),
-        }
     }
 
     /// Whether the caller sees all of a finding, which triage and its notes require.

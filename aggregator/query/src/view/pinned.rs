@@ -1,5 +1,6 @@
 //! A view of a pinned state. Only it can iterate over the large tables, because it holds no lock.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -13,15 +14,19 @@ use wardmesh_domain::state::usage::Usage;
 use super::{Row, View};
 use crate::QueryApi;
 use crate::access::principal::Principal;
+use crate::finding_summaries::FindingSummaries;
 use crate::requester::Requester;
 
-pub struct Pinned<'a>(View<'a>);
+pub struct Pinned<'a> {
+    view: View<'a>,
+    pub(super) summaries: OnceCell<Arc<FindingSummaries>>,
+}
 
 impl<'a> Deref for Pinned<'a> {
     type Target = View<'a>;
 
     fn deref(&self) -> &View<'a> {
-        &self.0
+        &self.view
     }
 }
 
@@ -42,7 +47,7 @@ impl QueryApi {
     }
 
     pub(crate) fn view_at<'a>(&'a self, pin: Arc<State>, principal: &'a Principal) -> Pinned<'a> {
-        Pinned(self.view_in(pin, principal))
+        Pinned { view: self.view_in(pin, principal), summaries: OnceCell::new() }
     }
 }
 

@@ -44,7 +44,7 @@ pub(super) struct ChangeView {
 async fn history(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let id = api.resolve_device(&asked, &id).await?;
-    api.read_pinned(asked, move |state, asked| {
+    api.read_findings(asked, move |state, asked| {
         let device = find(state, id)?;
         let mut changes = observed(&device);
         changes.extend(decided(state, &device));

@@ -44,7 +44,7 @@ struct FindingCounts {
 async fn counts(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let among = api.filtered_findings(&asked, &asked.parameters()).await?;
-    api.read_pinned(asked, move |state, asked| {
+    api.read_findings(asked, move |state, asked| {
         let parameters = asked.parameters();
         let query = super::FindingQuery { among, ..super::query(&parameters, None, state.at())? };
         let mut counts = FindingCounts::default();

@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_analysis::findings::{Host, Step};
-use wardmesh_analysis::findings::{began, has_parts};
+use wardmesh_analysis::findings::{Host, Step, began};
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::expectations::is_expectable;
 use wardmesh_domain::state::findings::Finding;
@@ -191,8 +190,6 @@ struct IncidentStep {
     gravest: bool,
 }
 
-const PARTS_MAX: usize = 64;
-
 /// One finding of a campaign or an incident.
 #[derive(Debug, Serialize, ToSchema)]
 struct FindingPart {
@@ -210,16 +207,13 @@ struct FindingPart {
 
 impl FindingPart {
     fn all(state: &Pinned<'_>, whole: &Finding) -> Vec<Self> {
-        let ids = if has_parts(whole) { state.linked(whole) } else { Vec::new() };
-        let mut parts: Vec<_> =
-            ids.into_iter().filter_map(|id| Some(state.finding(id)?.0)).collect();
-        parts.sort_by_key(|part| (began(part), part.id));
-        let views = parts.iter().take(PARTS_MAX).map(|part| Self {
+        let parts = state.first_parts(whole).into_iter().filter_map(|id| state.finding(id));
+        let views = parts.map(|(part, _)| Self {
             id: part.id.to_string(),
-            display_title: state.display_title(part),
+            display_title: state.display_title(&part),
             severity: part.severity.as_str(),
-            status: state.status_of(part).as_str(),
-            at: time(began(part)),
+            status: state.status_of(&part).as_str(),
+            at: time(began(&part)),
         });
         views.collect()
     }

@@ -52,9 +52,14 @@ fn was_active_in(intervals: &[Spell], campaign: &Finding) -> bool {
 }
 
 impl State {
-    /// The contexts of a rule's findings at all sites.
-    fn contexts_of_rule(&self, tenant: &TenantId, name: &str) -> impl Iterator<Item = &Context> {
-        let first = cause(tenant, NOTICED, &format!("{name} at "));
+    /// The contexts of a rule's findings at the sites whose IDs start with `place`.
+    fn contexts_of_rule(
+        &self,
+        tenant: &TenantId,
+        name: &str,
+        place: &str,
+    ) -> impl Iterator<Item = &Context> + use<'_> {
+        let first = cause(tenant, NOTICED, &format!("{name} at {place}"));
         let contexts = self.tables.finding_contexts.range((Included(first.clone()), Unbounded));
         contexts.take_while(move |Context { cause, .. }| {
             cause.tenant == first.tenant
@@ -70,17 +75,17 @@ impl State {
         name: &str,
         sites: Option<&[SiteId]>,
     ) -> Vec<Activity<'_>> {
-        let may_be_there = |context: &&Context| {
-            let place = context.cause.subject.get(name.len() + " at ".len()..).unwrap_or_default();
-            sites.is_none_or(|sites| sites.iter().any(|site| place.starts_with(site.as_str())))
-        };
-        let sources =
-            self.contexts_of_rule(tenant, name).filter(may_be_there).filter_map(|context| {
-                Some((
-                    Cow::Borrowed(self.finding_by_cause(&context.cause)?),
-                    context.intervals.as_slice(),
-                ))
-            });
+        let mut places = sites.map_or(vec![""], |sites| sites.iter().map(SiteId::as_str).collect());
+        places.sort_unstable();
+        places.dedup_by(|longer, start| longer.starts_with(*start));
+        let contexts =
+            places.into_iter().flat_map(|place| self.contexts_of_rule(tenant, name, place));
+        let sources = contexts.filter_map(|context| {
+            Some((
+                Cow::Borrowed(self.finding_by_cause(&context.cause)?),
+                context.intervals.as_slice(),
+            ))
+        });
         let mut all: Vec<_> = sources.collect();
         if let Some(finding) = self.finding_by_cause(&cause(tenant, INDICATOR_SEEN, name)) {
             for (site, share) in self.context_of(finding).into_iter().flat_map(|one| &one.shares) {
@@ -103,7 +108,7 @@ impl State {
         if self.tables.due_campaigns.get(&due.key()).is_some() {
             return;
         }
-        if self.contexts_of_rule(&due.tenant, rule).nth(PROMPT_MAX).is_some() {
+        if self.contexts_of_rule(&due.tenant, rule, "").nth(PROMPT_MAX).is_some() {
             self.tables.due_campaigns.insert(due);
         } else {
             self.evaluate_campaign(entry, &due.tenant, rule);
@@ -196,7 +201,11 @@ impl State {
             return parts.map(|part| part.id).collect();
         }
         let parts = self.activity(tenant, about, Some(&finding.sites)).into_iter();
-        parts.filter(|(part, _)| self.is_part_of(part, finding)).map(|(part, _)| part.id).collect()
+        let is_there = |part: &Finding| finding.sites.iter().any(|site| part.sites.contains(site));
+        parts
+            .filter(|(part, intervals)| is_there(part) && was_active_in(intervals, finding))
+            .map(|(part, _)| part.id)
+            .collect()
     }
 
     fn is_part_of(&self, part: &Finding, campaign: &Finding) -> bool {
