@@ -22,7 +22,7 @@ impl Weighed for Answer {
 pub(crate) async fn reused<F>(
     api: Api,
     mut request: ListRequest,
-    answer: fn(Api, ListRequest) -> F,
+    answer: impl FnOnce(Api, ListRequest) -> F,
 ) -> Result<Response, Problem>
 where
     F: Future<Output = Result<Response, Problem>> + Send + 'static,

@@ -7,7 +7,9 @@ use wardmesh_analysis::questions::{self, Question, Write};
 
 use crate::access::hash;
 use crate::http::choices::{QuestionKinds, not_among};
-use crate::http::reuse::reused;
+use crate::query::Error;
+use crate::query::requester::Requester;
+use crate::query::scans::Weighed;
 use crate::routes::prelude::*;
 
 operations! {
@@ -173,20 +175,32 @@ impl QuestionView {
         PageParameters, ReadParameters),
     responses((status = 200, body = List<QuestionView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
-    reused(api, request, answer).await
-}
-
-async fn answer(api: Api, request: ListRequest) -> Reply {
     let site: Option<SiteId> = request.asked.parameters().read("site")?;
     let kind: Option<String> = request.asked.parameters().read("kind")?;
     if let Some(unknown) = kind.as_deref().filter(|kind| !questions::KINDS.contains(kind)) {
         return Err(Problem::parameter("kind", not_among(unknown, &questions::KINDS)));
     }
-    let mut all = api.questions(&request.asked, site.as_ref()).await?;
-    if kind.as_ref().is_none_or(|kind| kind == "product") {
-        all.extend(api.product_questions(&request.asked, site).await?);
+    let scan = open(api.clone(), Requester::new(request.asked.principal.clone()), site.clone());
+    let all = api.reuse(&request.asked, &format!("questions {site:?}"), scan).await?;
+    let wanted = all
+        .0
+        .iter()
+        .filter(|question| kind.as_ref().is_none_or(|kind| kind == question.topic.kind));
+    request.answer(&api.view(&request.asked), wanted, |one| key(one), |one| QuestionView::of(one))
+}
+
+/// The questions in their order. All pages and kinds share them.
+struct Open(Vec<Question>);
+
+impl Weighed for Open {
+    fn bytes(&self) -> usize {
+        self.0.iter().map(|question| 1_024 + 128 * question.subjects.len()).sum()
     }
-    all.retain(|question| kind.as_ref().is_none_or(|kind| kind == question.topic.kind));
+}
+
+async fn open(api: Api, reader: Requester, site: Option<SiteId>) -> Result<Open, Error> {
+    let mut all = api.questions(&reader, site.as_ref()).await?;
+    all.extend(api.product_questions(&reader, site).await?);
     all.sort_by_cached_key(key);
-    request.answer(&api.view(&request.asked), all.into_iter(), key, QuestionView::of)
+    Ok(Open(all))
 }

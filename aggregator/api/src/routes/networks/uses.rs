@@ -5,6 +5,7 @@ use wardmesh_domain::uses::Use;
 
 use super::change::Sites;
 use crate::http::choices::{AddressUses, not_among};
+use crate::http::reuse::reused;
 use crate::query::uses::{self, Entry};
 use crate::routes::prelude::*;
 
@@ -63,6 +64,10 @@ fn key(entry: &Entry) -> Vec<u8> {
         PageParameters, ReadParameters),
     responses((status = 200, body = List<UseView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
+    reused(api, request, answer).await
+}
+
+async fn answer(api: Api, request: ListRequest) -> Reply {
     let sites: Vec<SiteId> = request.asked.parameters().all_read("site")?;
     aside(move || {
         let view = api.pinned_for(&request.asked);

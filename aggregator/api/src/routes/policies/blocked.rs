@@ -9,6 +9,7 @@ use wardmesh_analysis::segmentation::traffic::History;
 
 use super::save;
 use super::view::PolicyView;
+use crate::http::reuse::reused;
 use crate::query::policy_changes::Traffic;
 use crate::routes::prelude::*;
 
@@ -158,6 +159,10 @@ struct RuleUse {
         PageParameters, ReadParameters),
     responses((status = 200, body = List<RuleUse>)))]
 async fn list_rules(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
+    reused(api, request, |api, request| used_rules(api, name, request)).await
+}
+
+async fn used_rules(api: Api, name: String, request: ListRequest) -> Reply {
     let asked = &request.asked;
     let parameters = asked.parameters();
     let policy = api.policy(asked, &name, parameters.read("revision")?)?;

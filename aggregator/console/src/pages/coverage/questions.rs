@@ -9,7 +9,7 @@ const FIRST: usize = 5;
 const LEAD: &str = "Only the hospital knows these. Wardmesh proposes an answer, and stays cautious until you give one.";
 
 fn source(page: &Page) -> Link {
-    Link::api("/questions").with("site", page.site())
+    Link::api("/questions").with("site", page.site()).with("max_age", "10m")
 }
 
 /// A model's products are chosen on a page of their own, which shows their flaws and has a search.
@@ -51,14 +51,14 @@ pub(super) async fn list(page: Page) -> Reply {
     page.render(heading, rows(&page, Table::new("Questions").paged(&page, &list), list.items()))
 }
 
-async fn find(page: &Page, id: &str) -> Result<Value, Failure> {
-    let all = page.all(source(page)).await?;
+async fn find(page: &Page, source: Link, id: &str) -> Result<Value, Failure> {
+    let all = page.all(source).await?;
     let found = all.items().iter().find(|question| question["id"] == id);
     found.cloned().ok_or_else(|| Failure::not_found(ui::sentence(answers::CHANGED)))
 }
 
 pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
-    let question = find(&page, &id).await?;
+    let question = find(&page, source(&page), &id).await?;
     let may_answer = page.may("POST", question["write"]["path"].text());
     let subjects = Table::new("Subjects").columns(&["Subject", "Evidence"]).rows(question["subjects"].items(), |subject| html! {
         td {
@@ -86,7 +86,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
 }
 
 pub(super) async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Reply {
-    let question = find(&page, &id).await?;
+    let question = find(&page, source(&page).without("max_age"), &id).await?;
     let chosen = form.all("subject");
     if chosen.is_empty() {
         return Err(Failure::invalid("Tick at least one subject."));

@@ -22,7 +22,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
     let policy = page.get(policy::api(&name)).await?;
     let (definition, may_edit) = (&policy["definition"], page.may("PUT", "/policies/{name}"));
     let source = policy::api(&name).join("rules").with("revision", policy["revision"].number());
-    let uses = page.all(source.with("site", page.site())).await?;
+    let uses = page.all(source.with("site", page.site()).with("max_age", "10m")).await?;
     let (own, of_level): (Vec<_>, Vec<_>) =
         definition["entries"].items().iter().enumerate().partition(|(_, rule)| {
             policy["level"].as_str().is_none_or(|level| level == "services") || !is_of_level(rule)
