@@ -42,7 +42,7 @@ impl NodeApi {
 
     /// Refreshes derived data in the background until the future is dropped.
     pub fn keep_current(&self) -> BoxFuture<'_, ()> {
-        Box::pin(self.0.keep_current())
+        Box::pin(async { self.0.keep_current(&|page| Box::pin(http::visit(&self.0, page))).await })
     }
 
     /// A tenant's current catalogue.

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use wardmesh_common::id::TenantId;
@@ -11,6 +12,7 @@ use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::packs::StoredPack;
 
 use super::aside;
+use super::finding_summaries::RENEWED_AFTER;
 use super::requester::Requester;
 use crate::QueryApi;
 use crate::access::principal::Principal;
@@ -18,14 +20,34 @@ use crate::access::principal::Principal;
 /// Smaller inventories are indexed on demand within a page's time.
 const DEVICES_MIN: u64 = 5_000;
 
+/// From this size on, a first page would wait for seconds. Every node then keeps the default tenant current, used or not.
+const PREPARED_DEVICES_MIN: u64 = 20_000;
+
+/// Ordinary traffic changes one device in 50 each second. Over one in this many, spools are draining, and unused data waits.
+const BUSY_ONE_IN: u64 = 25;
+const BUSY_PROBE: Duration = Duration::from_secs(1);
+
+/// Half of the time for which the pages reuse a scan.
+const PAGES_INTERVAL: Duration = Duration::from_mins(30);
+const PAGES_RETRY: Duration = Duration::from_mins(1);
+
+const OVERVIEW: &str = "/console";
+
+/// The pages whose first visit scans traffic.
+pub const PAGES: [&str; 3] =
+    [OVERVIEW, "/console/segmentation/traffic", "/console/devices/utilisation"];
+
+/// Renders a page for a reader of all sites and discards it, which leaves its scans for reuse. Returns whether it succeeded.
+pub type Visit<'a> = &'a (dyn Fn(&'static str) -> BoxFuture<'a, bool> + Sync);
+
 /// The time between two checks for changed packs, which a site-scoped read of any device may need.
 const PACKS_INTERVAL: Duration = Duration::from_millis(50);
 
-/// A tenant is refreshed at the first interval whose time since the last query has not passed: the second spans a weekend.
-const INTERVALS: [(Duration, Duration); 2] = [
-    (Duration::from_mins(10), Duration::from_secs(1)),
-    (Duration::from_hours(72), Duration::from_secs(20)),
-];
+/// A tenant is refreshed often while it is in use, and then seldom for a weekend.
+const IN_USE_FOR: Duration = Duration::from_mins(10);
+const IN_USE_INTERVAL: Duration = Duration::from_secs(1);
+const IDLE_FOR: Duration = Duration::from_hours(72);
+const IDLE_INTERVAL: Duration = Duration::from_secs(20);
 
 const BINDING_RETRY: Duration = Duration::from_secs(5);
 
@@ -33,6 +55,11 @@ const TICK: Duration = Duration::from_millis(250);
 
 /// Readiness waits no longer than this for the first index.
 const START_MAX: Duration = Duration::from_secs(60);
+
+tokio::task_local! {
+    /// Set during a node's own visit, which is no use.
+    static BACKGROUND: ();
+}
 
 #[derive(Default)]
 pub struct Upkeep {
@@ -47,7 +74,9 @@ impl Upkeep {
     }
 
     pub fn note_use(&self, tenant: &TenantId) {
-        self.used_at.lock().insert(tenant.clone(), Instant::now());
+        if BACKGROUND.try_with(|()| ()).is_err() {
+            self.used_at.lock().insert(tenant.clone(), Instant::now());
+        }
     }
 }
 
@@ -59,8 +88,12 @@ impl QueryApi {
     }
 
     /// Runs until it is dropped.
-    pub async fn keep_current(&self) {
-        tokio::join!(self.keep_packs(), self.keep_tenants(), self.bind_earlier_people());
+    pub async fn keep_current(&self, visit: Visit<'_>) {
+        let derived = async {
+            self.start(visit).await;
+            tokio::join!(self.keep_tenants(), self.keep_pages(visit));
+        };
+        tokio::join!(self.keep_packs(), derived, self.bind_earlier_people());
     }
 
     /// Binds people to their stored subjects, before these expire with their sessions.
@@ -77,7 +110,7 @@ impl QueryApi {
         loop {
             let packs = self.backend.state().packs_hash();
             if std::mem::replace(&mut compiled, packs) != packs {
-                let mut tenants: BTreeSet<_> = self.library.tenants().into_iter().collect();
+                let mut tenants: BTreeSet<_> = crate::inserted(self.library.tenants());
                 tenants.insert(TenantId::default_tenant());
                 tenants
                     .extend(StoredPack::all(&self.backend.state()).map(|row| row.tenant.clone()));
@@ -95,28 +128,66 @@ impl QueryApi {
         }
     }
 
-    async fn keep_tenants(&self) {
+    async fn start(&self, visit: Visit<'_>) {
         while !self.backend.readiness().iter().all(|check| check.ok) {
             sleep(TICK).await;
         }
         let default = TenantId::default_tenant();
         if self.is_large(&default) {
             self.upkeep.note_use(&default);
-            _ = tokio::time::timeout(START_MAX, self.refresh(&default)).await;
+            let first = async {
+                self.refresh(&default).await;
+                visit(OVERVIEW).await
+            };
+            _ = tokio::time::timeout(START_MAX, first).await;
         }
         self.upkeep.is_starting.store(false, Ordering::Relaxed);
+    }
+
+    async fn keep_pages(&self, visit: Visit<'_>) {
+        loop {
+            while !self.is_prepared() || self.is_busy().await {
+                sleep(TICK).await;
+            }
+            self.refresh(&TenantId::default_tenant()).await;
+            let mut has_failed = false;
+            for page in PAGES {
+                let started = Instant::now();
+                has_failed |= !BACKGROUND.scope((), visit(page)).await;
+                sleep(started.elapsed()).await;
+            }
+            sleep(if has_failed { PAGES_RETRY } else { PAGES_INTERVAL }).await;
+        }
+    }
+
+    /// The tenants to keep current, each with the time between two refreshes.
+    fn intervals(&self) -> HashMap<TenantId, Duration> {
+        let mut all = HashMap::from_iter(
+            self.is_prepared().then(|| (TenantId::default_tenant(), IDLE_INTERVAL)),
+        );
+        for (tenant, used_at) in
+            self.upkeep.used_at.lock().iter().filter(|(_, at)| at.elapsed() < IDLE_FOR)
+        {
+            all.insert(
+                tenant.clone(),
+                if used_at.elapsed() < IN_USE_FOR { IN_USE_INTERVAL } else { IDLE_INTERVAL },
+            );
+        }
+        all
+    }
+
+    async fn keep_tenants(&self) {
         let mut refreshed = HashMap::<TenantId, Instant>::new();
         loop {
-            let (started, tenants) = (Instant::now(), self.upkeep.used_at.lock().clone());
-            for (tenant, used_at) in tenants {
-                let interval =
-                    INTERVALS.iter().find(|(since_use, _)| used_at.elapsed() < *since_use);
-                let has_passed = |(_, interval): &(_, Duration)| {
-                    refreshed.get(&tenant).is_none_or(|at| at.elapsed() >= *interval)
-                };
-                if interval.is_some_and(has_passed) && self.is_large(&tenant) {
+            let started = Instant::now();
+            for (tenant, interval) in self.intervals() {
+                if refreshed.get(&tenant).is_none_or(|at| at.elapsed() >= interval)
+                    && self.is_large(&tenant)
+                {
                     refreshed.insert(tenant.clone(), Instant::now());
-                    self.refresh(&tenant).await;
+                    if interval == IN_USE_INTERVAL || !self.is_busy().await {
+                        self.refresh(&tenant).await;
+                    }
                 }
             }
             let api = self.clone();
@@ -128,13 +199,30 @@ impl QueryApi {
 
     async fn refresh(&self, tenant: &TenantId) {
         let everywhere = Requester::new(Principal::system(tenant.clone()));
-        if let Err(cause) = self.assessment_of(&everywhere.principal, self.need(&everywhere)).await
-        {
+        let assessed = self.assessment_of(&everywhere.principal, self.need(&everywhere)).await;
+        let summarised = self.finding_summaries(&everywhere.tolerating(RENEWED_AFTER, 0)).await;
+        if let Err(cause) = assessed.and(summarised) {
             tracing::warn!(%tenant, cause = cause.message(), "the search index was not refreshed");
         }
     }
 
+    async fn is_busy(&self) -> bool {
+        let cursor = self.backend.state().device_cursor();
+        sleep(BUSY_PROBE).await;
+        let most =
+            self.device_count(&TenantId::default_tenant()).max(PREPARED_DEVICES_MIN) / BUSY_ONE_IN;
+        self.backend.state().devices_written_since(cursor).nth(most as usize).is_some()
+    }
+
     fn is_large(&self, tenant: &TenantId) -> bool {
-        self.backend.state().sites(tenant).map(|site| site.devices).sum::<u64>() >= DEVICES_MIN
+        self.device_count(tenant) >= DEVICES_MIN
+    }
+
+    fn is_prepared(&self) -> bool {
+        self.device_count(&TenantId::default_tenant()) >= PREPARED_DEVICES_MIN
+    }
+
+    fn device_count(&self, tenant: &TenantId) -> u64 {
+        self.backend.state().sites(tenant).map(|site| site.devices).sum()
     }
 }

@@ -153,23 +153,34 @@ async fn admit(
 }
 
 /// `routes` already have their principal, and are only read.
+fn reader(routes: Router, tolerance: Option<Tolerance>) -> Visitor {
+    let caller = Caller {
+        routes,
+        credentials: HeaderMap::new(),
+        peer: None,
+        tolerance,
+        moment: Weak::new(),
+        written: AtomicU64::default(),
+    };
+    Visitor::new(Arc::new(caller), String::new())
+}
+
 pub(super) async fn digest(
     routes: Router,
     list: &str,
     query: &str,
 ) -> Result<wardmesh_console::Digest, String> {
-    let visitor = Visitor::new(
-        Arc::new(Caller {
-            routes,
-            credentials: HeaderMap::new(),
-            peer: None,
-            tolerance: None,
-            moment: Weak::new(),
-            written: AtomicU64::default(),
-        }),
-        String::new(),
-    );
-    wardmesh_console::digest(visitor, list, query).await
+    wardmesh_console::digest(reader(routes, None), list, query).await
+}
+
+pub(super) async fn visit(routes: Router, page: &'static str, min_index: u64) -> bool {
+    let mut request: Request = Request::default();
+    *request.uri_mut() = axum::http::Uri::from_static(page);
+    request
+        .extensions_mut()
+        .insert(reader(routes, Some(Tolerance { max_age: MAX_AGE, min_index })));
+    let Ok(response) = wardmesh_console::pages().oneshot(request).await;
+    response.status().is_success()
 }
 
 /// Shows an error as a page, and adds the console's security headers.

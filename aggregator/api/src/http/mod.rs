@@ -76,6 +76,17 @@ pub(crate) fn main_router(api: Api) -> Router {
     console::router(api, routes.clone()).merge(routes)
 }
 
+fn routes_for(api: &Api, reader: Principal) -> Router {
+    enclosed(ROUTES.clone().layer(axum::Extension(reader)), api.clone())
+}
+
+/// Opens a console page as a reader of the whole default tenant. Returns whether it succeeded.
+pub(crate) async fn visit(api: &Api, page: &'static str) -> bool {
+    let reader = Principal::system(wardmesh_common::id::TenantId::default_tenant());
+    let applied = api.view_of(&reader).applied();
+    console::visit(routes_for(api, reader), page, applied).await
+}
+
 /// Renders a view of devices, or the report, as the console would for a principal.
 impl Renderer for Api {
     fn render<'a>(
@@ -84,7 +95,7 @@ impl Renderer for Api {
         listing: wardmesh_domain::state::views::Listing,
         query: &'a str,
     ) -> BoxFuture<'a, Result<Rendered, Error>> {
-        let routes = enclosed(ROUTES.clone().layer(axum::Extension(reader.clone())), self.clone());
+        let routes = routes_for(self, reader.clone());
         Box::pin(async move {
             let Digest { figures, coverage, file_name, content, .. } =
                 console::digest(routes, listing.as_str(), query).await.map_err(refusal)?;

@@ -406,3 +406,41 @@ async fn the_released_list_of_open_findings_agrees_with_a_pinned_view() {
     assert_eq!(Vec::from_iter(rules), [(1, 1, "host-scan")]);
     assert!(state.open_findings_by_device(&tenant(), Some(&["south".parse().unwrap()])).is_empty());
 }
+
+#[tokio::test]
+async fn pages_of_exposures_equal_those_of_a_whole_read() {
+    let mut hospital = Hospital::new();
+    for station in 1..=9 {
+        hospital.hear(0, event(station, 5, &["telnet.banner=login"]));
+        hospital
+            .patch(&format!("devices/10.0.0.{station}"), pump(&format!("{}.0", station % 3)))
+            .await;
+    }
+    for (number, fixed) in [(1, "1.0"), (2, "3.0"), (3, "2.0")] {
+        hospital.import(advisory(number, fixed)).await;
+    }
+    for sort in ["-priority,advisory", "severity", "-software"] {
+        // A term about the ID needs every row.
+        let path = format!("lists/exposures?sort={sort}&filter=-device:10.0.0.4");
+        let whole = rows(&hospital.client, &format!("{path}+has:id")).await;
+        assert!(whole.len() > 12, "{}", whole.len());
+        for limit in [1, 3, 100] {
+            assert_eq!(rows(&hospital.client, &format!("{path}&limit={limit}")).await, whole);
+        }
+        let first = hospital.client.fetch(&format!("/api/v1/{path}&limit=1")).await.json();
+        assert_eq!(first["summary"]["total"], whole.len());
+    }
+}
+
+#[tokio::test]
+async fn a_prepared_page_leaves_its_first_visitor_no_scan() {
+    let node = Arc::new(Fake { rollups: Some(Rollups::default()), ..fake() });
+    let api = Api::new(Arc::clone(&node) as _);
+    let client = Client::on(crate::http::main_router(api.clone()));
+    for page in crate::query::upkeep::PAGES {
+        assert!(crate::http::visit(&api, page).await, "{page}");
+        assert!(std::mem::take(&mut *node.rebuilt.lock()).contains(&"scan"), "{page}");
+        assert_eq!(client.fetch(page).await.status, 200);
+        assert_eq!(*node.rebuilt.lock(), [""; 0], "{page}");
+    }
+}
