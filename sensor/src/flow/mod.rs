@@ -52,6 +52,10 @@ pub use wardmesh_common::map::HashKey;
 /// Flows that are followed across VLANs, of about 60 bytes each.
 const ROUTED_MAX: usize = 131_072;
 
+/// From this size on, a table whose flows are mostly unanswered stops growing. A flood also fills the detectors' tables,
+/// and both together then fit into 256 MiB.
+const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 3 << 18 };
+
 /// What a flow table may hold.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -97,6 +101,7 @@ pub struct FlowTable {
     ending: Vec<Slot>,
     held: usize,
     begun: u64,
+    unanswered: usize,
 }
 
 impl FlowTable {
@@ -115,6 +120,7 @@ impl FlowTable {
             ending: Vec::new(),
             held: 0,
             begun: 0,
+            unanswered: 0,
         }
     }
 
@@ -233,6 +239,9 @@ impl FlowTable {
         flow.sightings[sender & 1] = lookup.sighting;
         let (held, is_new) = (flow.held(), flow.armed == Timestamp::EPOCH);
         let reported = sink.events.len();
+        if flow.only_sender.take_if(|first| *first != (sender == 1)).is_some() {
+            self.unanswered -= 1;
+        }
         let is_opening = flow.is_opening(sender, ip);
         flow.advance(tuple, (packet, ip, sender), now, &self.dissectors, sink);
         let opening = is_opening.then_some(Opening(flow.protocol));
@@ -308,7 +317,11 @@ impl FlowTable {
             }
             self.end(slot, sink);
         }
-        self.make_room(self.limits.flows_max.saturating_sub(1), sink);
+        let count = self.flows.len();
+        let is_flooded = count >= FLOOD_FLOWS_MAX && self.unanswered > count / 2;
+        let flows_max = if is_flooded { count } else { self.limits.flows_max };
+        self.make_room(flows_max.saturating_sub(1), sink);
+        self.unanswered += 1;
         self.begun += 1;
         self.flows.insert(tuple, Flow::new(sender, ip, self.begun))
     }
@@ -327,6 +340,7 @@ impl FlowTable {
     fn end(&mut self, slot: Slot, sink: &mut Sink<'_>) {
         let Some((tuple, flow)) = self.flows.at(slot) else { return };
         self.held -= flow.held();
+        self.unanswered -= usize::from(flow.only_sender.is_some());
         // Where it is: moving it out would take as long as reporting it.
         flow.end(tuple, &self.dissectors, sink);
         self.flows.discard(slot);

@@ -45,6 +45,8 @@ pub(crate) struct Flow {
     pub(super) name: Option<PeerName>,
     /// The slots that its key's ends last had in the table of sightings.
     pub(super) sightings: [Slot; 2],
+    /// While only one end has sent, whether that is its key's second.
+    pub(super) only_sender: Option<bool>,
     last_used: Timestamp,
     interval: Interval,
     connection: Connection,
@@ -72,6 +74,7 @@ impl Flow {
             armed: Timestamp::EPOCH,
             name: None,
             sightings: Default::default(),
+            only_sender: Some(sender == 1),
             last_used: Timestamp::EPOCH,
             interval: Interval::default(),
             connection: Connection::default(),

@@ -126,6 +126,24 @@ fn a_flood_of_flows_stays_within_the_limits() {
 }
 
 #[test]
+fn a_table_of_unanswered_flows_stops_growing_early() {
+    for (flags, is_answered, more) in [("S", false, 0), ("SA", false, 0), ("S", true, 10)] {
+        let mut table = Table::new();
+        for number in 0..FLOOD_FLOWS_MAX as u16 + 10 {
+            let client = (1, 1_024 + number);
+            table.tcp((client, SERVER), flags, 0, b"");
+            if is_answered {
+                table.tcp((SERVER, client), "SA", 0, b"");
+            }
+        }
+        assert_eq!(table.table.flows(), FLOOD_FLOWS_MAX + more);
+        assert_eq!(table.dropped("flow.evicted"), 10 - more as u64);
+        table.finish();
+        assert_eq!(table.table.unanswered, 0);
+    }
+}
+
+#[test]
 fn a_datagram_is_read_at_once_by_the_first_that_knows_it() {
     let mut table = Table::new();
     table.udp((1, 50_000), (2, 53), &toy(b'O', "asked"));
