@@ -17,6 +17,7 @@ use wardmesh_benches::events::event_of;
 use wardmesh_benches::latencies::Latencies;
 use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
+use wardmesh_cli::local::Mesh;
 use wardmesh_common::clock;
 use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::net::MacAddress;
@@ -74,6 +75,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let place = (leader + 1) % cluster.mesh.nodes().len();
     let ingest = cluster.mesh.nodes()[leader].ingest_address.clone();
     runtime.block_on(writer.introduce(&ingest))?;
+    wait_until_idle(&cluster.mesh)?;
     let node = &cluster.mesh.nodes()[place];
     let pid = node.child().context("the node has ended")?.id();
     let (mut report, mut before) = (Report::new("query"), None);
@@ -101,6 +103,11 @@ pub(crate) fn run() -> anyhow::Result<()> {
         writer.renames = true;
         if rounds > 0 { Vec::new() } else { searches() }
     };
+    // The snapshot of the loaded fleet would otherwise fall into one query's seconds.
+    for node in cluster.mesh.nodes() {
+        node.client().post("/api/v1/cluster/snapshot", &serde_json::json!({}))?;
+    }
+    wait_until_idle(&cluster.mesh)?;
     let stop = Arc::new(AtomicBool::new(false));
     let written = Arc::new(AtomicU64::new(0));
     let ingesting =
@@ -112,7 +119,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
         let top = once(&node.http_address, "/api/v1/risks?limit=1")?;
         anyhow::ensure!(top.contains("FIC-"), "no advisory matches: {top}");
         report.section(format!("{devices} devices, {advisories} advisories"));
-        report.figure("first query, which builds the index", begun.elapsed().as_secs_f64(), "s");
+        report.figure("first query", begun.elapsed().as_secs_f64(), "s");
     }
     let (mut slowest, mut longest) = (f64::INFINITY, 0.0_f64);
     for (what, path, aim) in &paths {
@@ -212,6 +219,27 @@ fn wait_until_classified(address: &str, devices: u64) -> anyhow::Result<()> {
         }
         anyhow::ensure!(Instant::now() < deadline, "the devices were not classified: {answer}");
         std::thread::sleep(Duration::from_millis(250));
+    }
+}
+
+/// Waits until the nodes have done their background work, which leaves them under half a core together.
+fn wait_until_idle(mesh: &Mesh) -> anyhow::Result<()> {
+    // Longer than a node's rest between two steps.
+    const WINDOW: Duration = Duration::from_secs(25);
+    let used = || -> f64 {
+        mesh.nodes()
+            .iter()
+            .filter_map(|node| Some(Usage::of(node.child()?.id())?.cpu_seconds))
+            .sum()
+    };
+    let deadline = Instant::now() + 2 * CLASSIFIED_WITHIN;
+    loop {
+        let before = used();
+        std::thread::sleep(WINDOW);
+        if used() - before < WINDOW.as_secs_f64() / 2.0 {
+            return Ok(());
+        }
+        anyhow::ensure!(Instant::now() < deadline, "the nodes stay busy without ingest");
     }
 }
 

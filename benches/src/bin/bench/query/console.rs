@@ -10,10 +10,11 @@ use anyhow::{Context, ensure};
 use serde_json::json;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::latencies::Latencies;
+use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_cli::local::{Mesh, Node};
 
-use super::once;
+use super::{once, wait_until_idle};
 
 /// The overview, and views that only a form or several clicks lead to.
 const STARTS: [&str; 3] =
@@ -147,6 +148,12 @@ pub(super) fn restart(mesh: &mut Mesh, place: usize, report: &mut Report) -> any
         std::thread::sleep(Duration::from_millis(20));
     }
     report.section("after a restart");
+    let cluster: serde_json::Value = serde_json::from_str(&once(address, "/api/v1/cluster")?)?;
+    report.figure(
+        "its log; a snapshot is built every 20,000",
+        cluster["applied"].as_f64().unwrap_or_default(),
+        "entries",
+    );
     report.figure("until the node is ready", begun.elapsed().as_secs_f64(), "s");
     let overview = || {
         let begun = Instant::now();
@@ -156,8 +163,30 @@ pub(super) fn restart(mesh: &mut Mesh, place: usize, report: &mut Report) -> any
     for _ in 0..9 {
         warm.push(overview()?);
     }
-    report.figure("the first overview", first, "ms");
+    report.target("the first overview", first, "ms", Target::AtMost(1_000.0));
     report.target("against the next ones", first / warm.millis(500), "times", Target::AtMost(5.0));
+    let ready = Instant::now();
+    wait_until_idle(mesh)?;
+    report.figure("until it has prepared the pages, at most", ready.elapsed().as_secs_f64(), "s");
+    for page in ["/console/segmentation/traffic", "/console/devices/utilisation"] {
+        let begun = Instant::now();
+        once(address, page)?;
+        report.target(
+            format!("the first {page}"),
+            begun.elapsed().as_secs_f64(),
+            "s",
+            Target::AtMost(1.0),
+        );
+    }
+    for node in mesh.nodes() {
+        let usage =
+            node.child().and_then(|child| Usage::of(child.id())).context("a node has ended")?;
+        report.figure(
+            format!("peak memory of node {}", node.id),
+            (usage.peak_bytes >> 20) as f64,
+            "MiB",
+        );
+    }
     Ok(())
 }
 

@@ -15,7 +15,7 @@ use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_cli::local::Node;
 
-use super::{Http, Writer, console, cves, once, wait_until_settled};
+use super::{Http, Writer, console, cves, once, wait_until_idle, wait_until_settled};
 
 const SITES: u64 = 20;
 
@@ -58,6 +58,7 @@ pub(super) fn bench(period: Duration) -> anyhow::Result<()> {
         runtime.block_on(writer.introduce(ingest))?;
         writers.push(writer);
     }
+    wait_until_idle(&cluster.mesh)?;
     wait_until_settled(&node.http_address)?;
     cves::load(&node.http_address, cluster.folder(), cves, &mut report)?;
     cves::warm(&node.http_address)?;
@@ -100,7 +101,7 @@ pub(super) fn bench(period: Duration) -> anyhow::Result<()> {
         written.load(Ordering::Relaxed) as f64 / begun.elapsed().as_secs_f64(),
         "events/s",
     );
-    report.figure("pages without imports, p95", quiet, "ms");
+    report.target("pages without imports, p95", quiet, "ms", Target::AtMost(300.0));
     report.figure("pages during imports, p95", disturbed, "ms");
     report.target("their ratio", disturbed / quiet, "times", Target::AtMost(2.0));
     report.figure(
