@@ -126,11 +126,18 @@ fn main() -> anyhow::Result<()> {
         ("fragments without a first", Flood::Fragments, FRAGMENTS),
     ] {
         flood.save(frames, &path)?;
-        let (seconds, peak) = said(&[READ, &path.to_string_lossy()])?;
-        report.figure(what, f64::from(frames) / seconds, "packets/s");
-        report.target("peak memory", peak / f64::from(1 << 20), "MiB", Target::AtMost(256.0));
+        read_flood(&mut report, what, frames, &path)?;
     }
+    Flood::save_answered_syns(SYNS, &path)?;
+    read_flood(&mut report, "the SYNs with their answers", 2 * SYNS, &path)?;
     Ok(report.print()?)
+}
+
+fn read_flood(report: &mut Report, what: &str, frames: u32, path: &Path) -> anyhow::Result<()> {
+    let (seconds, peak) = said(&[READ, &path.to_string_lossy()])?;
+    report.figure(what, f64::from(frames) / seconds, "packets/s");
+    report.target("peak memory", peak / f64::from(1 << 20), "MiB", Target::AtMost(256.0));
+    Ok(())
 }
 
 /// A process over a capture, and the seconds on a core that each round took.

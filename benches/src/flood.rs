@@ -1,11 +1,20 @@
 //! Floods: frames of which each begins something new that never comes to an end.
 
+use std::ops::Range;
 use std::path::Path;
 
 use crate::captures;
 
 /// Ethernet, IPv4 and the smallest TCP header (RFC 791, RFC 9293).
 const HEADERS: usize = 14 + 20 + 20;
+
+/// The fields of both ends in such a frame.
+const MACS: Range<usize> = 0..12;
+const ADDRESSES: Range<usize> = 26..34;
+const PORTS: Range<usize> = 34..38;
+
+const TCP_FLAGS: usize = 47;
+const ACK: u8 = 0x10;
 
 /// Bytes of a fragment, and fragments of a datagram whose first never comes: 59,200 bytes.
 const PIECE: u16 = 1_480;
@@ -32,6 +41,25 @@ impl Flood {
             bytes
         };
         captures::save((0..frames).map(frame), to)
+    }
+
+    /// Writes a capture of this many of [`Self::Syns`], each with the server's SYN-ACK.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn save_answered_syns(syns: u32, to: &Path) -> anyhow::Result<()> {
+        let frames = (0..syns).flat_map(|number| {
+            let mut syn = Self::Syns.template();
+            Self::Syns.address(&mut syn, number);
+            let mut answer = syn.clone();
+            for ends in [MACS, ADDRESSES, PORTS] {
+                let length = ends.len() / 2;
+                answer[ends].rotate_left(length);
+            }
+            answer[TCP_FLAGS] |= ACK;
+            [syn, answer]
+        });
+        captures::save(frames, to)
     }
 
     fn template(self) -> Vec<u8> {

@@ -14,6 +14,7 @@ use crate::dissect::attribute;
 
 mod connection;
 mod datagrams;
+mod handshake;
 mod host_names;
 pub(crate) mod lru;
 mod names;
@@ -30,6 +31,7 @@ pub(crate) mod tests;
 mod timeout;
 pub(crate) mod tuple;
 
+use handshake::Handshake;
 use host_names::HostNames;
 use lru::{LruMap, Slot};
 pub(crate) use names::Names;
@@ -52,9 +54,9 @@ pub use wardmesh_common::map::HashKey;
 /// Flows that are followed across VLANs, of about 60 bytes each.
 const ROUTED_MAX: usize = 131_072;
 
-/// From this size on, a table whose flows are mostly unanswered stops growing. A flood also fills the detectors' tables,
+/// From this size on, a table whose flows are mostly half-open stops growing. Forged senders also fill the detectors' tables,
 /// and both together then fit into 256 MiB.
-const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 3 << 18 };
+const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 700_000 };
 
 /// What a flow table may hold.
 #[derive(Clone, Copy, Debug)]
@@ -101,7 +103,8 @@ pub struct FlowTable {
     ending: Vec<Slot>,
     held: usize,
     begun: u64,
-    unanswered: usize,
+    /// The flows whose handshake is incomplete.
+    half_open: usize,
 }
 
 impl FlowTable {
@@ -120,7 +123,7 @@ impl FlowTable {
             ending: Vec::new(),
             held: 0,
             begun: 0,
-            unanswered: 0,
+            half_open: 0,
         }
     }
 
@@ -215,6 +218,7 @@ impl FlowTable {
             && flow.skim((packet, ip, lookup.sender), now)
         {
             flow.sightings[lookup.sender & 1] = lookup.sighting;
+            self.half_open -= usize::from(flow.handshake.advance(lookup.sender));
             None
         } else {
             self.read(lookup, (packet, ip), now, sink)
@@ -239,9 +243,7 @@ impl FlowTable {
         flow.sightings[sender & 1] = lookup.sighting;
         let (held, is_new) = (flow.held(), flow.armed == Timestamp::EPOCH);
         let reported = sink.events.len();
-        if flow.only_sender.take_if(|first| *first != (sender == 1)).is_some() {
-            self.unanswered -= 1;
-        }
+        self.half_open -= usize::from(flow.handshake.advance(sender));
         let is_opening = flow.is_opening(sender, ip);
         flow.advance(tuple, (packet, ip, sender), now, &self.dissectors, sink);
         let opening = is_opening.then_some(Opening(flow.protocol));
@@ -318,10 +320,10 @@ impl FlowTable {
             self.end(slot, sink);
         }
         let count = self.flows.len();
-        let is_flooded = count >= FLOOD_FLOWS_MAX && self.unanswered > count / 2;
+        let is_flooded = count >= FLOOD_FLOWS_MAX && self.half_open > count / 2;
         let flows_max = if is_flooded { count } else { self.limits.flows_max };
         self.make_room(flows_max.saturating_sub(1), sink);
-        self.unanswered += 1;
+        self.half_open += 1;
         self.begun += 1;
         self.flows.insert(tuple, Flow::new(sender, ip, self.begun))
     }
@@ -340,7 +342,7 @@ impl FlowTable {
     fn end(&mut self, slot: Slot, sink: &mut Sink<'_>) {
         let Some((tuple, flow)) = self.flows.at(slot) else { return };
         self.held -= flow.held();
-        self.unanswered -= usize::from(flow.only_sender.is_some());
+        self.half_open -= usize::from(flow.handshake != Handshake::Complete);
         // Where it is: moving it out would take as long as reporting it.
         flow.end(tuple, &self.dissectors, sink);
         self.flows.discard(slot);

@@ -8,6 +8,7 @@ use wardmesh_common::time::Timestamp;
 
 use super::connection::Connection;
 use super::datagrams::Datagrams;
+use super::handshake::Handshake;
 use super::lru::Slot;
 use super::names::PeerName;
 use super::reassembly::TcpSegment;
@@ -45,8 +46,7 @@ pub(crate) struct Flow {
     pub(super) name: Option<PeerName>,
     /// The slots that its key's ends last had in the table of sightings.
     pub(super) sightings: [Slot; 2],
-    /// While only one end has sent, whether that is its key's second.
-    pub(super) only_sender: Option<bool>,
+    pub(super) handshake: Handshake,
     last_used: Timestamp,
     interval: Interval,
     connection: Connection,
@@ -74,7 +74,7 @@ impl Flow {
             armed: Timestamp::EPOCH,
             name: None,
             sightings: Default::default(),
-            only_sender: Some(sender == 1),
+            handshake: Handshake::Opened { by: sender as u8 },
             last_used: Timestamp::EPOCH,
             interval: Interval::default(),
             connection: Connection::default(),

@@ -126,20 +126,34 @@ fn a_flood_of_flows_stays_within_the_limits() {
 }
 
 #[test]
-fn a_table_of_unanswered_flows_stops_growing_early() {
-    for (flags, is_answered, more) in [("S", false, 0), ("SA", false, 0), ("S", true, 10)] {
+fn a_table_of_half_open_flows_stops_growing_early() {
+    // Each packet is from the client (`>`) or the server (`<`), with its TCP flags or `UDP`.
+    let cases = [
+        (">S", 0),
+        (">S >S", 0),
+        (">SA", 0),
+        (">SA <R", 0),
+        (">S <SA <SA", 0),
+        (">UDP <UDP", 0),
+        (">S <SA >A", 10),
+        (">UDP <UDP >UDP", 10),
+    ];
+    for (packets, more) in cases {
         let mut table = Table::new();
         for number in 0..FLOOD_FLOWS_MAX as u16 + 10 {
             let client = (1, 1_024 + number);
-            table.tcp((client, SERVER), flags, 0, b"");
-            if is_answered {
-                table.tcp((SERVER, client), "SA", 0, b"");
+            for (direction, flags) in packets.split(' ').map(|packet| packet.split_at(1)) {
+                let ends = if direction == ">" { (client, SERVER) } else { (SERVER, client) };
+                match flags {
+                    "UDP" => table.udp(ends.0, ends.1, b""),
+                    _ => table.tcp(ends, flags, 0, b""),
+                }
             }
         }
-        assert_eq!(table.table.flows(), FLOOD_FLOWS_MAX + more);
-        assert_eq!(table.dropped("flow.evicted"), 10 - more as u64);
+        assert_eq!(table.table.flows(), FLOOD_FLOWS_MAX + more, "{packets}");
+        assert_eq!(table.dropped("flow.evicted"), 10 - more as u64, "{packets}");
         table.finish();
-        assert_eq!(table.table.unanswered, 0);
+        assert_eq!(table.table.half_open, 0, "{packets}");
     }
 }
 

@@ -1,0 +1,23 @@
+//! Tells a conversation from the flow of a forged packet, whose sender never sees the answer.
+
+/// The first three turns of a flow of any protocol. Ends are numbered as in the flow's key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Handshake {
+    Opened { by: u8 },
+    Answered { by: u8 },
+    Complete,
+}
+
+impl Handshake {
+    /// Follows a packet of one end. Returns whether it completes the handshake.
+    #[inline(always)]
+    pub(super) fn advance(&mut self, sender: usize) -> bool {
+        let sender = sender as u8;
+        *self = match *self {
+            Self::Opened { by } if by != sender => Self::Answered { by: sender },
+            Self::Answered { by } if by != sender => Self::Complete,
+            _ => return false,
+        };
+        *self == Self::Complete
+    }
+}
