@@ -70,6 +70,11 @@ impl<K: Copy + Eq + Hash, V, S: BuildHasher> LruMap<K, V, S> {
         self.index.len()
     }
 
+    /// Allocates the slots of `total` entries. Unused ones take no resident memory.
+    pub(crate) fn reserve(&mut self, total: usize) {
+        self.nodes.reserve_exact(total.saturating_sub(self.nodes.len()));
+    }
+
     /// The least recently used entry.
     pub(crate) fn oldest(&self) -> Option<Slot> {
         (self.oldest != NONE).then_some(self.oldest)

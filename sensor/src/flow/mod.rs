@@ -58,6 +58,9 @@ const ROUTED_MAX: usize = 131_072;
 /// and both together then fit into 256 MiB.
 const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 700_000 };
 
+/// At this size the table allocates all its slots. Doubling it later would hold two copies of 100 MiB at once.
+const RESERVED_FROM: usize = 1 << 17;
+
 /// What a flow table may hold.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -320,6 +323,9 @@ impl FlowTable {
             self.end(slot, sink);
         }
         let count = self.flows.len();
+        if count == RESERVED_FROM {
+            self.flows.reserve(self.limits.flows_max.min(Limits::default().flows_max));
+        }
         let is_flooded = count >= FLOOD_FLOWS_MAX && self.half_open > count / 2;
         let flows_max = if is_flooded { count } else { self.limits.flows_max };
         self.make_room(flows_max.saturating_sub(1), sink);
