@@ -217,16 +217,29 @@ impl Client {
         let value =
             if bytes.trim_ascii().is_empty() { Ok(Value::Null) } else { files::json(&bytes) };
         Err(match (head.status.as_u16(), value) {
-   (401, _) => Fault::Refused(refusal(401)),
-   (429, _) => Fault::Refused(format!("{RATE_LIMITED}{} seconds", retry_after(&head.headers).as_secs().clamp(30, 86_400))),
-   _ if is_anonymous(&head.headers) => Fault::Unanswered(format!("{REFUSED_TOKEN}, which may have expired; {NEW_SECRET}")),
-   (200..=299, Ok(value)) => return Ok(Response::from_parts(head, value)),
-   (200..=299, Err(_)) if bytes.trim_ascii().starts_with(b"<") => Fault::Unanswered("the server answered with an HTML page instead of JSON; check for a sleeping instance, a sign-in page or a wrong URL".to_owned()),
-   (200..=299, Err(cause)) => Fault::Unanswered(format!("the response is unreadable: {cause}")),
-   (404, _) => Fault::NotFound,
-   (status @ (400 | 403 | 413 | 422), value) => Fault::Rejected(refusal(status) + &objections(&value.unwrap_or_default())),
-   (status, _) => Fault::Unanswered(refusal(status)),
- })
+            (401, _) => Fault::Refused(refusal(401)),
+            (429, _) => {
+                let seconds = retry_after(&head.headers).as_secs().clamp(30, 86_400);
+                Fault::Refused(format!("{RATE_LIMITED}{seconds} seconds"))
+            }
+            _ if is_anonymous(&head.headers) => {
+                Fault::Unanswered(format!("{REFUSED_TOKEN}, which may have expired; {NEW_SECRET}"))
+            }
+            (200..=299, Ok(value)) => return Ok(Response::from_parts(head, value)),
+            (200..=299, Err(_)) if bytes.trim_ascii().starts_with(b"<") => {
+                let cause = "the server answered with an HTML page instead of JSON; \
+                             check for a sleeping instance, a sign-in page or a wrong URL";
+                Fault::Unanswered(cause.to_owned())
+            }
+            (200..=299, Err(cause)) => {
+                Fault::Unanswered(format!("the response is unreadable: {cause}"))
+            }
+            (404, _) => Fault::NotFound,
+            (status @ (400 | 403 | 413 | 422), value) => {
+                Fault::Rejected(refusal(status) + &objections(&value.unwrap_or_default()))
+            }
+            (status, _) => Fault::Unanswered(refusal(status)),
+        })
     }
 
     fn once(

@@ -179,9 +179,11 @@ impl Sync {
                 due.push(self.at_current_url(turn));
             }
         }
-        self.result.remarks.extend((narrower > 0).then(|| format!(
-"tickets that lack sites which the connector has gained: {narrower}; give those sites a connector of their own"
-)));
+        if narrower > 0 {
+            self.result.remarks.push(format!(
+                "tickets that lack sites which the connector has gained: {narrower}; give those sites a connector of their own"
+            ));
+        }
         Ok(due)
     }
 
