@@ -30,7 +30,7 @@ mod tests;
 /// A caller with a tolerance does not wait for a rebuild if the last one took longer than this.
 const SLOW: Duration = Duration::from_millis(100);
 
-/// It waits for any other build until that has run for this long.
+/// It waits for any other build until that has run for this long. A large value, whose rebuild takes longer, gets only [`SLOW`].
 const TOLERANT_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// Bytes of all values that depend on a scope or a query. The longest unused are evicted.
@@ -257,8 +257,9 @@ impl QueryApi {
         };
         if built.version.basis == version.basis || built.cost <= SLOW {
             previous.stamp.is_updating = true;
+            let wait = if built.cost > TOLERANT_WAIT_MAX { SLOW } else { TOLERANT_WAIT_MAX };
             let running = self.running(key, recipe, entry);
-            let until = running.started + TOLERANT_WAIT_MAX;
+            let until = running.started + wait;
             return Step::Wait(running, Some((previous, until)));
         }
         // A value is rebuilt within half a core. Those of a scope or a query change with almost every command, so they rest longer.

@@ -88,3 +88,39 @@ async fn the_budget_evicts_the_longest_unused_and_answers_with_a_value_that_exce
         assert_eq!(node.rebuilt.lock().len(), builds, "key {key}");
     }
 }
+
+/// Each command needs an update of it, and none a rebuild.
+struct Updated;
+
+impl Recipe for Updated {
+    type Value = ();
+    const NAME: &str = "updated";
+
+    fn key(&self) -> String {
+        String::new()
+    }
+
+    fn version(&self, _: &QueryApi, state: &State) -> Version {
+        Version::of(()).at(state.applied())
+    }
+
+    fn build(&self, _: &QueryApi, _: Pin<'_>, _: Option<Arc<()>>) -> Result<Arc<()>, Error> {
+        Ok(Arc::default())
+    }
+}
+
+#[tokio::test]
+async fn a_tolerant_caller_waits_only_briefly_for_the_update_of_a_large_value() {
+    for (cost, wait) in [(TOLERANT_WAIT_MAX, TOLERANT_WAIT_MAX), (2 * TOLERANT_WAIT_MAX, SLOW)] {
+        let (api, node) = node();
+        let caller = Requester::new(Principal::anyone()).tolerating(Duration::from_hours(1), 0);
+        api.derive(Updated, api.need(&caller)).await.unwrap();
+        let key = (Updated::NAME, String::new());
+        api.derived.entries.lock().get_mut(&key).unwrap().built.as_mut().unwrap().cost = cost;
+        node.advance(1);
+        let step = api.plan(&key, &Arc::new(Updated), api.need(&caller));
+        let Step::Wait(running, Some((previous, until))) = step else { panic!("no fallback") };
+        assert!(previous.stamp.is_updating);
+        assert_eq!(until - running.started, wait);
+    }
+}
