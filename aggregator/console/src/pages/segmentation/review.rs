@@ -44,6 +44,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
                     ". DHCP, the site's DNS and time servers, central stations and its do-not-block list always pass."
                 }
                 (form("remove", table("Rules", &own)))
+                p.muted { small { "Last used · " } (parts::computed(&page, &uses)) }
             }))
             @if !of_level.is_empty() {
                 (ui::disclosure(&format!("{} of the level", ui::plural(of_level.len() as u64, "more rule")), form("remove", table("Rules of the level", &of_level))))
