@@ -37,7 +37,7 @@ const OVERVIEW: &str = "/console";
 pub const PAGES: [&str; 3] =
     [OVERVIEW, "/console/segmentation/traffic", "/console/devices/utilisation"];
 
-/// Renders a page for a reader of all sites and discards it, which leaves its scans for reuse. Returns whether it succeeded.
+/// Renders a page for a reader of all sites and discards it, which leaves its scans for reuse. Returns `false` after a failure that may pass.
 pub type Visit<'a> = &'a (dyn Fn(&'static str) -> BoxFuture<'a, bool> + Sync);
 
 /// The time between two checks for changed packs, which a site-scoped read of any device may need.

@@ -180,7 +180,7 @@ pub(super) async fn visit(routes: Router, page: &'static str, min_index: u64) ->
         .extensions_mut()
         .insert(reader(routes, Some(Tolerance { max_age: MAX_AGE, min_index })));
     let Ok(response) = wardmesh_console::pages().oneshot(request).await;
-    response.status().is_success()
+    !response.status().is_server_error()
 }
 
 /// Shows an error as a page, and adds the console's security headers.

@@ -80,7 +80,7 @@ fn routes_for(api: &Api, reader: Principal) -> Router {
     enclosed(ROUTES.clone().layer(axum::Extension(reader)), api.clone())
 }
 
-/// Opens a console page as a reader of the whole default tenant. Returns whether it succeeded.
+/// Opens a console page as a reader of the whole default tenant. Returns `false` after a failure that may pass.
 pub(crate) async fn visit(api: &Api, page: &'static str) -> bool {
     let reader = Principal::system(wardmesh_common::id::TenantId::default_tenant());
     let applied = api.view_of(&reader).applied();

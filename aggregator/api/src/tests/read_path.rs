@@ -444,3 +444,25 @@ async fn a_prepared_page_leaves_its_first_visitor_no_scan() {
         assert_eq!(*node.rebuilt.lock(), [""; 0], "{page}");
     }
 }
+
+#[tokio::test]
+async fn all_scopes_share_one_scan_for_detection_coverage() {
+    let state = Fleet::at(&["north", "south"]).state.into();
+    let (client, node) = Client::of(Fake { state, ..fake() });
+    let north = client.granted("viewer", &json!({"sites": ["north"]})).await;
+    let all = rows(&client, "detection/coverage").await;
+    let at_north = Vec::from_iter(all.iter().filter(|row| row["site"] == "north").cloned());
+    assert_eq!(2 * at_north.len(), all.len());
+    assert_eq!(std::mem::take(&mut *node.rebuilt.lock()), ["scan"]);
+    assert_eq!(rows(&north, "detection/coverage").await, at_north);
+    assert_eq!(rows(&client, "detection/coverage?site=north").await, at_north);
+    assert_eq!(*node.rebuilt.lock(), [""; 0]);
+}
+
+#[tokio::test]
+async fn a_node_without_rollups_does_not_retry_its_pages() {
+    let api = Api::new(Arc::new(Fake { rollups: None, ..fake() }));
+    for page in crate::query::upkeep::PAGES {
+        assert!(crate::http::visit(&api, page).await, "{page}");
+    }
+}

@@ -1,6 +1,7 @@
 //! `GET /detection/coverage`: which behaviours can be detected at each site.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use wardmesh_analysis::behaviours::coverage::{RECENT, Seen, Sight};
@@ -8,6 +9,7 @@ use wardmesh_store::rollups::{Grain, Query};
 
 use crate::access::principal::Principal;
 use crate::query::Error;
+use crate::query::requester::Requester;
 use crate::routes::prelude::*;
 
 /// The default `max_age`.
@@ -61,6 +63,23 @@ async fn scan(
     Ok(all)
 }
 
+/// The traffic at all of the tenant's sites. Every scope reads the same scan, so one that is prepared serves all.
+async fn seen_by_site(api: &Api, asked: &Asked) -> Result<Arc<SeenBySite>, Problem> {
+    let everywhere = Principal::system(asked.principal.tenant.clone());
+    let sites: Vec<_> = {
+        let view = api.view_of(&everywhere);
+        let active = view.sites().filter(|site| !view.retired_sites().any(|id| *id == site.id));
+        active.map(|site| (site.id.clone(), site.last_event)).collect()
+    };
+    let key = format!("coverage {:?}", Vec::from_iter(sites.iter().map(|(site, _)| site)));
+    // The console's default waits for the visitor's latest write, which changes no traffic.
+    let parameters = asked.parameters();
+    let max_age = parameters.span("max_age")?.unwrap_or(REUSED_FOR);
+    let tolerant = asked.tolerating(max_age, parameters.read("min_index")?.unwrap_or(0));
+    let requester = Requester { principal: everywhere.clone(), ..tolerant };
+    Ok(api.reuse(&requester, &key, scan(api.clone(), everywhere, sites)).await?)
+}
+
 /// List detection coverage
 ///
 /// Each behaviour of an intrusion is watched, still being learned or not visible at a site.
@@ -74,12 +93,6 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let is_wanted = |site: &SiteId| {
         !retired.contains(site) && wanted.as_ref().is_none_or(|wanted| wanted == site)
     };
-    let sites: Vec<_> = api
-        .view(&request.asked)
-        .sites()
-        .filter(|site| is_wanted(&site.id))
-        .map(|site| (site.id.clone(), site.last_event))
-        .collect();
     let fault = match api.backend.rollups() {
         None => Some("traffic rollups are turned off: set rollups.days above 0"),
         Some(rollups) if rollups.is_rebuilding() => Some("the traffic rollups are being rebuilt"),
@@ -88,16 +101,9 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         }
         Some(_) => None,
     };
-    let key = format!("coverage {:?}", Vec::from_iter(sites.iter().map(|(site, _)| site)));
-    // The console's default waits for the visitor's latest write, which changes no traffic.
-    let max_age = parameters.span("max_age")?.unwrap_or(REUSED_FOR);
-    let requester = request.asked.tolerating(max_age, parameters.read("min_index")?.unwrap_or(0));
     let seen = match fault {
-        None => {
-            api.reuse(&requester, &key, scan(api.clone(), request.asked.principal.clone(), sites))
-                .await?
-        }
-        Some(_) => std::sync::Arc::default(),
+        None => seen_by_site(&api, &request.asked).await?,
+        Some(_) => Arc::default(),
     };
     let (state, nothing, mut rows) = (api.view(&request.asked), Seen::default(), Vec::new());
     for site in state.sites().filter(|site| is_wanted(&site.id)) {
