@@ -82,6 +82,7 @@ pub(super) fn query<'a>(
             after this time: RFC 3339, or relative such as `-24h`."),
         ("sort" = inline(Option<FindingOrders>), Query,
             description = "Newest first, or most severe first."),
+        ("max_linked" = Option<usize>, Query, description = "Name at most this many findings in `linked`, which is long for a large campaign. Defaults to all."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FindingView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
@@ -93,6 +94,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             FindingQuery { among, ..query(&parameters, paging.cursor.as_ref(), state.at())? };
         let length = size_of::<FindingId>() + usize::from(query.by_severity);
         let before = paging.after(|key| (key.len() == length).then(|| key.to_vec()))?;
+        let linked_max = parameters.read("max_linked")?.unwrap_or(usize::MAX);
         let rows = state.select_findings(&query);
         let taken = take(
             rows.skip_while(|finding| {
@@ -101,7 +103,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             (paging.limit, usize::MAX),
             |finding| query.key(finding),
             |_| true,
-            |finding| FindingView::for_devices(state, finding, &query.devices),
+            |finding| FindingView::for_devices(state, finding, &query.devices, linked_max),
         );
         let page = paging.page(taken.last, query.since, None);
         Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
@@ -138,7 +140,7 @@ fn read_id(id: &str) -> Result<FindingId, Problem> {
 
 fn find(state: &Pinned<'_>, id: FindingId) -> Result<(FindingView, Tag), Problem> {
     let (finding, hash) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
-    let view = FindingView::of(state, &finding);
+    let view = FindingView::of(state, &finding, usize::MAX);
     // Names and reached devices change without the finding's row.
     let mut hasher = HashKey([0; 16]).build_hasher();
     hasher.write(&serde_json::to_vec(&view).unwrap_or_default());

@@ -25,6 +25,9 @@ operations! {
     GET "/api/v1/lists/policy-rules" => policy_rules: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
+/// The parts that a row's finding names in `linked`.
+const LINKED_MAX: usize = 64;
+
 /// A kind of row.
 #[derive(Serialize, ToSchema)]
 struct ListKind {
@@ -195,7 +198,8 @@ fn answer(api: Api, request: ListRequest, listing: Listing) -> BoxFuture<'static
             for row in &mut list.data {
                 let finding = row.id.parse().ok().and_then(|id| state.finding(id));
                 row.finding = finding.and_then(|(one, _)| {
-                    serde_json::to_value(FindingView::for_devices(state, &one, &named)).ok()
+                    serde_json::to_value(FindingView::for_devices(state, &one, &named, LINKED_MAX))
+                        .ok()
                 });
             }
             Ok(fresh.list_with(asked, list, wrap))

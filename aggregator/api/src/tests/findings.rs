@@ -341,6 +341,10 @@ async fn summaries_of_a_large_campaign_give_the_same_answers() {
                     .len(),
                 parts
             );
+            let campaign = "findings?rule=campaign&q=host-scan&max_linked=2";
+            let brief = &rows(reader, campaign).await[0];
+            assert_eq!(brief["linked"].as_array().unwrap().len(), 2);
+            assert_eq!(brief["linked_count"], parts);
         }
         assert_eq!(rows(&client, "findings?q=rebooted&max_age=1m").await.len(), round);
         let first = &rows(&client, "findings?q=ws-1&rule=host-scan").await[0];

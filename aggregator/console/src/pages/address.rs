@@ -63,7 +63,7 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
         "-30d",
     );
     let found =
-        page.take(Link::api("/findings").with("site", page.site()).with("q", &ip), 10).await?;
+        page.take(findings::brief_source().with("site", page.site()).with("q", &ip), 10).await?;
     // This may start a scan in the background, which would slow the search down.
     let pairs = page.list(source.clone().with("max_age", "5m")).await?;
     let holders = holders(&page, &ip, &source, &pairs).await?;

@@ -65,6 +65,11 @@ fn only_site(finding: &Value) -> &str {
     if let [site] = finding["sites"].items() { site.text() } else { "" }
 }
 
+/// The API's list, without the IDs of each campaign's parts.
+pub(crate) fn brief_source() -> Link {
+    Link::api("/findings").with("max_linked", 0)
+}
+
 /// Limits a list to the findings that still need a person.
 pub(super) fn pending(list: Link) -> Link {
     list.and("status", "open").and("status", "ack").and("status", "in_progress")
@@ -229,7 +234,7 @@ pub(super) fn title_cell(page: &Page, finding: &Value) -> Markup {
         }
         @if !parts.is_empty() {
             details.parts {
-                summary { (ui::plural(finding["linked"].items().len() as u64, "part")) }
+                summary { (ui::plural(finding["linked_count"].number(), "part")) }
                 ul { @for part in parts { li.signal.(Tone::of(part["severity"].text())) { a href=(open(part["id"].text())) data-open { (part["display_title"].text()) } } } }
             }
         }

@@ -37,8 +37,8 @@ use crate::{export, form, recovery};
 mod devices;
 mod overview;
 
-pub(crate) use findings::in_words;
 pub use findings::title as finding_title;
+pub(crate) use findings::{brief_source as brief_findings, in_words};
 pub(crate) use parts::{has_advisories, remedy_units};
 
 /// Addresses of released versions, each with the page that replaces it.

@@ -23,8 +23,8 @@ async fn overview(page: Page) -> Reply {
         return super::setup::render(&page, "Welcome to Wardmesh", &checklist).await;
     }
     let here = |path| Link::api(path).with("site", page.site());
-    let severe =
-        findings::pending(here("/findings")).and("severity", "critical").and("severity", "high");
+    let pending = findings::pending(findings::brief_source().with("site", page.site()));
+    let severe = pending.and("severity", "critical").and("severity", "high");
     let (figures, severe, actions) = futures::try_join!(
         Figures::read(&page),
         page.take(severe.with("nested", true).with("sort", "severity"), ROWS),

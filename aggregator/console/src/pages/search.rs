@@ -153,7 +153,8 @@ async fn search(page: Page) -> Reply {
     };
     let networks = keep(page.all(here("/networks")).await, &is_network);
     let advisories = page.take(Link::api("/advisories").with("q", text), TOP).await;
-    let found = page.take(here("/findings").with("q", text), TOP).await;
+    let found =
+        page.take(findings::brief_source().with("site", page.site()).with("q", text), TOP).await;
     let items = page.take(here("/work-items").with("q", text), TOP).await;
     // Traffic is scanned only for what may be a host that the inventory lacks.
     let is_peer = text.contains(['.', ':'])

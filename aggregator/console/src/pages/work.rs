@@ -91,7 +91,7 @@ async fn mine(page: Page) -> Reply {
     );
     let queue = owned(page.link("/findings"), "assignee");
     let findings = super::findings::pending(owned(
-        Link::api("/findings").with("site", page.site()),
+        super::findings::brief_source().with("site", page.site()),
         "assignee",
     ));
     let findings = page.take(findings.with("sort", "severity"), 20).await?;

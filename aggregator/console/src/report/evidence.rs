@@ -2,6 +2,7 @@
 
 use super::ReportScope;
 use crate::figures::Figures;
+use crate::pages::brief_findings;
 use crate::prelude::*;
 
 /// Rows of a ranking.
@@ -91,7 +92,7 @@ impl Evidence {
         let in_status =
             |statuses| any_of(here("/findings/counts").with("nested", true), "status", statuses);
         let of_rules = |rules| any_of(in_status(&UNRESOLVED), "rule", rules);
-        let unresolved = any_of(here("/findings"), "status", &UNRESOLVED);
+        let unresolved = any_of(brief_findings().with("site", &self.site), "status", &UNRESOLVED);
         let mut sources = vec![
             (&mut self.sites, Link::api("/sites"), ALL),
             (&mut self.feeds, Link::api("/feeds"), None),

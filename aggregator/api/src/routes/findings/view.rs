@@ -102,6 +102,8 @@ pub(in crate::routes) struct FindingView {
     changed_at: String,
     /// For a campaign or an incident, its findings; for other findings, their campaigns and incident.
     linked: Vec<String>,
+    /// Number of those findings, also if `linked` is cut short.
+    linked_count: usize,
     /// IDs of up to 32 supporting events, in commit order.
     evidence: Vec<String>,
     /// Rule-specific details. `widespread` marks an indicator that matches much of the fleet.
@@ -244,8 +246,9 @@ impl FindingNote {
 }
 
 impl FindingView {
-    pub(super) fn of(state: &Pinned<'_>, finding: &Finding) -> Self {
+    pub(super) fn of(state: &Pinned<'_>, finding: &Finding, linked_max: usize) -> Self {
         let facts = state.finding_facts(finding);
+        let linked = state.linked(finding);
         let mut devices: Vec<_> = finding.devices.iter().map(|id| state.whole_of(*id)).collect();
         let has_source =
             finding.sites.len() == 1 && facts.source.as_ref().is_some_and(|one| one.ip.is_some());
@@ -283,7 +286,8 @@ impl FindingView {
             last_seen: time(finding.last_seen),
             raised_at: time(finding.raised_at),
             changed_at: time(finding.changed_at),
-            linked: state.linked(finding).iter().map(ToString::to_string).collect(),
+            linked: linked.iter().take(linked_max).map(ToString::to_string).collect(),
+            linked_count: linked.len(),
             evidence: finding.evidence.iter().map(|at| at.to_string()).collect(),
             detail: finding.detail.clone(),
             revision: finding.revision,
@@ -310,9 +314,10 @@ impl FindingView {
         state: &Pinned<'_>,
         finding: &Finding,
         devices: &[DeviceId],
+        linked_max: usize,
     ) -> Self {
         let involvement = devices.iter().filter_map(|id| state.involvement(finding, *id)).min();
-        Self { involvement, ..Self::of(state, finding) }
+        Self { involvement, ..Self::of(state, finding, linked_max) }
     }
 
     pub(super) fn with_packets(self, packets: FindingPackets) -> Self {

@@ -2,6 +2,7 @@
 
 use super::service_name;
 use crate::pages::devices::{context, service};
+use crate::pages::findings::brief_source;
 use crate::prelude::*;
 
 const FINDINGS_SHOWN: usize = 5;
@@ -11,7 +12,7 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> 
         return listed(page, device).await;
     }
     let id = device["id"].text();
-    let findings = page.take(Link::api("/findings").with("device", id), FINDINGS_SHOWN).await?;
+    let findings = page.take(brief_source().with("device", id), FINDINGS_SHOWN).await?;
     let findings = Table::new("Findings")
         .columns(&["Severity", "Finding", "Status"])
         .empty("No findings", crate::pages::coverage::detection_gap(page).await?)
