@@ -347,7 +347,7 @@ impl Derived {
             .filter(|(_, entry)| entry.running.is_none())
             .filter_map(|(key, entry)| Some((entry.used_at.elapsed(), entry.kept_for?, key, entry)))
             .collect();
-        evictable.sort_by_key(|(idle, ..)| *idle);
+        evictable.sort_unstable_by_key(|(idle, ..)| *idle);
         let (mut bytes, mut unused) = (0, Vec::new());
         for (idle, kept_for, key, entry) in evictable {
             bytes += entry.built.as_ref().map_or(ENTRY_BYTES, |built| built.bytes);

@@ -46,7 +46,7 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
         (
             items.map(|item| (item.tenant.clone(), item.number)).collect::<Vec<_>>(),
             views.map(|view| (view.tenant.clone(), view.settings.name.clone())).collect::<Vec<_>>(),
-            sinks.map(|sink| sink.tenant.clone()).collect::<BTreeSet<_>>(),
+            crate::inserted::<_, BTreeSet<_>>(sinks.map(|sink| sink.tenant.clone())),
         )
     };
     let log = |what: &str, result: Result<(), Error>| {

@@ -114,7 +114,7 @@ impl<'a> Parameters<'a> {
     pub fn filter_hash(&self, route: &str) -> u64 {
         let selects = |name: &str| !OF_LISTS.contains(&name) && !OF_READS.contains(&name);
         let mut filters: Vec<_> = self.0.iter().filter(|(name, _)| selects(name)).collect();
-        filters.sort();
+        filters.sort_unstable();
         let mut hasher = HashKey::default().build_hasher();
         route.hash(&mut hasher);
         filters.hash(&mut hasher);

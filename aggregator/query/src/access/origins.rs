@@ -49,7 +49,8 @@ pub(crate) fn by_caller(state: &State, caller: &Principal) -> CredentialOrigin {
 }
 
 pub(crate) fn union(one: Vec<String>, other: impl IntoIterator<Item = String>) -> Vec<String> {
-    Vec::from_iter(one.into_iter().chain(other).collect::<BTreeSet<_>>())
+    let all: BTreeSet<_> = crate::inserted(one.into_iter().chain(other));
+    Vec::from_iter(all)
 }
 
 fn is_person(state: &State, tenant: &TenantId, name: &str) -> bool {

@@ -47,7 +47,8 @@ fn recorded(
             (false, [("devices".to_owned(), devices), ("high_risk".to_owned(), high)].into()),
         )
     });
-    let (mut days, today): (BTreeMap<_, _>, _) = (of_risk.collect(), day(view.at()));
+    let mut days: BTreeMap<_, _> = crate::inserted(of_risk);
+    let today = day(view.at());
     for block in first / DAYS_PER_DOCUMENT..=today / DAYS_PER_DOCUMENT {
         days.extend(
             view.document::<FigureDays>(&key(site, block))?

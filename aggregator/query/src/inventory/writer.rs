@@ -301,7 +301,7 @@ impl Writer {
         {
             return BTreeSet::new();
         }
-        known.service.subjects().chain(self.units.service.subjects()).collect()
+        crate::inserted(known.service.subjects().chain(self.units.service.subjects()))
     }
 
     /// Writes a device's rows. Unless it is known to have changed, a row that looks the same only gets new times.

@@ -127,7 +127,7 @@ pub struct ListRow {
     pub cells: BTreeMap<String, Vec<String>>,
     /// The IDs of the devices in each column of the type `device`.
     devices: BTreeMap<String, Vec<String>>,
-    /// With `nested`, the finding as `/findings` has it.
+    /// With `nested`, the finding as `/findings?max_linked=64` has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub finding: Option<serde_json::Value>,
@@ -199,8 +199,11 @@ impl ListQuery {
             page.rows.iter().map(|(group, row)| self.row(source, *row, &groups[*group])).collect();
         if !by.is_empty() {
             listed.summary.group_count = groups.len();
-            listed.summary.groups =
-                self.largest(source, groups, &listed.rows.iter().map(|row| &*row.group).collect());
+            listed.summary.groups = self.largest(
+                source,
+                groups,
+                &crate::inserted(listed.rows.iter().map(|row| &*row.group)),
+            );
         }
         Ok(Listed { last: page.last, ..listed })
     }

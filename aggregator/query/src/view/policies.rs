@@ -144,7 +144,7 @@ impl View<'_> {
     pub fn simulated_addresses(&self, policy: &Revision) -> BTreeMap<SiteId, Resolution> {
         let rollouts = self.rollouts(&policy.name).into_iter();
         let own = rollouts.filter(|one| one.simulation.revision == policy.number);
-        own.map(|one| (one.site.clone(), one.simulation.resolution.clone())).collect()
+        crate::inserted(own.map(|one| (one.site.clone(), one.simulation.resolution.clone())))
     }
 
     pub fn enforcement(&self, rollout: &Rollout) -> Option<&Enforcement> {
@@ -156,7 +156,7 @@ impl View<'_> {
         let own = DeviceGroup::all(&self.state).filter(|one| one.tenant == *self.tenant());
         let mut own: Vec<_> =
             own.filter(|one| self.principal.sees_all_of(one.settings.site.as_slice())).collect();
-        own.sort_by_key(|one| &one.settings.name);
+        own.sort_unstable_by_key(|one| &one.settings.name);
         own.into_iter()
     }
 

@@ -29,13 +29,13 @@ impl View<'_> {
 
     pub fn custom_fields(&self) -> Vec<CustomField> {
         let mut fields: Vec<_> = self.state.custom_fields(self.tenant()).cloned().collect();
-        fields.sort_by(|one, other| one.name.cmp(&other.name));
+        fields.sort_unstable_by(|one, other| one.name.cmp(&other.name));
         fields
     }
 
     pub fn label_rules(&self) -> Vec<&LabelRule> {
         let mut rules: Vec<_> = self.state.label_rules(self.tenant()).collect();
-        rules.sort_by_key(|rule| &rule.name);
+        rules.sort_unstable_by_key(|rule| &rule.name);
         rules
     }
 

@@ -55,7 +55,7 @@ impl QueryApi {
         if sites.is_empty() {
             sites = asked.principal.sites.clone().unwrap_or_default();
         }
-        sites.sort();
+        sites.sort_unstable();
         sites.dedup();
         if !fixed_version.is_empty()
             && (origin != Origin::Recall
