@@ -76,11 +76,14 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let ingest = cluster.mesh.nodes()[leader].ingest_address.clone();
     runtime.block_on(writer.introduce(&ingest))?;
     wait_until_idle(&cluster.mesh)?;
+    let mut report = Report::new("query");
+    if rounds > 0 {
+        console::restart(&mut cluster.mesh, place, "after loading the fleet", &mut report)?;
+    }
     let node = &cluster.mesh.nodes()[place];
     let pid = node.child().context("the node has ended")?.id();
-    let (mut report, mut before) = (Report::new("query"), None);
+    let mut before = None;
     let paths = if cves > 0 {
-        wait_until_settled(&node.http_address)?;
         cves::warm(&node.http_address)?;
         before = Usage::of(pid);
         cves::load(&node.http_address, cluster.folder(), cves, &mut report)?;
@@ -153,7 +156,8 @@ pub(crate) fn run() -> anyhow::Result<()> {
         report.summary("longest_list_p99_ms", longest);
     }
     if rounds > 0 {
-        console::restart(&mut cluster.mesh, place, &mut report)?;
+        console::restart(&mut cluster.mesh, place, "after the pages", &mut report)?;
+        console::first_pages(&cluster.mesh, place, &mut report)?;
     }
     // A run that is not verified ends the bench with an error.
     report.summary("verified", true);
@@ -240,20 +244,6 @@ fn wait_until_idle(mesh: &Mesh) -> anyhow::Result<()> {
             return Ok(());
         }
         anyhow::ensure!(Instant::now() < deadline, "the nodes stay busy without ingest");
-    }
-}
-
-/// Waits until the counts of operating systems stop changing.
-fn wait_until_settled(address: &str) -> anyhow::Result<()> {
-    let (deadline, mut last) = (Instant::now() + CLASSIFIED_WITHIN, serde_json::Value::Null);
-    loop {
-        let answer = once(address, "/api/v1/devices/facets?facet=os")?;
-        let counts = serde_json::from_str::<serde_json::Value>(&answer)?["facets"].take();
-        if std::mem::replace(&mut last, counts) == last {
-            return Ok(());
-        }
-        anyhow::ensure!(Instant::now() < deadline, "the devices were not classified: {answer}");
-        std::thread::sleep(Duration::from_secs(3));
     }
 }
 

@@ -138,23 +138,32 @@ pub(super) fn measure(node: &Node, rounds: u64, report: &mut Report) -> anyhow::
     Ok(())
 }
 
-/// Restarts a node, and compares its first overview with the next ones.
-pub(super) fn restart(mesh: &mut Mesh, place: usize, report: &mut Report) -> anyhow::Result<()> {
+/// Restarts a node, and reports the time until it is ready.
+pub(super) fn restart(
+    mesh: &mut Mesh,
+    place: usize,
+    occasion: &str,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    let cluster = mesh.nodes()[place].client().get("/api/v1/cluster", &[])?;
+    let entries = cluster["applied"].as_f64().unwrap_or_default();
     mesh.stop_node(place)?;
     mesh.start_node(place)?;
-    let (address, begun) = (&mesh.nodes()[place].http_address, Instant::now());
+    let begun = Instant::now();
+    let address = &mesh.nodes()[place].http_address;
     while !once(address, "/readyz").is_ok_and(|answer| answer == "ok\n") {
         ensure!(begun.elapsed() < Duration::from_mins(5), "the node did not become ready");
         std::thread::sleep(Duration::from_millis(20));
     }
-    report.section("after a restart");
-    let cluster: serde_json::Value = serde_json::from_str(&once(address, "/api/v1/cluster")?)?;
-    report.figure(
-        "its log; a snapshot is built every 20,000",
-        cluster["applied"].as_f64().unwrap_or_default(),
-        "entries",
-    );
+    report.section(format!("a restart {occasion}"));
+    report.figure("its log; a snapshot is built every 20,000", entries, "entries");
     report.figure("until the node is ready", begun.elapsed().as_secs_f64(), "s");
+    Ok(())
+}
+
+/// Compares a restarted node's first overview with the next ones, and opens the pages that it prepares.
+pub(super) fn first_pages(mesh: &Mesh, place: usize, report: &mut Report) -> anyhow::Result<()> {
+    let address = &mesh.nodes()[place].http_address;
     let overview = || {
         let begun = Instant::now();
         once(address, STARTS[0]).map(|_| begun.elapsed())

@@ -15,7 +15,7 @@ use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
 use wardmesh_cli::local::Node;
 
-use super::{Http, Writer, console, cves, once, wait_until_idle, wait_until_settled};
+use super::{Http, Writer, console, cves, once, wait_until_idle};
 
 const SITES: u64 = 20;
 
@@ -59,7 +59,6 @@ pub(super) fn bench(period: Duration) -> anyhow::Result<()> {
         writers.push(writer);
     }
     wait_until_idle(&cluster.mesh)?;
-    wait_until_settled(&node.http_address)?;
     cves::load(&node.http_address, cluster.folder(), cves, &mut report)?;
     cves::warm(&node.http_address)?;
     let findings: Value =
