@@ -87,8 +87,11 @@ class Soak:
         run(BUILD / "wardmesh", "certs", "create", self.folder / "ca")
         key = self.folder / "account.key"
         key.write_text(secrets.token_hex(32))
+        (self.folder / "secrets").mkdir()
+        (self.folder / "secrets/counterpart").write_text(secrets.token_hex(16))
         for node in (*self.nodes, self.spare):
-            node.config.write_text(node.config.read_text().replace("[http]\n", f'[http]\naccount_key="{key}"\n'))
+            config = node.config.read_text().replace("[http]\n", f'[http]\naccount_key="{key}"\n')
+            node.config.write_text(f'{config}[delivery]\nsecrets="{self.folder}/secrets"\n')
         for node in self.nodes:
             node.start(BUILD, "livez")
         seeds = ",".join(node.raft for node in self.nodes)
@@ -100,6 +103,9 @@ class Soak:
         self.cli(first, f"sinks add findings --type webhook --url {url}/findings --topic findings")
         self.cli(first, f"sinks add others --type webhook --url {url}/others --topic exposures,audit,heartbeat,work,views")
         self.cli(first, f"connectors add cmms --type list --url {url}/equipment.csv --every 5m")
+        add = "connectors add --secret-file counterpart"
+        self.cli(first, f"{add} isac --type taxii --url {url}/taxii/collections/1/ --every 5m")
+        self.cli(first, f"{add} desk --type redmine --url {url}/redmine --project biomed --work * --findings rule:incident")
         self.users = [User(seed, lambda: self.nodes) for seed in range(3)]
         for seed, scope in enumerate(("", "--site a")):
             invite = f"people invite user-{seed}@example.org --name user-{seed} --role analyst {scope}"
@@ -123,6 +129,18 @@ class Soak:
         remedy = next(action["key"] for action in actions if action["devices"] <= WORK_UNITS_MAX)
         self.cli(self.nodes[0], "work create --owner user-0@example.org --remedy", remedy)
         self.cli(self.nodes[0], "views save pumps --class infusion-pump --notify --sink others")
+        self.cli(self.nodes[0], "views save grave --list findings --filter severity:>=high --notify --sink others")
+        self.cli(self.nodes[0], "views save urgent --list exposures --filter urgency:now --notify --sink others")
+
+    def answer_questions(self) -> None:
+        """Accepts one proposal of each kind, and links a model to a product."""
+        first = self.nodes[0]
+        proposals = {question["kind"]: question["id"] for question in first.rows("questions")}
+        for kind, question in proposals.items():
+            print(f"answering a question of the kind {kind}")
+            self.cli(first, f"questions answer {question}")
+        pump = next(device for device in first.each("devices", **{"class": "infusion-pump"}) if device["model"])
+        self.cli(first, "models link", pump["model"], "--vendor", pump["vendor"], "--is", "example:dripline")
 
     def segment(self) -> None:
         self.cli(self.nodes[0], "policies learn analysers --class lab-analyser --level boundary --site a")
@@ -176,6 +194,7 @@ class Soak:
     def run(self) -> None:
         steps = [
             (MINUTES // 6, self.plan_work),
+            (MINUTES // 5, self.answer_questions),
             (MINUTES // 4, self.kill_leader),
             (MINUTES // 3, self.segment),
             (MINUTES * 2 // 5, self.replace_volume),
@@ -216,7 +235,11 @@ class Soak:
         repeated = counterparts.deliveries.total() - len(counterparts.deliveries)
         print(f"{len(counterparts.deliveries)} webhooks, and {repeated} repeated with the same key")
         assert [one["entries"] for one in first.rows("devices/lists")] == [LISTED]
-        assert [one["status"] for one in first.rows("connectors")] in (["ok"], ["running"])
+        connectors = first.rows("connectors")
+        assert [one["status"] in ("ok", "running") for one in connectors] == [True] * 3, connectors
+        markers = Counter(ticket["subject"].rsplit("[")[-1] for ticket in counterparts.tickets)
+        print(f"{len(markers)} tickets")
+        assert set(markers.values()) == {1} and all(one["ticket"] for one in first.rows("work-items")), markers
         assert {one["key"]: one["value"] for one in first.rows("figures")}["segmented"] > 0
         self.cli(first, "audit verify")
 

@@ -1,9 +1,11 @@
-"""One HTTP server as the soak's webhook receiver, CMMS export and NVD mirror."""
+"""One HTTP server as the soak's webhook receiver, CMMS export, NVD mirror, TAXII collection and Redmine."""
 
 import gzip
 import hashlib
 import json
 import threading
+import urllib.parse
+import uuid
 from collections import Counter
 from datetime import UTC, datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -11,7 +13,14 @@ from typing import Any
 
 LISTED = 10_000
 CVES_A_YEAR, CVES_AN_UPDATE = 200, 50
-PRODUCTS = ("o:microsoft:windows_7", "o:microsoft:windows_10", "a:openbsd:openssh", "a:apache:http_server")
+INDICATORS_AN_UPDATE = 200
+PRODUCTS = (
+    "o:microsoft:windows_7",
+    "o:microsoft:windows_10",
+    "a:openbsd:openssh",
+    "a:apache:http_server",
+    "o:example:dripline_firmware",
+)
 
 
 def cve(year: int, number: int) -> dict[str, Any]:
@@ -29,8 +38,14 @@ def cve(year: int, number: int) -> dict[str, Any]:
     return {"cve": record}
 
 
+def indicator(number: int) -> dict[str, Any]:
+    times = dict.fromkeys(("created", "modified", "valid_from"), "2020-01-01T00:00:00.000Z")
+    pattern = {"pattern_type": "stix", "pattern": f"[domain-name:value = 'bad-{number}.example.net']"}
+    return {"type": "indicator", "spec_version": "2.1", "id": f"indicator--{uuid.UUID(int=number)}", **times, **pattern}
+
+
 class Counterparts(ThreadingHTTPServer):
-    """Each `revision` moves a tenth of the listed equipment and publishes more CVEs."""
+    """Each `revision` moves a tenth of the listed equipment, and publishes more CVEs and indicators."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
@@ -38,6 +53,7 @@ class Counterparts(ThreadingHTTPServer):
         self.revision = 0
         self.deliveries: Counter[str] = Counter()
         self.announced: set[str] = set()
+        self.tickets: list[dict[str, Any]] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def equipment(self) -> bytes:
@@ -54,9 +70,27 @@ class Counterparts(ThreadingHTTPServer):
         head = {"resultsPerPage": count, "startIndex": 0, "totalResults": count, "format": "NVD_CVE", "version": "2.0"}
         return json.dumps(head | {"vulnerabilities": records}).encode()
 
+    def redmine(self, path: str) -> dict[str, Any]:
+        url = urllib.parse.urlsplit(path)
+        if url.path == "issues.json":
+            marker = urllib.parse.parse_qs(url.query)["subject"][0].removeprefix("~")
+            return {"issues": [ticket for ticket in self.tickets if marker in ticket["subject"]]}
+        if url.path.startswith("issues/"):
+            return {"issue": self.tickets[int(url.path.removeprefix("issues/").removesuffix(".json")) - 1]}
+        return {}
+
+    def create_ticket(self, issue: dict[str, Any]) -> bytes:
+        self.tickets.append(issue | {"id": len(self.tickets) + 1, "status": {"name": "New", "is_closed": False}})
+        return json.dumps({"issue": self.tickets[-1]}).encode()
+
     def file(self, path: str) -> bytes:
         if path == "/equipment.csv":
             return self.equipment()
+        if path.startswith("/redmine/"):
+            return json.dumps(self.redmine(path.removeprefix("/redmine/"))).encode()
+        if path.startswith("/taxii/"):
+            objects = [indicator(number) for number in range(INDICATORS_AN_UPDATE * (self.revision + 1))]
+            return json.dumps({"more": False, "objects": objects}).encode()
         name, _, extension = path.removeprefix("/nvd/nvdcve-2.0-").partition(".")
         if extension == "meta":
             digest = hashlib.sha256(self.feed(name)).hexdigest()
@@ -76,8 +110,19 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.answer(self.server.file(self.path))
 
+    def body(self) -> str:
+        return self.rfile.read(int(self.headers["Content-Length"])).decode()
+
+    def do_PUT(self) -> None:
+        """Accepts a ticket's comment."""
+        self.body()
+        self.answer(b"{}")
+
     def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        body = self.body()
+        if self.path == "/redmine/issues.json":
+            self.answer(self.server.create_ticket(json.loads(body)["issue"]))
+            return
         self.server.deliveries[f"{self.path} {self.headers['webhook-id']}"] += 1
         if self.path == "/findings":
             self.server.announced.update(body.split('"'))
