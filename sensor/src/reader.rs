@@ -38,6 +38,9 @@ const PATIENCE: Duration = Duration::from_millis(20);
 /// How often the kernel is asked what it had no room for.
 const LOSSES_EVERY: Duration = Duration::from_secs(1);
 
+/// How long a stopping reader waits for the kernel to hand over a partly filled block.
+const LAST_BLOCK_WAIT: Duration = Duration::from_millis(150);
+
 /// Frames of an interface after which its events are handed over at the latest.
 const FRAMES_AT_ONCE: usize = 256;
 
@@ -211,11 +214,7 @@ impl<O: Outlet> Reader<O> {
                 continue;
             }
             let since = std::mem::replace(&mut asked, Instant::now());
-            let dropped = capture.counts().map_or(0, |counts| counts.dropped)
-                + std::mem::take(&mut capture.lost_at_start);
-            if dropped > 0 {
-                self.pipeline.count_dropped("capture.kernel", dropped);
-            }
+            self.count_losses(&mut capture);
             idle = if self.read.frames > before { Duration::ZERO } else { idle + since.elapsed() };
             before = self.read.frames;
             if idle >= INTERVAL {
@@ -225,7 +224,28 @@ impl<O: Outlet> Reader<O> {
                 self.events.push(Event::health(clock::now(), vec![counter]));
             }
         }
+        self.remaining_frames(&mut capture)?;
+        self.count_losses(&mut capture);
         self.finish()
+    }
+
+    fn count_losses(&mut self, capture: &mut LiveCapture) {
+        let dropped = capture.counts().map_or(0, |counts| counts.dropped)
+            + std::mem::take(&mut capture.lost_at_start);
+        if dropped > 0 {
+            self.pipeline.count_dropped("capture.kernel", dropped);
+        }
+    }
+
+    /// Reads the frames that arrived before the stop and are still in the ring.
+    fn remaining_frames(&mut self, capture: &mut LiveCapture) -> Result<(), O::Error> {
+        let stopped_at = clock::now();
+        while let Ok(Some(frame)) = capture.next_frame(LAST_BLOCK_WAIT)
+            && frame.at <= stopped_at
+        {
+            self.push(&frame)?;
+        }
+        Ok(())
     }
 
     /// Reads what is there, without a look at the clock for each frame.

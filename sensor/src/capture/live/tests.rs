@@ -3,9 +3,15 @@
 
 use std::io::Write;
 use std::net::{Ipv4Addr, UdpSocket};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
+use wardmesh_common::id::SensorId;
+
 use super::*;
+use crate::batch::Archive;
+use crate::reader::{Outlet, Reader, random_key};
 
 /// A block with one frame: bytes, status, tag and its type, packet type.
 fn block(frame: &[u8], status: u32, tag: (u32, u16), packet_type: u8) -> Vec<u8> {
@@ -108,6 +114,37 @@ fn a_readers_successor_goes_on_with_its_socket() {
     let successor = LiveCapture::open(socket, &settings).unwrap();
     assert_eq!(successor.lost_at_start, 2, "once leaving, and once arriving");
     captures_all(successor, &own);
+}
+
+struct Discard;
+
+impl Outlet for Discard {
+    type Error = io::Error;
+
+    fn take(&mut self, _: Archive) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn settle(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[test]
+fn a_stopping_reader_reads_the_frames_that_arrived_before_the_stop() {
+    let own = udp_socket();
+    let capture = match socket() {
+        Ok(socket) => LiveCapture::open(socket, &loopback(&own, None)).unwrap(),
+        Err(cause) => return left_out(&cause),
+    };
+    for _ in 0..300 {
+        own.send_to(b"word", own.local_addr().unwrap()).unwrap();
+        own.recv(&mut [0; 4]).unwrap();
+    }
+    let source = (SensorId::from_random([1; 16]), "lo");
+    let stopped = Arc::new(AtomicBool::new(true));
+    let read = Reader::new(source, random_key(), Discard, stopped).interface(capture).unwrap();
+    assert_eq!(read.frames, 300);
 }
 
 #[track_caller]
