@@ -65,6 +65,9 @@ pub(crate) fn listen(site: &Site) {
     let capture = config["capture"].as_table_mut().unwrap();
     capture.insert("interfaces".into(), toml::Value::from(vec![TAP]));
     capture.insert("files".into(), toml::Value::Array(Vec::new()));
+    // The kernel uses a block every 50 ms, so the default ring holds 3 s of a replay. An unoptimised reader
+    // on a busy machine falls further behind than that. This ring holds 50 s.
+    capture.insert("ring_bytes".into(), (256 << 20).into());
     std::fs::write(&site.files.config, config.to_string()).unwrap();
 }
 
