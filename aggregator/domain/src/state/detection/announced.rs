@@ -1,6 +1,6 @@
 //! The exposures that the change feed has announced. Matching runs outside `apply`, so the leader commits differences.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 
@@ -106,25 +106,38 @@ impl State {
                 }
             }
         }
+        // A row can hold 250,000 units, so a command's new ones are merged into it at once.
+        let mut fresh = BTreeMap::<_, BTreeSet<u64>>::new();
         for (group, exposure) in &delta.began {
             let mut exposure = exposure.clone();
-            exposure.units.retain(|(unit, _)| self.mark_announced(tenant, *group, *unit));
+            exposure.units.retain(|&(unit, _)| {
+                let shard = unit % SHARDS;
+                self.announced_units(tenant, *group, shard)
+                    .is_some_and(|known| known.binary_search(&unit).is_err())
+                    && fresh.entry((*group, shard)).or_default().insert(unit)
+            });
             if !exposure.units.is_empty() {
                 self.record_change(tenant, Changed::Exposure(Box::new(exposure)));
             }
         }
+        for ((group, shard), units) in fresh {
+            let Some(known) = self.announced_units(tenant, group, shard) else { continue };
+            known.extend(units);
+            // The stable sort merges two sorted runs in linear time.
+            known.sort();
+        }
         Receipt::Accepted
     }
 
-    /// Returns whether the unit is new in its group.
-    fn mark_announced(&mut self, tenant: &TenantId, group: u64, unit: u64) -> bool {
-        let shard = unit % SHARDS;
+    /// The units of a group's shard. A missing row is created.
+    fn announced_units(
+        &mut self,
+        tenant: &TenantId,
+        group: u64,
+        shard: u64,
+    ) -> Option<&mut Vec<u64>> {
         let empty = |_: &_| Announced { tenant: tenant.clone(), group, shard, units: Vec::new() };
-        let Some(row) = self.tables.announced.entry(&(tenant.clone(), group, shard), empty) else {
-            return false;
-        };
-        let Err(at) = row.units.binary_search(&unit) else { return false };
-        row.units.insert(at, unit);
-        true
+        let row = self.tables.announced.entry(&(tenant.clone(), group, shard), empty)?;
+        Some(&mut row.units)
     }
 }

@@ -4,6 +4,7 @@
 
 mod access;
 mod alerts;
+mod announced;
 mod baseline;
 mod calendar;
 mod campaigns;
