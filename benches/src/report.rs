@@ -185,8 +185,8 @@ fn grouped(value: f64) -> String {
     if value.abs() < 100.0 {
         return format!("{value:.2}");
     }
-    let digits = format!("{value:.0}");
-    let mut text = String::new();
+    let digits = format!("{:.0}", value.abs());
+    let mut text = String::from(if value < 0.0 { "-" } else { "" });
     for (place, digit) in digits.chars().enumerate() {
         if place > 0 && (digits.len() - place).is_multiple_of(3) {
             text.push(',');
@@ -202,7 +202,9 @@ mod tests {
 
     #[test]
     fn numbers_are_for_people() {
-        for (value, text) in [(1.5, "1.50"), (999.6, "1,000"), (1_234_567.0, "1,234,567")] {
+        for (value, text) in
+            [(1.5, "1.50"), (999.6, "1,000"), (1_234_567.0, "1,234,567"), (-102.0, "-102")]
+        {
             assert_eq!(grouped(value), text);
         }
         for (ratio, text) in [(0.0123, "1.2 %"), (0.5, "50 %"), (12.34, "12.3 x")] {
