@@ -244,6 +244,7 @@ impl<O: Outlet> Reader<O> {
             && frame.at <= stopped_at
         {
             self.push(&frame)?;
+            self.forward_clues()?;
         }
         Ok(())
     }
