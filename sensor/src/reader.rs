@@ -76,6 +76,23 @@ pub trait Outlet {
     }
 }
 
+/// An outlet that keeps nothing.
+#[cfg(test)]
+pub(crate) struct Discard;
+
+#[cfg(test)]
+impl Outlet for Discard {
+    type Error = io::Error;
+
+    fn take(&mut self, _: Archive) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn settle(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// A fresh secret for the hashes of a pipeline's tables.
 #[must_use]
 pub fn random_key() -> HashKey {

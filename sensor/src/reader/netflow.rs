@@ -4,6 +4,7 @@ use std::io::{self, ErrorKind};
 use std::net::UdpSocket;
 use std::time::{Duration, Instant};
 
+use rustix::net::sockopt;
 use wardmesh_common::clock;
 use wardmesh_common::event::Event;
 
@@ -13,35 +14,36 @@ use crate::privacy::Prefix;
 
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
+/// The kernel charges a socket's buffer more than this for each datagram, beside its bytes.
+const DATAGRAM_OVERHEAD: usize = 256;
+
+/// A socket, and the state of reading its exporters.
+struct Exports<'a> {
+    socket: &'a UdpSocket,
+    exporters: &'a [Prefix],
+    collector: Collector,
+    buffer: Vec<u8>,
+    warned: Option<Instant>,
+}
+
 impl<O: Outlet<Error = io::Error>> Reader<O> {
-    /// Reads the datagrams of these exporters until it is stopped.
+    /// Reads the datagrams of these exporters until it is stopped, and then those that are queued.
     pub(crate) fn netflow(mut self, socket: &UdpSocket, exporters: &[Prefix]) -> io::Result<Read> {
+        // An earlier reader of this socket may have left it non-blocking.
+        socket.set_nonblocking(false)?;
         socket.set_read_timeout(Some(PATIENCE))?;
-        let (mut collector, mut heard) = (Collector::new(random_key()), Instant::now());
-        let (mut buffer, mut flows) = (vec![0; usize::from(u16::MAX)], Vec::new());
-        let mut warned = None;
+        let mut exports = Exports {
+            socket,
+            exporters,
+            collector: Collector::new(random_key()),
+            buffer: vec![0; usize::from(u16::MAX)],
+            warned: None,
+        };
+        let mut heard = Instant::now();
+        let mut flows = Vec::new();
         while !self.is_stopped() {
-            match socket.recv_from(&mut buffer) {
-                Ok((length, from))
-                    if exporters.iter().any(|network| network.contains(from.ip())) =>
-                {
-                    self.read.bytes += length as u64;
-                    for loss in collector.push(from, &buffer[..length], clock::now()) {
-                        self.pipeline.count_dropped(loss, 1);
-                    }
-                }
-                Ok((_, from)) => {
-                    self.pipeline.count_dropped("netflow.unknown_exporter", 1);
-                    if warned.is_none_or(|at: Instant| at.elapsed() >= WARN_EVERY) {
-                        tracing::warn!(sender = %from.ip(), "NetFlow is dropped: the sender is not in 'exporters'");
-                        warned = Some(Instant::now());
-                    }
-                }
-                Err(cause)
-                    if matches!(cause.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
-                Err(cause) => return Err(cause),
-            }
-            collector.tick(clock::now(), &mut flows);
+            self.receive(&mut exports)?;
+            exports.collector.tick(clock::now(), &mut flows);
             if flows.is_empty() {
                 self.report_idle(&mut heard);
             } else {
@@ -49,9 +51,51 @@ impl<O: Outlet<Error = io::Error>> Reader<O> {
             }
             self.push_flows(&mut flows)?;
         }
-        collector.finish(&mut flows);
+        self.receive_queued(&mut exports)?;
+        exports.collector.finish(&mut flows);
         self.push_flows(&mut flows)?;
         self.finish()
+    }
+
+    /// Reads at most one buffer's worth, so that a busy exporter cannot delay a stop.
+    fn receive_queued(&mut self, exports: &mut Exports<'_>) -> io::Result<()> {
+        exports.socket.set_nonblocking(true)?;
+        let mut room = sockopt::socket_recv_buffer_size(exports.socket)?;
+        let mut flows = Vec::new();
+        while room > 0
+            && let Some(length) = self.receive(exports)?
+        {
+            room = room.saturating_sub(length + DATAGRAM_OVERHEAD);
+            exports.collector.tick(clock::now(), &mut flows);
+            self.push_flows(&mut flows)?;
+        }
+        Ok(())
+    }
+
+    /// Reads one datagram and returns its length, or `None` if none came.
+    fn receive(&mut self, exports: &mut Exports<'_>) -> io::Result<Option<usize>> {
+        let (length, from) = match exports.socket.recv_from(&mut exports.buffer) {
+            Ok(received) => received,
+            Err(cause)
+                if matches!(cause.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) =>
+            {
+                return Ok(None);
+            }
+            Err(cause) => return Err(cause),
+        };
+        if exports.exporters.iter().any(|network| network.contains(from.ip())) {
+            self.read.bytes += length as u64;
+            for loss in exports.collector.push(from, &exports.buffer[..length], clock::now()) {
+                self.pipeline.count_dropped(loss, 1);
+            }
+        } else {
+            self.pipeline.count_dropped("netflow.unknown_exporter", 1);
+            if exports.warned.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
+                tracing::warn!(sender = %from.ip(), "NetFlow is dropped: the sender is not in 'exporters'");
+                exports.warned = Some(Instant::now());
+            }
+        }
+        Ok(Some(length))
     }
 
     fn push_flows(&mut self, flows: &mut Vec<Event>) -> io::Result<()> {
@@ -61,5 +105,30 @@ impl<O: Outlet<Error = io::Error>> Reader<O> {
         }
         self.pipeline.tick(now, &mut self.events);
         self.hand_over()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use wardmesh_common::id::SensorId;
+
+    use super::super::Discard;
+    use super::*;
+
+    #[test]
+    fn a_stopping_reader_reads_the_queued_datagrams() {
+        let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
+        // A NetFlow v5 header without records.
+        let mut datagram = [0; 24];
+        datagram[1] = 5;
+        for _ in 0..50 {
+            socket.send_to(&datagram, socket.local_addr().unwrap()).unwrap();
+        }
+        let source = (SensorId::from_random([1; 16]), "netflow");
+        let reader = Reader::new(source, random_key(), Discard, Arc::new(true.into()));
+        let read = reader.netflow(&socket, &["127.0.0.1/32".parse().unwrap()]).unwrap();
+        assert_eq!(read.bytes, 50 * 24);
     }
 }

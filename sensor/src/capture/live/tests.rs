@@ -10,8 +10,7 @@ use std::time::Instant;
 use wardmesh_common::id::SensorId;
 
 use super::*;
-use crate::batch::Archive;
-use crate::reader::{Outlet, Reader, random_key};
+use crate::reader::{Discard, Reader, random_key};
 
 /// A block with one frame: bytes, status, tag and its type, packet type.
 fn block(frame: &[u8], status: u32, tag: (u32, u16), packet_type: u8) -> Vec<u8> {
@@ -114,20 +113,6 @@ fn a_readers_successor_goes_on_with_its_socket() {
     let successor = LiveCapture::open(socket, &settings).unwrap();
     assert_eq!(successor.lost_at_start, 2, "once leaving, and once arriving");
     captures_all(successor, &own);
-}
-
-struct Discard;
-
-impl Outlet for Discard {
-    type Error = io::Error;
-
-    fn take(&mut self, _: Archive) -> io::Result<()> {
-        Ok(())
-    }
-
-    fn settle(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }
 
 #[test]
