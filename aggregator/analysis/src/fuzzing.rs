@@ -80,8 +80,8 @@ pub fn packs(bytes: &[u8]) -> bool {
     ImportedPack::compile("fuzzed", &String::from_utf8_lossy(bytes)).is_ok()
 }
 
-/// Version ranges, product identifiers, banners, Windows releases, maintenance windows, sort orders and policy terms.
-/// A second line is a version.
+/// Version ranges, product identifiers, banners, Windows releases, maintenance windows, local times, addresses,
+/// sort orders and policy terms. A second line is a version.
 pub fn phrases(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let (text, version) = text.split_once('\n').unwrap_or((&text, ""));
@@ -105,6 +105,9 @@ pub fn phrases(bytes: &[u8]) -> bool {
     range.first_unaffected(Some(version)).is_some()
         | advisories::identifier::Identifier::read(text).is_some()
         | super::exposures::names_software(text)
+        | super::exposures::read_product(text).is_ok()
+        | super::local_time::parse(text).is_some()
+        | text.parse::<wardmesh_domain::documents::Addresses>().is_ok()
         | text.parse::<Window>().is_ok()
         | text.parse::<Order>().is_ok()
         | text.parse::<Peer>().is_ok()
