@@ -33,6 +33,9 @@ const SLOW: Duration = Duration::from_millis(100);
 /// It waits for any other build until that has run for this long. A large value, whose rebuild takes longer, gets only [`SLOW`].
 const TOLERANT_WAIT_MAX: Duration = Duration::from_secs(2);
 
+/// It takes a large value of this age without an update. The upkeep renews those in use sooner.
+const RECENT: Duration = Duration::from_secs(3);
+
 /// Bytes of all values that depend on a scope or a query. The longest unused are evicted.
 const BYTES_MAX: usize = 256 << 20;
 
@@ -256,8 +259,12 @@ impl QueryApi {
             return Step::Wait(self.running(key, recipe, entry), None);
         };
         if built.version.basis == version.basis || built.cost <= SLOW {
+            let is_large = built.cost > TOLERANT_WAIT_MAX;
+            if is_large && built.stamp.taken.elapsed() < RECENT {
+                return Step::Answer(previous);
+            }
             previous.stamp.is_updating = true;
-            let wait = if built.cost > TOLERANT_WAIT_MAX { SLOW } else { TOLERANT_WAIT_MAX };
+            let wait = if is_large { SLOW } else { TOLERANT_WAIT_MAX };
             let running = self.running(key, recipe, entry);
             let until = running.started + wait;
             return Step::Wait(running, Some((previous, until)));

@@ -109,16 +109,39 @@ impl Recipe for Updated {
     }
 }
 
+/// The next step of a caller who tolerates an hour, after a command has outdated a value of this cost and age.
+async fn step_after_a_command(cost: Duration, age: Duration, min_index: u64) -> Step<()> {
+    let (api, node) = node();
+    let anyone = Requester::new(Principal::anyone());
+    api.derive(Updated, api.need(&anyone)).await.unwrap();
+    node.advance(1);
+    let key = (Updated::NAME, String::new());
+    if let Some(built) = &mut api.derived.entries.lock().get_mut(&key).unwrap().built {
+        built.cost = cost;
+        // Without an age it is dated ahead, so that it stays recent on a slow machine.
+        built.stamp.taken = if age.is_zero() {
+            Instant::now() + Duration::from_hours(1)
+        } else {
+            Instant::now().checked_sub(age).unwrap()
+        };
+    }
+    let caller = anyone.tolerating(Duration::from_hours(1), min_index);
+    api.plan(&key, &Arc::new(Updated), api.need(&caller))
+}
+
+#[tokio::test]
+async fn a_tolerant_caller_takes_a_recent_large_value_unless_it_lacks_their_write() {
+    let large = 2 * TOLERANT_WAIT_MAX;
+    assert!(matches!(step_after_a_command(large, Duration::ZERO, 0).await, Step::Answer(_)));
+    assert!(matches!(step_after_a_command(SLOW, Duration::ZERO, 0).await, Step::Wait(..)));
+    let after_a_write = step_after_a_command(large, Duration::ZERO, u64::MAX).await;
+    assert!(matches!(after_a_write, Step::Wait(_, None)));
+}
+
 #[tokio::test]
 async fn a_tolerant_caller_waits_only_briefly_for_the_update_of_a_large_value() {
     for (cost, wait) in [(TOLERANT_WAIT_MAX, TOLERANT_WAIT_MAX), (2 * TOLERANT_WAIT_MAX, SLOW)] {
-        let (api, node) = node();
-        let caller = Requester::new(Principal::anyone()).tolerating(Duration::from_hours(1), 0);
-        api.derive(Updated, api.need(&caller)).await.unwrap();
-        let key = (Updated::NAME, String::new());
-        api.derived.entries.lock().get_mut(&key).unwrap().built.as_mut().unwrap().cost = cost;
-        node.advance(1);
-        let step = api.plan(&key, &Arc::new(Updated), api.need(&caller));
+        let step = step_after_a_command(cost, RECENT, 0).await;
         let Step::Wait(running, Some((previous, until))) = step else { panic!("no fallback") };
         assert!(previous.stamp.is_updating);
         assert_eq!(until - running.started, wait);
