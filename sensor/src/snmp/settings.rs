@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use async_snmp::{Auth, AuthProtocol, PrivProtocol, UsmConfig};
+use async_snmp::{Auth, AuthProtocol, MasterKeys, PrivProtocol, UsmConfig};
 
 const TARGETS_MAX: usize = 2_048;
 const PORT: u16 = 161;
@@ -137,16 +137,20 @@ impl Table {
         let [community, password, key] =
             [&self.community_file, &self.auth_password_file, &self.privacy_password_file]
                 .map(|path| path.as_deref().map(secret).transpose());
-        let user = UsmConfig::new(self.user.clone().unwrap_or_default());
         let credentials = match (community?, password?.unwrap_or_default(), key?) {
-            (Some(community), ..) => Ok(Credentials::Community(community)),
-            (None, password, Some(key)) => {
-                user.auth_priv(auth, password, privacy, key).map(Credentials::User)
-            }
-            (None, password, None) => user.auth(auth, password).map(Credentials::User),
+            (Some(community), ..) => Credentials::Community(community),
+            // Each key hashes a megabyte. Given passwords, the client would do that for each poll and VLAN.
+            (None, password, key) => MasterKeys::new(auth, password.as_bytes())
+                .and_then(|keys| match key {
+                    Some(key) => keys.with_privacy(privacy, key.as_bytes()),
+                    None => Ok(keys),
+                })
+                .and_then(|keys| {
+                    UsmConfig::new(self.user.clone().unwrap_or_default()).with_master_keys(keys)
+                })
+                .map(Credentials::User)
+                .map_err(|cause| format!("the SNMP passwords cannot be used: {cause}"))?,
         };
-        let credentials =
-            credentials.map_err(|cause| format!("the SNMP passwords cannot be used: {cause}"))?;
         Ok(Source {
             targets,
             local: self.local_address,
