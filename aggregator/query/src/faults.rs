@@ -106,7 +106,9 @@ impl QueryApi {
                 faults.push(fault.at(site.id.as_str()));
             }
         }
-        faults.sort_by_key(|fault| !fault.failed);
-        faults
+        let (mut failures, warnings): (Vec<_>, Vec<_>) =
+            faults.into_iter().partition(|fault| fault.failed);
+        failures.extend(warnings);
+        failures
     }
 }

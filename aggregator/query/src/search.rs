@@ -57,10 +57,8 @@ impl Found<'_> {
 
     fn units_among(&self, ids: &[DeviceId]) -> BTreeMap<DeviceId, &ListedUnit> {
         let wanted: BTreeSet<DeviceId> = crate::inserted(ids.iter().filter(|id| is_stand_in(**id)));
-        listed(&self.units, self.principal)
-            .filter(|(id, _)| wanted.contains(id))
-            .take(wanted.len())
-            .collect()
+        let units = listed(&self.units, self.principal).filter(|(id, _)| wanted.contains(id));
+        crate::inserted(units.take(wanted.len()))
     }
 
     /// Not generic, so that the scoring is compiled here and not in `api`, which is optimised for size.

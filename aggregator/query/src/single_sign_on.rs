@@ -56,7 +56,7 @@ impl QueryApi {
     pub(crate) async fn bind_stored_subjects(&self) -> Result<(), Error> {
         let system = Principal::system(TenantId::default_tenant());
         let tenant = &system.tenant;
-        let mut found: Vec<_> = {
+        let found: Vec<_> = {
             let state = self.backend.state();
             let sessions = state.sessions().map(|one| (one.id(), &one.name));
             let tokens = state.credentials().map(|one| (token_id(&one.grant), &one.grant.name));
@@ -68,8 +68,9 @@ impl QueryApi {
             };
             sessions.chain(tokens).filter_map(unbound).collect()
         };
-        found.sort_by_key(|one| !one.person.is_disabled);
-        for Unbound { key, id, person } in found {
+        let (disabled, enabled): (Vec<_>, Vec<_>) =
+            found.into_iter().partition(|one| one.person.is_disabled);
+        for Unbound { key, id, person } in disabled.into_iter().chain(enabled) {
             let owner = |key: &str| stored::<ProviderAccount>(&self.backend.state(), tenant, key);
             if owner(&id).is_some() {
                 continue;
