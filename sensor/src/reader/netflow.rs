@@ -128,7 +128,8 @@ mod tests {
         }
         let source = (SensorId::from_random([1; 16]), "netflow");
         let reader = Reader::new(source, random_key(), Discard, Arc::new(true.into()));
-        let read = reader.netflow(&socket, &["127.0.0.1/32".parse().unwrap()]).unwrap();
+        let exporter = serde_json::from_value("127.0.0.1/32".into()).unwrap();
+        let read = reader.netflow(&socket, &[exporter]).unwrap();
         assert_eq!(read.bytes, 50 * 24);
     }
 }
