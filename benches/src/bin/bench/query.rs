@@ -115,8 +115,9 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let written = Arc::new(AtomicU64::new(0));
     let ingesting =
         runtime.spawn(writer.write(ingest, rate, Arc::clone(&stop), Arc::clone(&written)));
+    let mut failures = Vec::new();
     if rounds > 0 {
-        console::measure(node, rounds, &mut report)?;
+        failures = console::measure(node, rounds, &mut report)?;
     } else if advisories > 0 {
         let begun = Instant::now();
         let top = once(&node.http_address, "/api/v1/risks?limit=1")?;
@@ -159,9 +160,10 @@ pub(crate) fn run() -> anyhow::Result<()> {
         console::restart(&mut cluster.mesh, place, "after the pages", &mut report)?;
         console::first_pages(&cluster.mesh, place, &mut report)?;
     }
-    // A run that is not verified ends the bench with an error.
-    report.summary("verified", true);
+    let verified = console::verify(&failures);
+    report.summary("verified", verified.is_ok());
     report.print()?;
+    verified?;
     console::hold(&cluster.mesh.nodes()[place])?;
     cluster.mesh.stop()
 }

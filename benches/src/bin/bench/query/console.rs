@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use serde_json::json;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::latencies::Latencies;
@@ -52,6 +52,33 @@ struct Page {
     latencies: Latencies,
 }
 
+/// A request that the node did not answer with its page.
+pub(super) struct Failure {
+    url: String,
+    cause: String,
+}
+
+impl Failure {
+    fn new(url: &str, error: &anyhow::Error) -> Self {
+        let text = error.to_string();
+        let notice = text.rsplit_once("</strong><p>").and_then(|(_, rest)| rest.split('<').next());
+        Self { url: url.to_owned(), cause: notice.unwrap_or(&text).to_owned() }
+    }
+
+    /// Whether the node refused a list that exceeds its stated limit, as those of the largest fleets do.
+    fn is_over_limit(&self) -> bool {
+        self.cause.starts_with("filter: more than ")
+    }
+}
+
+/// Fails if a page was missing for any reason but a stated limit.
+pub(super) fn verify(failures: &[Failure]) -> anyhow::Result<()> {
+    match failures.iter().find(|failure| !failure.is_over_limit()) {
+        Some(Failure { url, cause }) => bail!("{url}: {cause}"),
+        None => Ok(()),
+    }
+}
+
 /// The console URLs in a document's `href` and `src` attributes.
 fn links(html: &str) -> impl Iterator<Item = String> {
     let values =
@@ -74,13 +101,19 @@ fn kind(url: &str) -> String {
     }
 }
 
-fn crawl(address: &str) -> anyhow::Result<Vec<Page>> {
+fn crawl(address: &str, failures: &mut Vec<Failure>) -> anyhow::Result<Vec<Page>> {
     let mut waiting = VecDeque::from(STARTS.map(String::from));
     let (mut kinds, mut pages) = (BTreeSet::from(STARTS.map(kind)), Vec::new());
     while let Some(url) = waiting.pop_front() {
         let begun = Instant::now();
         // On a slow machine, building the index can outlast one request.
-        let html = once(address, &url).or_else(|_| once(address, &url))?;
+        let html = match once(address, &url).or_else(|_| once(address, &url)) {
+            Ok(html) => html,
+            Err(error) => {
+                failures.push(Failure::new(&url, &error));
+                continue;
+            }
+        };
         let first = begun.elapsed();
         ensure!(html.ends_with("</html>"), "{url} is not a whole page");
         let is_page =
@@ -91,15 +124,23 @@ fn crawl(address: &str) -> anyhow::Result<Vec<Page>> {
     Ok(pages)
 }
 
-pub(super) fn measure(node: &Node, rounds: u64, report: &mut Report) -> anyhow::Result<()> {
+/// Goes on after a page fails, so that a long run keeps its figures. [`verify`] judges the failures.
+pub(super) fn measure(
+    node: &Node,
+    rounds: u64,
+    report: &mut Report,
+) -> anyhow::Result<Vec<Failure>> {
     let address = node.http_address.as_str();
     furnish(node)?;
-    let mut pages = crawl(address)?;
+    let mut failures = Vec::new();
+    let mut pages = crawl(address, &mut failures)?;
     // Pages take turns, so that none is measured only while its caches are hot.
     for _ in 0..rounds {
         for page in &mut pages {
             let begun = Instant::now();
-            once(address, &page.url)?;
+            if let Err(error) = once(address, &page.url) {
+                failures.push(Failure::new(&page.url, &error));
+            }
             page.latencies.push(begun.elapsed());
         }
     }
@@ -120,6 +161,9 @@ pub(super) fn measure(node: &Node, rounds: u64, report: &mut Report) -> anyhow::
     for page in pages.iter().filter(|page| page.first.as_millis() > 200) {
         report.figure(format!("{:.70}", page.url), page.first.as_secs_f64(), "s");
     }
+    for Failure { url, cause } in &failures {
+        report.section(format!("not served: {url}: {cause}"));
+    }
     let assets: BTreeSet<_> =
         links(&once(address, "/console")?).filter(|url| url.contains("/assets/")).collect();
     let assets = assets
@@ -135,7 +179,7 @@ pub(super) fn measure(node: &Node, rounds: u64, report: &mut Report) -> anyhow::
         pages.iter().map(|page| page.latencies.millis(950)).fold(0.0, f64::max),
     );
     report.summary("first_visit_kib", kib.round());
-    Ok(())
+    Ok(failures)
 }
 
 /// Restarts a node, and reports the time until it is ready.
