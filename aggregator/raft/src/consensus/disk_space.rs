@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::AppendEntriesRequest;
+use parking_lot::Mutex;
 use tokio::time::Instant;
-use tokio::time::MissedTickBehavior;
 use wardmesh_common::id::NodeId;
 use wardmesh_common::offload;
 use wardmesh_common::space::{Level, Room};
@@ -154,69 +154,94 @@ impl Node {
     }
 }
 
-/// What a watch remembers.
+/// What the readings of the volume have found.
+#[derive(Clone, Copy)]
+struct Readings {
+    level: Level,
+    /// How often the volume has run short.
+    shortages: u64,
+    /// The earliest time for the next report.
+    report_at: Instant,
+}
+
 struct Watch {
     node: Arc<Node>,
-    level: Level,
-    /// It has run short since the last report.
-    short: bool,
-    /// Whether the last report said that there is enough; `None` before the first.
-    reported: Option<bool>,
-    report_at: Instant,
-    hand_over_at: Instant,
+    readings: Mutex<Readings>,
 }
 
 /// Watches the volume until the node ends.
 pub(super) async fn watch(node: Arc<Node>) {
-    let mut looks = tokio::time::interval(LOOK);
-    looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let now = Instant::now();
-    let (report_at, hand_over_at) = (now + FIRST_REPORT, now);
+    let report_at = Instant::now() + FIRST_REPORT;
     let mark = node.shortage_mark();
     let marked = offload::run(move || mark.exists()).await.unwrap_or(false);
-    let (level, short, reported) = (Level::Ample, marked, None);
-    let mut watch = Watch { node, level, short, reported, report_at, hand_over_at };
-    loop {
-        looks.tick().await;
-        watch.look().await;
-    }
+    let readings = Readings { level: Level::Ample, shortages: u64::from(marked), report_at };
+    let watch = Watch { node, readings: Mutex::new(readings) };
+    // A report or a transfer can wait seconds for other nodes, and the readings must go on meanwhile.
+    futures::future::join(watch.read(), watch.respond()).await;
 }
 
 impl Watch {
-    async fn look(&mut self) {
-        let level = self.node.settings.space.level();
-        if level != self.level {
-            self.turn(level);
-        }
-        if level < Level::Ample && self.node.leads() && Instant::now() >= self.hand_over_at {
-            self.hand_over_at = Instant::now() + HAND_OVER_AGAIN;
-            self.hand_over().await;
-        }
-        let enough = level == Level::Ample;
-        if (self.short || self.reported != Some(enough)) && Instant::now() >= self.report_at {
-            self.report_at = Instant::now() + REPORT_AGAIN;
-            self.report(enough).await;
+    /// Reads the volume's level, and records each change.
+    async fn read(&self) {
+        loop {
+            let level = self.node.settings.space.level();
+            let was = self.readings.lock().level;
+            if level != was {
+                self.record_change(was, level);
+            }
+            tokio::time::sleep(LOOK).await;
         }
     }
 
-    fn turn(&mut self, level: Level) {
+    fn record_change(&self, was: Level, level: Level) {
         let space = &self.node.settings.space;
-        let (path, free) = (space.folder().display(), space.room().free);
-        let was = self.level.as_str();
+        let path = space.folder().display();
+        let free = space.room().free;
         if level == Level::Ample {
-            tracing::info!(%path, free, was, "the volume has room again");
+            tracing::info!(%path, free, was = was.as_str(), "the volume has room again");
         } else {
+            let was = was.as_str();
             let level = level.as_str();
             tracing::error!(%path, free, was, level, "the volume runs full: free space or enlarge it");
         }
-        // Who cannot write a vote down must not ask for one.
+        // A node that cannot store a vote must not ask for one.
         self.node.raft.runtime_config().elect(level > Level::Spent);
-        if level < Level::Ample && self.level == Level::Ample {
-            (self.short, self.report_at) = (true, Instant::now());
+        let mut readings = self.readings.lock();
+        readings.level = level;
+        if was == Level::Ample {
+            readings.shortages += 1;
+            readings.report_at = Instant::now();
         } else {
-            self.report_at = self.report_at.max(Instant::now() + REPORT_AGAIN);
+            readings.report_at = readings.report_at.max(Instant::now() + REPORT_AGAIN);
         }
-        self.level = level;
+    }
+
+    /// Transfers leadership while the volume is short, and reports each change to the cluster.
+    async fn respond(&self) {
+        let mut hand_over_at = Instant::now();
+        let mut reported_enough = None;
+        let mut reported_shortages = 0;
+        loop {
+            tokio::time::sleep(LOOK).await;
+            let is_short = self.readings.lock().level < Level::Ample;
+            if is_short && self.node.leads() && Instant::now() >= hand_over_at {
+                hand_over_at = Instant::now() + HAND_OVER_AGAIN;
+                self.hand_over().await;
+            }
+            let readings = *self.readings.lock();
+            let enough = readings.level == Level::Ample;
+            let short = readings.shortages > reported_shortages;
+            if (short || reported_enough != Some(enough)) && Instant::now() >= readings.report_at {
+                self.readings.lock().report_at = Instant::now() + REPORT_AGAIN;
+                match self.report(enough, short).await {
+                    Ok(()) => {
+                        reported_enough = Some(enough);
+                        reported_shortages = readings.shortages;
+                    }
+                    Err(cause) => tracing::debug!(%cause, "the volume's state was not reported"),
+                }
+            }
+        }
     }
 
     async fn hand_over(&self) {
@@ -227,7 +252,7 @@ impl Watch {
         }
     }
 
-    async fn report(&mut self, enough: bool) {
+    async fn report(&self, enough: bool, short: bool) -> Result<(), Unavailable> {
         let space = &self.node.settings.space;
         let report = ReportNode {
             node: self.node.id,
@@ -235,16 +260,12 @@ impl Watch {
             path: space.folder().display().to_string(),
             free: space.room().free,
             enough,
-            short: self.short,
+            short,
         };
-        match self.node.propose(Action::ReportNode(report)).await {
-            Ok(_) => {
-                (self.short, self.reported) = (false, Some(enough));
-                let mark = self.node.shortage_mark();
-                // Where it stays, the next life reports it once more.
-                let _ = offload::run(move || std::fs::remove_file(mark)).await;
-            }
-            Err(cause) => tracing::debug!(%cause, "the volume's state was not reported"),
-        }
+        self.node.propose(Action::ReportNode(report)).await?;
+        let mark = self.node.shortage_mark();
+        // If the mark stays, the next start reports the shortage again.
+        let _ = offload::run(move || std::fs::remove_file(mark)).await;
+        Ok(())
     }
 }

@@ -47,6 +47,41 @@ async fn a_full_follower_stands_back_and_catches_up() {
     .await;
 }
 
+/// Sleeps in short steps, so that the nodes get their turns even if the machine stalls.
+async fn run_for(millis: u64) {
+    for _ in 0..millis / 50 {
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_shortage_is_noticed_while_a_report_waits_for_a_majority() {
+    bounded(async {
+        let trio = Trio::start().await;
+        trio.initialise(1).await;
+        let leader = trio.leader().await;
+        let node = trio.other_than(leader);
+        let shortages = || {
+            let reports = trio.machine(leader).reports();
+            reports.iter().filter(|report| report.node == node && report.short).count()
+        };
+        trio.leave_room(node, LOW);
+        until("the first shortage is reported", || shortages() > 0).await;
+
+        (1..=3).for_each(|other| trio.leave_room(other, CRITICAL));
+        trio.leave_room(node, u64::MAX);
+        // The node starts to report its free space after two seconds, and keeps trying for three.
+        run_for(2_700).await;
+        trio.leave_room(node, LOW);
+        run_for(1_000).await;
+        (1..=3).for_each(|any| trio.leave_room(any, u64::MAX));
+
+        until("the second shortage is reported", || shortages() > 1).await;
+        trio.shutdown().await;
+    })
+    .await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_on_request_asks_for_room_and_for_what_is_archived_before_it() {
     bounded(async {
