@@ -34,8 +34,12 @@ const PAGES_RETRY: Duration = Duration::from_mins(1);
 const OVERVIEW: &str = "/console";
 
 /// The pages whose first visit scans traffic.
-pub const PAGES: [&str; 3] =
-    [OVERVIEW, "/console/segmentation/traffic", "/console/devices/utilisation"];
+pub const PAGES: [&str; 4] = [
+    OVERVIEW,
+    "/console/segmentation/traffic",
+    "/console/devices/utilisation",
+    "/console/coverage",
+];
 
 /// Renders a page for a reader of all sites and discards it, which leaves its scans for reuse. Returns `false` after a failure that may pass.
 pub type Visit<'a> = &'a (dyn Fn(&'static str) -> BoxFuture<'a, bool> + Sync);

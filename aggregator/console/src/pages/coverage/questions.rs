@@ -1,6 +1,7 @@
 //! The questions that wait for an answer, each with its form.
 
 use crate::answers;
+use crate::pages::parts;
 use crate::prelude::*;
 
 /// The questions on the Coverage page itself.
@@ -9,7 +10,7 @@ const FIRST: usize = 5;
 const LEAD: &str = "Only the hospital knows these. Wardmesh proposes an answer, and stays cautious until you give one.";
 
 fn source(page: &Page) -> Link {
-    Link::api("/questions").with("site", page.site()).with("max_age", "10m")
+    Link::api("/questions").with("site", page.site()).with("max_age", "1h")
 }
 
 /// A model's products are chosen on a page of their own, which shows their flaws and has a search.
@@ -48,7 +49,8 @@ pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
 pub(super) async fn list(page: Page) -> Reply {
     let list = page.list(source(&page).with("kind", page.query("kind"))).await?;
     let heading = Heading::new("Questions").parent("Coverage", page.link("/coverage")).lead(LEAD);
-    page.render(heading, rows(&page, Table::new("Questions").paged(&page, &list), list.items()))
+    let table = rows(&page, Table::new("Questions").paged(&page, &list), list.items());
+    page.render(heading, html! { (table) (parts::computed(&page, &list)) })
 }
 
 async fn find(page: &Page, source: Link, id: &str) -> Result<Value, Failure> {
