@@ -56,7 +56,7 @@ const ROUTED_MAX: usize = 131_072;
 
 /// From this size on, a table whose flows are mostly half-open stops growing. Forged senders also fill the detectors' tables,
 /// and both together then fit into 256 MiB.
-const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 700_000 };
+const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 600_000 };
 
 /// At this size the table allocates all its slots. Doubling it later would hold two copies of 100 MiB at once.
 const RESERVED_FROM: usize = 1 << 17;
