@@ -8,7 +8,7 @@ import { eventually } from "./servers.js";
 
 /** Runs with the URL of a server that gives the JSON of `answer`. */
 async function withServer(answer, run) {
-  const server = createServer((request, response) => response.end(JSON.stringify(answer(request))));
+  const server = createServer(async (request, response) => response.end(JSON.stringify(await answer(request))));
   await once(server.listen(0, "127.0.0.1"), "listening");
   await run(`http://127.0.0.1:${server.address().port}`).finally(() => server.close());
 }
@@ -40,7 +40,13 @@ export function connectors({ scenario, shows, inspect, tab }) {
   scenario("a ticket is made from the page, and closing it there leaves the finding open", async () => {
     const page = tab();
     const incident = { sys_id: "a1", number: "INC0010001", state: "1" };
-    const answer = ({ url }) => ({ result: url.includes("sysparm_query") ? [] : incident });
+    const isPollInFlight = async (response) =>
+      response.request().resourceType() === "fetch" && /data-reload>Sent, and not yet confirmed/.test(await response.text());
+    const answer = async ({ method, url }) => {
+      // A slow system: the page must keep waiting while the request has no answer.
+      if (method === "POST") await page.waitForResponse(isPollInFlight);
+      return { result: url.includes("sysparm_query") ? [] : incident };
+    };
     await withServer(answer, async (url) => {
       await add("ServiceNow", url, "No ticket to make");
       await page.goto("/console/findings");

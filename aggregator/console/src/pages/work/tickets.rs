@@ -2,6 +2,11 @@
 
 use crate::prelude::*;
 
+/// A ticket is also `unconfirmed` while its request is in flight.
+fn is_on_its_way(ticket: &Value) -> bool {
+    matches!(ticket["state"].text(), "waiting" | "unconfirmed") && ticket["error"].is_null()
+}
+
 /// Empty without a ticket connector.
 pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Markup, Failure> {
     let answer = page.optional(Link::api("/tickets").join(subject)).await?;
@@ -9,7 +14,7 @@ pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Markup,
         answer["connectors"].items().iter().filter(|_| page.may("POST", "/tickets/{subject}"));
     let body = html! {
         @for ticket in answer["tickets"].items() {
-            p data-reload[ticket["state"] == "waiting" && ticket["error"].is_null()] {
+            p data-reload[is_on_its_way(ticket)] {
                 @if let Some(url) = ticket["url"].as_str() { a href=(url) rel="noreferrer" { strong { (ticket["number"].text()) } } ": " (ticket["summary"].text()) }
                 @else { (ui::sentence(ticket["summary"].text())) }
             }
