@@ -154,7 +154,7 @@ impl Node {
     }
 }
 
-/// What the readings of the volume have found.
+/// The volume's latest level and its count of shortages.
 #[derive(Clone, Copy)]
 struct Readings {
     level: Level,
