@@ -41,9 +41,9 @@ fn rows(page: &Page, table: Table, questions: &[Value]) -> Markup {
 pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
     let list = page.get(source(page).with("limit", FIRST)).await?;
     let all = html! { a href=(page.link("/coverage/questions")) { "All questions" } };
-    Ok(
-        html! { @if !list.items().is_empty() { (ui::card_with("Questions", all, rows(page, Table::new("Questions"), list.items()))) } },
-    )
+    let table = rows(page, Table::new("Questions"), list.items());
+    let body = html! { (table) (parts::computed(page, &list)) };
+    Ok(html! { @if !list.items().is_empty() { (ui::card_with("Questions", all, body)) } })
 }
 
 pub(super) async fn list(page: Page) -> Reply {
