@@ -37,6 +37,9 @@ UPDATE_MINUTES = 3
 WORK_UNITS_MAX = 4_000
 SCANNED = 500
 
+# A returning node applies its log while the others use both cores. The limit only ends a hang.
+CATCH_UP_SECONDS = 600
+
 # Memory has levelled off if the last fifth of the run needs at most this much more than the fifth before.
 GROWTH_MAX = 1.1
 
@@ -150,12 +153,15 @@ class Soak:
     def back_up(self) -> None:
         self.cli(self.nodes[0], "snapshot save --max-age 26h --rollups", self.folder / "backup")
 
+    def is_serving(self) -> bool:
+        return all(node.probe("readyz") and node.get("figures") for node in self.nodes)
+
     @contextmanager
     def failover(self) -> Iterator[None]:
         """Lasts until every node is ready and has built what its first page needs."""
         began = time.monotonic()
         yield
-        until("every node", lambda: all(node.probe("readyz") and node.get("figures") for node in self.nodes))
+        until("every node", self.is_serving, CATCH_UP_SECONDS)
         self.failovers.append((began, time.monotonic()))
         print(f"all nodes answer again after {time.monotonic() - began:.0f} s")
 
@@ -169,7 +175,7 @@ class Soak:
         with self.failover():
             leader.kill()
             time.sleep(20)
-            leader.start(BUILD)
+            leader.spawn(BUILD)
 
     def replace_volume(self) -> None:
         lost = self.leader()
