@@ -1,5 +1,8 @@
 //! The questions that wait for an answer, each with its form.
 
+use data_encoding::HEXLOWER;
+use sha2::{Digest, Sha256};
+
 use crate::answers;
 use crate::pages::parts;
 use crate::prelude::*;
@@ -13,6 +16,12 @@ fn source(page: &Page) -> Link {
     Link::api("/questions").with("site", page.site()).with("max_age", "1h")
 }
 
+/// Names a question in links. Its ID changes with its subjects, and each node lists those of another time.
+fn topic(question: &Value) -> String {
+    let parts = ["site", "question", "proposed"].map(|member| question[member].text());
+    HEXLOWER.encode(&Sha256::digest(parts.join("\n"))[..6])
+}
+
 /// A model's products are chosen on a page of their own, which shows their flaws and has a search.
 fn link(page: &Page, question: &Value) -> Link {
     match question["kind"] == "product" {
@@ -20,7 +29,10 @@ fn link(page: &Page, question: &Value) -> Link {
             let model = json!({"vendor": question["write"]["body"]["vendor"], "model": question["subjects"][0]["key"]});
             crate::pages::models::products::link(page, &model)
         }
-        false => page.link("/coverage/questions").join(question["id"].text()),
+        false => page
+            .link("/coverage/questions")
+            .join(question["id"].text())
+            .with("topic", topic(question)),
     }
 }
 
@@ -53,14 +65,23 @@ pub(super) async fn list(page: Page) -> Reply {
     page.render(heading, html! { (table) (parts::computed(&page, &list)) })
 }
 
-async fn find(page: &Page, source: Link, id: &str) -> Result<Value, Failure> {
+/// The open questions that a link means. A topic with many subjects has several.
+async fn find(page: &Page, source: Link, id: &str) -> Result<Vec<Value>, Failure> {
     let all = page.all(source).await?;
-    let found = all.items().iter().find(|question| question["id"] == id);
-    found.cloned().ok_or_else(|| Failure::not_found(ui::sentence(answers::CHANGED)))
+    let is_meant =
+        |question: &&Value| question["id"] == id || topic(question) == page.query("topic");
+    Ok(all.items().iter().filter(is_meant).cloned().collect())
 }
 
 pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
-    let question = find(&page, source(&page), &id).await?;
+    let mut found = find(&page, source(&page), &id).await?;
+    if found.is_empty() {
+        // The link may come from a node with a newer list.
+        found = find(&page, source(&page).without("max_age"), &id).await?;
+    }
+    let Some(question) = found.iter().find(|one| one["id"] == id).or(found.first()) else {
+        return page.done(page.link("/coverage/questions"), "That question is no longer open.");
+    };
     let may_answer = page.may("POST", question["write"]["path"].text());
     let subjects = Table::new("Subjects").columns(&["Subject", "Evidence"]).rows(question["subjects"].items(), |subject| html! {
         td {
@@ -74,7 +95,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     });
     let choices = [&question["proposed"]].into_iter().chain(question["alternatives"].items());
     let body = match may_answer {
-        true => page.form(page.link("/coverage/questions").join(&id), html! {
+        true => page.form(page.link("/coverage/questions").join(&id).with("topic", topic(question)), html! {
             (subjects)
             (Field::new("answer", "Answer for the ticked subjects").select(choices.map(|one| (one.text(), one.text()))))
             button.primary { "Confirm" }
@@ -87,20 +108,85 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     page.render(heading, ui::card(page.site_title(question["site"].text()), body))
 }
 
+/// Decides the ticked subjects that are still open, and none that joined the question since.
 pub(super) async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Reply {
-    let question = find(&page, source(&page).without("max_age"), &id).await?;
-    let chosen = form.all("subject");
-    if chosen.is_empty() {
+    let ticked = form.all("subject");
+    if ticked.is_empty() {
         return Err(Failure::invalid("Tick at least one subject."));
     }
-    let bodies = answers::bodies(&question, &[form.get("answer")], &chosen);
-    for body in bodies.map_err(|cause| Failure::invalid(ui::sentence(&cause)))? {
+    let mut answered = 0;
+    for question in find(&page, source(&page).without("max_age"), &id).await? {
+        let mut chosen = ticked.clone();
+        chosen.retain(|key| question["subjects"].items().iter().any(|one| one["key"] == *key));
+        if chosen.is_empty() {
+            continue;
+        }
+        let bodies = answers::bodies(&question, &[form.get("answer")], &chosen);
         let target =
             question["write"]["path"].text().split('/').skip(1).fold(Link::api(""), Link::join);
-        page.send("POST", target, &body).await?;
+        for body in bodies.map_err(|cause| Failure::invalid(ui::sentence(&cause)))? {
+            page.send("POST", target.clone(), &body).await?;
+        }
+        answered += chosen.len();
     }
-    page.done(
-        page.link("/coverage/questions"),
-        &format!("Answered for {}.", ui::plural(chosen.len() as u64, "subject")),
-    )
+    if answered == 0 {
+        return Err(Failure::not_found(ui::sentence(answers::CHANGED)));
+    }
+    let mut message = format!("Answered for {}.", ui::plural(answered as u64, "subject"));
+    if let left @ 1.. = ticked.len().saturating_sub(answered) {
+        message += &format!(" Left out, as no longer in question: {left}.");
+    }
+    page.done(page.link("/coverage/questions"), &message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::FakeApi;
+
+    fn question(id: &str, site: &str, prefixes: &[&str]) -> Value {
+        let subjects =
+            Vec::from_iter(prefixes.iter().map(|key| json!({ "key": key, "name": key })));
+        let body = json!({ "site": site, "prefix": "", "zone": "" });
+        let write = json!({ "path": "/networks", "body": body, "answer_at": "/zone", "subject_at": "/prefix" });
+        json!({ "id": id, "site": site, "question": "Which zone?", "proposed": "office", "subjects": subjects, "write": write })
+    }
+
+    /// A link from an earlier list, and an API whose questions have changed since.
+    async fn outdated(current: &[Value]) -> (String, FakeApi) {
+        let earlier = question("q_1", "north", &["net-a", "net-b", "net-c"]);
+        let api = FakeApi::new().on("GET /questions", json!({ "data": [earlier] }));
+        let list = api.get("/console/coverage/questions").await.body;
+        let link = list.split('"').find(|text| text.contains("/questions/q_1")).unwrap();
+        (link.to_owned(), FakeApi::new().on("GET /questions", json!({ "data": current })))
+    }
+
+    #[tokio::test]
+    async fn a_question_whose_subjects_have_changed_opens_and_decides_only_the_ticked_ones() {
+        let (link, api) = outdated(&[
+            question("q_2", "south", &["net-a", "net-c"]),
+            question("q_3", "north", &["net-new", "net-a"]),
+            question("q_4", "north", &["net-b"]),
+        ])
+        .await;
+        let api = api.on("POST /networks", json!({}));
+        api.get(&link).await.assert_has("net-new");
+        let ticked = ["net-a", "net-b", "net-c"].map(|key| ("subject", key));
+        let done = api.post(&link, &[&ticked[..], &[("answer", "office")]].concat()).await;
+        let sent = api.calls("POST /networks");
+        let bodies = Vec::from_iter(sent.iter().map(|(_, body)| body.parse::<Value>().unwrap()));
+        let wanted = ["net-a", "net-b"]
+            .map(|key| json!({ "site": "north", "prefix": key, "zone": "office" }));
+        assert_eq!(bodies, wanted);
+        api.get(&done.location).await.assert_has("no longer in question: 1.");
+    }
+
+    #[tokio::test]
+    async fn an_answered_question_leads_to_the_list_and_takes_no_second_answer() {
+        let (link, api) = outdated(&[]).await;
+        let location = api.get(&link).await.location;
+        api.get(&location).await.assert_has("That question is no longer open.");
+        let refused = api.post(&link, &[("subject", "net-a"), ("answer", "office")]).await;
+        assert_eq!((refused.status, api.calls("POST /networks").len()), (404, 0));
+    }
 }
