@@ -221,7 +221,7 @@ fn failed_check(page: &Page) -> Markup {
         @if let Some(fault) = failed_checks(page).next() {
             p.lag.signal.high { span {
                 @if let Some(site) = fault["site"].as_str() { (page.site_title(site)) ": " }
-                (ui::sentence(fault["message"].text())) ". " (ui::advice(&ui::sentence(fault["remedy"].text()))) ". "
+                (ui::sentence(fault["message"].text())) ". " (ui::advice(page, &ui::sentence(fault["remedy"].text()))) ". "
                 @if page.may("GET", "/cluster") {
                     a href="/console/admin/health" { @if others > 0 { (ui::plural(others, "more failed check")) } @else { "All checks" } }
                 }

@@ -27,7 +27,7 @@ pub(crate) const MENU: [Entry; 10] = [
 
 /// Pages beside the menu's, each with the API route that it reads.
 #[rustfmt::skip]
-const PAGES: [(&str, &str, &str); 30] = [
+const PAGES: [(&str, &str, &str); 32] = [
     ("Connections", "/segmentation/hosts", "/lists"), ("Exposures", "/lists/exposures", "/lists"), ("Work units", "/lists/work-units", "/lists"),
     ("Detection rules", "/lists/detection-rules", "/lists"), ("Policy rules", "/lists/policy-rules", "/lists"),
     ("Manual", "/help", "/guides"),
@@ -41,6 +41,7 @@ const PAGES: [(&str, &str, &str); 30] = [
     ("Set-up checklist", "/setup", "/setup"), ("Health", "/admin/health", "/cluster"), ("Sensors", "/admin/sensors", "/sensors"),
     ("Notifications", "/admin/sinks", "/sinks"), ("Feeds", "/admin/feeds", "/feeds"), ("People", "/admin/people", "/people"),
     ("Tokens", "/admin/tokens", "/credentials"), ("Audit log", "/admin/audit", "/audit"),
+    ("Connectors", "/admin/connectors", "/connectors"), ("Cluster", "/admin/cluster", "/cluster"),
 ];
 
 /// Paths under `/console`, each with the file under `docs/` that explains it and the pages below it.
@@ -80,6 +81,11 @@ pub(crate) fn current(here: &Link) -> Option<&'static Entry> {
         path => here.is_under(&Link::console(path)),
     });
     above.max_by_key(|(_, path)| path.len()).map(|(entry, _)| entry)
+}
+
+/// Whether the visitor's role may open a path under `/console`.
+pub(crate) fn may_open(page: &Page, path: &str) -> bool {
+    PAGES.iter().all(|(_, own, route)| *own != path || page.may("GET", route))
 }
 
 /// The pages that the visitor may open, and whose name contains a text.

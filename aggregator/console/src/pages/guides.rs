@@ -56,7 +56,7 @@ async fn show(page: Page, Path(rule): Path<String>) -> Reply {
         }
         div.no-print[!cards.is_empty()] { (ui::card("Full guide", html! { dl.facts {
             @for (member, title) in SECTIONS {
-                (ui::fact(title, html! { (ui::advice(full[member].text())) @for line in full[member].items() { p { (ui::advice(line.text())) } } }))
+                (ui::fact(title, html! { (ui::advice(&page, full[member].text())) @for line in full[member].items() { p { (ui::advice(&page, line.text())) } } }))
             }
         } })) }
     };
@@ -74,7 +74,7 @@ fn card(page: &Page, guide: &Value, card: &Value) -> Markup {
             h2 { span { (ui::label(card["audience"].text())) " staff" } " " (guide["title"].text()) }
             p { (guide["summary"].text()) }
             p.do-not.critical { strong { (card["do_not"].text()) } " " (guide["patient_safety"].text()) }
-            ol.priorities { @for step in card["steps"].items() { li { span { (ui::advice(step.text())) } } } }
+            ol.priorities { @for step in card["steps"].items() { li { span { (ui::advice(page, step.text())) } } } }
             footer {
                 h3 { "Contacts" @if !site.is_empty() { " at " (page.site_title(site)) } }
                 @if !guide["contacts"].items().is_empty() {

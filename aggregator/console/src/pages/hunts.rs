@@ -73,7 +73,7 @@ async fn start(page: Page, upload: Upload) -> Reply {
     // Only this answer carries the remarks.
     page.render(Heading::new("Hunt started").parent("Hunts", page.link("/hunts")), html! {
         p data-url=(results) { a.button.primary href=(results) { "See the results" } }
-        (ui::notice(Tone::Medium, "Not every entry is searched as written", parts::sections(&[
+        (ui::notice(Tone::Medium, "Not every entry is searched as written", parts::sections(&page, &[
             (&format!("Not searched for: {}", ui::plural(skipped, "entry")), &remarks["skipped"]),
             (&format!("Matched more widely than written: {}", ui::plural(widened, "entry")), &remarks["widened"]),
         ])))

@@ -291,7 +291,7 @@ async fn show(page: Page) -> Reply {
         div.split {
             div.stack { (ui::card("Advisories", advisories(&page, &review))) (ui::card("Units by site and firmware", units(&page, &review))) }
             div.stack { (ui::card("Records", records(&page, &review).await?))
-                @if page.may("PUT", "/models/support") { (ui::disclosure("Enter the end of support", support_form(&page, &review))) } (parts::warnings("What could not be checked", &review["limits"])) }
+                @if page.may("PUT", "/models/support") { (ui::disclosure("Enter the end of support", support_form(&page, &review))) } (parts::warnings(&page, "What could not be checked", &review["limits"])) }
         }
         @match &traffic {
             Some(Ok(traffic)) => {

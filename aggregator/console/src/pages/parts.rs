@@ -104,18 +104,18 @@ pub(super) fn tabs(page: &Page, current: &str, views: &[(&str, &'static str)]) -
     ui::tabs("Views", views.iter().map(|&(label, path)| (label, page.link(path), label == current)))
 }
 
-pub(super) fn bullets(texts: &Value) -> Markup {
-    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::advice(&ui::sentence(text.text()))) } } } } }
+pub(super) fn bullets(page: &Page, texts: &Value) -> Markup {
+    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::advice(page, &ui::sentence(text.text()))) } } } } }
 }
 
 /// A notice with a list. Nothing for an empty one.
-pub(super) fn warnings(title: &str, texts: &Value) -> Markup {
-    html! { @if !texts.items().is_empty() { (ui::notice(Tone::Medium, title, bullets(texts))) } }
+pub(super) fn warnings(page: &Page, title: &str, texts: &Value) -> Markup {
+    html! { @if !texts.items().is_empty() { (ui::notice(Tone::Medium, title, bullets(page, texts))) } }
 }
 
 /// Titled lists for one notice. Empty ones are left out.
-pub(super) fn sections(lists: &[(&str, &Value)]) -> Markup {
-    html! { @for (title, texts) in lists { @if !texts.items().is_empty() { p.part { strong { (title) } } (bullets(texts)) } } }
+pub(super) fn sections(page: &Page, lists: &[(&str, &Value)]) -> Markup {
+    html! { @for (title, texts) in lists { @if !texts.items().is_empty() { p.part { strong { (title) } } (bullets(page, texts)) } } }
 }
 
 /// The coverage of a list of exposures.
@@ -169,11 +169,11 @@ pub(super) fn decided_about(page: &Page, subject: &str) -> Markup {
 }
 
 /// A link to a web address from an imported document. Any other scheme stays text.
-pub(super) fn external(url: &str) -> Markup {
+pub(super) fn external(page: &Page, url: &str) -> Markup {
     html! {
         @if url.starts_with("https://") || url.starts_with("http://") {
             a.anywhere href=(url) rel="noreferrer" { (url) }
-        } @else { (ui::advice(url)) }
+        } @else { (ui::advice(page, url)) }
     }
 }
 
@@ -243,7 +243,7 @@ pub(super) fn imported(page: &Page, summary: &str, remarks: &Value) -> Reply {
     page.render(
         "Import finished",
         html! {
-            div role="status" data-url=(page.back()) { (warnings(summary, remarks)) }
+            div role="status" data-url=(page.back()) { (warnings(page, summary, remarks)) }
             p { a.button href=(page.back()) { "Done" } }
         },
     )

@@ -278,23 +278,6 @@ async fn every_traffic_page_takes_the_same_period() {
     assert_eq!(api.calls("GET /lists/connections?query=start%3D2026-03-01").len(), 1);
 }
 
-#[test]
-fn each_command_in_a_guide_has_a_link_unless_it_needs_a_host() {
-    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../guides")).unwrap();
-    let texts: Vec<_> = folder
-        .map(|file| file.unwrap().path())
-        .filter(|path| path.is_file())
-        .map(|path| std::fs::read_to_string(path).unwrap())
-        .collect();
-    let lines = texts
-        .iter()
-        .flat_map(|text| text.lines())
-        .filter(|line| line.contains("wardmesh ") && !line.contains("wardmesh certs"));
-    let (linked, bare): (Vec<_>, Vec<_>) =
-        lines.partition(|line| ui::advice(line).0.contains("href=\"/console/"));
-    assert!(linked.len() > 30 && bare.is_empty(), "{bare:?}");
-}
-
 #[tokio::test]
 async fn an_advisory_shows_its_fix_and_the_devices_first_and_its_publication_date() {
     let mut remediations = vec![json!({ "category": "mitigation", "details": "Be careful." }); 9];

@@ -74,7 +74,7 @@ fn checks(page: &Page, name: &str, findings: &[Finding]) -> Markup {
                 None => (finding.of),
             } }
         }
-        td { (detail(page, finding)) small { (ui::advice(&ui::sentence(&finding.fix))) } }
+        td { (detail(page, finding)) small { (ui::advice(page, &ui::sentence(&finding.fix))) } }
     })
 }
 

@@ -50,7 +50,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
 
         (spread)
         div.split {
-            div.stack { (ui::card("Facts", facts(&page, &finding))) (response::guide(&finding, &guide)) (devices) (connections(&finding)) }
+            div.stack { (ui::card("Facts", facts(&page, &finding))) (response::guide(&page, &finding, &guide)) (devices) (connections(&finding)) }
             div.stack { (super::exceptions::harmless(&page, &finding)) (response::actions(&page, &finding, &choices)) (tickets) @if !contacts.items().is_empty() { (ui::card("Site contacts", ui::contacts(&contacts))) } div.no-print { (ui::card("Share", share)) } }
         }
     })
@@ -92,7 +92,7 @@ pub(super) async fn panel(page: &Page) -> Result<Markup, Failure> {
         }
         (timeline(page, &finding))
         (response::triage(page, &finding, &choices))
-        @if guide.is_object() { (ui::card("First steps", response::first_steps(&guide))) }
+        @if guide.is_object() { (ui::card("First steps", response::first_steps(page, &guide))) }
     })
 }
 
@@ -208,7 +208,7 @@ fn connections(finding: &Value) -> Markup {
 /// A rule's own fact. `at.SITE` holds a time or an interval.
 fn detail(page: &Page, name: &str, value: &str) -> Markup {
     let Some(site) = name.strip_prefix("at.") else {
-        return ui::fact(&ui::label(&name.replace('.', "_")), ui::advice(&page.prose(value)));
+        return ui::fact(&ui::label(&name.replace('.', "_")), ui::advice(page, &page.prose(value)));
     };
     let times: Vec<Value> = value.split('/').map(Value::from).collect();
     ui::fact(

@@ -5,7 +5,7 @@ use crate::pages::owners::Owners;
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) fn guide(finding: &Value, guide: &Value) -> Markup {
+pub(super) fn guide(page: &Page, finding: &Value, guide: &Value) -> Markup {
     if guide.is_null() {
         return html! {};
     }
@@ -15,25 +15,25 @@ pub(super) fn guide(finding: &Value, guide: &Value) -> Markup {
         "What to do",
         html! { a href=(cards) { "Cards for staff" } },
         html! {
-            (first_steps(guide))
+            (first_steps(page, guide))
             dl.facts {
                 (ui::fact("Why it matters", guide["why"].text()))
-                (ui::fact("Who to call", parts::bullets(&guide["call"])))
-                (ui::fact("Contain", ui::advice(guide["containment"].text())))
-                (ui::fact("Undo", ui::advice(guide["way_back"].text())))
-                (ui::fact("Verify", ui::advice(guide["verify"].text())))
-                (ui::fact("Harmless causes", parts::bullets(&guide["false_positives"])))
-                (ui::fact("References", html! { @for one in guide["references"].items() { p { (parts::external(one.text())) } } }))
+                (ui::fact("Who to call", parts::bullets(page, &guide["call"])))
+                (ui::fact("Contain", ui::advice(page, guide["containment"].text())))
+                (ui::fact("Undo", ui::advice(page, guide["way_back"].text())))
+                (ui::fact("Verify", ui::advice(page, guide["verify"].text())))
+                (ui::fact("Harmless causes", parts::bullets(page, &guide["false_positives"])))
+                (ui::fact("References", html! { @for one in guide["references"].items() { p { (parts::external(page, one.text())) } } }))
             }
         },
     )
 }
 
 /// A guide's first steps, under the warning against those that could harm a patient.
-pub(super) fn first_steps(guide: &Value) -> Markup {
+pub(super) fn first_steps(page: &Page, guide: &Value) -> Markup {
     html! {
-        (parts::patient_safety(html! { p { (guide["patient_safety"].text()) } (parts::bullets(&guide["do_not"])) }))
-        ol.priorities { @for step in guide["first"].items() { li { span { (ui::advice(step.text())) } } } }
+        (parts::patient_safety(html! { p { (guide["patient_safety"].text()) } (parts::bullets(page, &guide["do_not"])) }))
+        ol.priorities { @for step in guide["first"].items() { li { span { (ui::advice(page, step.text())) } } } }
     }
 }
 

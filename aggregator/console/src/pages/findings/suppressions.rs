@@ -57,7 +57,7 @@ pub(super) async fn create(page: Page, form: Form) -> Reply {
     let hidden = preview["hidden"].number();
     let unlisted = hidden.saturating_sub(preview["titles"].items().len() as u64);
     let confirm = page.form(Link::console(PATH), html! {
-        (parts::bullets(&preview["titles"]))
+        (parts::bullets(&page, &preview["titles"]))
         @if unlisted > 0 { p { "And " (ui::number(unlisted)) " more." } }
         p { "New findings that match stay hidden until " (ui::time(&request["until"])) "." }
         @for name in FIELDS { (ui::hidden(name, form.get(name))) }

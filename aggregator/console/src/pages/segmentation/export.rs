@@ -84,7 +84,7 @@ async fn preview(page: &Page, policy: &Value) -> Result<Markup, Failure> {
         html! { a.button.primary href=(download) { "Download" } },
         html! {
             @if page.query("enforce") == "true" || matches!(page.query("format"), "edl" | "mud") { (parts::patient_safety(policy::SAFETY)) }
-            (parts::bullets(&String::from_utf8_lossy(&header).lines().collect()))
+            (parts::bullets(page, &String::from_utf8_lossy(&header).lines().collect()))
             // A shortened rule set must never be there to copy.
             @if text.len() > PREVIEW_BYTES_MAX {
                 p { "The file has " (ui::bytes(text.len() as u64)) ", which is too long to show here." }

@@ -68,7 +68,7 @@ fn cautions(page: &Page, review: &Value) -> Markup {
         @if limits > 0 {
             details {
                 summary { "The simulation has " (ui::plural(limits, "limit")) }
-                (parts::bullets(&page.all_prose(&review["limits"])))
+                (parts::bullets(page, &page.all_prose(&review["limits"])))
             }
         }
     } }

@@ -36,7 +36,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
         &policy,
         "review",
         html! {
-            (parts::warnings("Check before you continue", &page.all_prose(&policy["warnings"])))
+            (parts::warnings(&page, "Check before you continue", &page.all_prose(&policy["warnings"])))
             (ui::card("Rules", html! {
                 p {
                     "The first matching rule decides, and "
@@ -51,7 +51,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
             }
             div.grid {
                 (ui::card("Peer addresses", bindings(&page, definition)))
-                @if !policy["not_covered"].items().is_empty() { (ui::card("What these rules do not stop", parts::bullets(&page.all_prose(&policy["not_covered"])))) }
+                @if !policy["not_covered"].items().is_empty() { (ui::card("What these rules do not stop", parts::bullets(&page, &page.all_prose(&policy["not_covered"])))) }
             }
             @if may_edit {
                 (ui::disclosure("Add a rule", form("add", rule_fields())))

@@ -17,17 +17,17 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
                 "Revision " (site["simulated_revision"].number()) " "
                 (ui::badge(tone, format!("{} of {} blocked", ui::number(blocked), ui::plural(flows, "flow"))))
                 " " (levels::open_needs([site].into_iter()))
-                (warnings(&page.all_prose(&site["simulated_warnings"])))
+                (warnings(page, &page.all_prose(&site["simulated_warnings"])))
             }
             td { (ui::or_dash(html! { @if let Some(revision) = site["approved_revision"].as_u64() {
                 "Revision " (revision) " by " (approvers(site))
                 small { (ui::plural(site["approved_blocked"].number(), "flow")) " blocked in its simulation" }
-                (warnings(&page.all_prose(&site["approved_warnings"])))
+                (warnings(page, &page.all_prose(&site["approved_warnings"])))
             } })) }
             td { (ui::or_dash(html! { @if let Some(revision) = site["deployed_revision"].as_u64() {
                 "Revision " (revision) " protects " (ui::plural(site["protected_devices"].number(), "device"))
                 small { (site["confirmed_by"].text()) " · " (ui::ago(page, &site["confirmed_at"])) " " (site["deployed_format"].text()) }
-                (parts::sections(&[("Not mitigated", &site["not_mitigated"])]))
+                (parts::sections(page, &[("Not mitigated", &site["not_mitigated"])]))
             } })) }
         })
 }
@@ -53,9 +53,9 @@ fn credential(approval: &Value) -> Markup {
     }
 }
 
-fn warnings(texts: &Value) -> Markup {
+fn warnings(page: &Page, texts: &Value) -> Markup {
     let count = texts.items().len() as u64;
-    html! { @if count > 0 { details { summary { (ui::plural(count, "warning")) } (parts::bullets(texts)) } } }
+    html! { @if count > 0 { details { summary { (ui::plural(count, "warning")) } (parts::bullets(page, texts)) } } }
 }
 
 /// A choice among the sites that are ready for a step, if there are any.

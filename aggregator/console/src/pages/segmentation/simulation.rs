@@ -46,8 +46,8 @@ pub(super) async fn run(page: Page, Path(name): Path<String>, form: Form) -> Rep
         "simulate",
         html! {
             @let (forecast, limits) = split(&page.all_prose(&result["warnings"]));
-            div role="status" data-url=(page.back()) { (verdict(&result, &forecast)) }
-            @if !limits.items().is_empty() { (ui::card("Limits of this simulation", parts::bullets(&limits))) }
+            div role="status" data-url=(page.back()) { (verdict(&page, &result, &forecast)) }
+            @if !limits.items().is_empty() { (ui::card("Limits of this simulation", parts::bullets(&page, &limits))) }
             (ui::card("Result by site", totals(&page, &result)))
             (super::levels::comparison(&page, &policy, &result))
             @if !result["blocked"].items().is_empty() { (ui::card("Connections that would have been blocked", blocked(&page, &result))) }
@@ -65,14 +65,18 @@ pub(super) fn split(warnings: &Value) -> (Value, Value) {
     )
 }
 
-fn verdict(result: &Value, forecast: &Value) -> Markup {
+fn verdict(page: &Page, result: &Value, forecast: &Value) -> Markup {
     let notice = |tone, title: &str, text: &str| {
         let tone = if matches!(tone, Tone::Good | Tone::Info) && !forecast.items().is_empty() {
             Tone::Medium
         } else {
             tone
         };
-        ui::notice(tone, title, html! { p { (text) } (parts::sections(&[(FORECAST, forecast)])) })
+        ui::notice(
+            tone,
+            title,
+            html! { p { (text) } (parts::sections(page, &[(FORECAST, forecast)])) },
+        )
     };
     let sum =
         |name: &str| result["sites"].items().iter().map(|site| site[name].number()).sum::<u64>();

@@ -109,7 +109,7 @@ fn mail(page: &Page, is_serve: bool) -> Markup {
 fn backup_faults(page: &Page) -> Markup {
     html! {
         @for fault in page.faults["faults"].items().iter().filter(|one| one["check"] == "backup") {
-            p { strong { (ui::sentence(fault["message"].text())) ". " } (ui::advice(&ui::sentence(fault["remedy"].text()))) "." }
+            p { strong { (ui::sentence(fault["message"].text())) ". " } (ui::advice(page, &ui::sentence(fault["remedy"].text()))) "." }
         }
     }
 }

@@ -29,7 +29,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         div.split {
             div.stack {
                 (ui::card("Remedies", html! {
-                    (remedies(&advisory, &exposures))
+                    (remedies(&page, &advisory, &exposures))
                     div.row {
                         @if has_patch { a.button.primary href=(page.link("/policies").join(id)) { "View virtual patch" } }
                         @if is_matched && page.may("POST", "/patches") {
@@ -87,7 +87,7 @@ fn vulnerabilities(advisory: &Value) -> Markup {
     })
 }
 
-fn remedies(advisory: &Value, exposures: &Value) -> Markup {
+fn remedies(page: &Page, advisory: &Value, exposures: &Value) -> Markup {
     let fixes = exposures
         .items()
         .iter()
@@ -100,7 +100,7 @@ fn remedies(advisory: &Value, exposures: &Value) -> Markup {
     let (first, rest) = published.split_at(published.len().min(REMEDIES_SHOWN));
     let items = |remedies: &[&Value]| {
         html! { @for remedy in remedies {
-            li { (ui::status(remedy["category"].text())) " " (remedy["details"].text()) small { (parts::external(remedy["url"].text())) } }
+            li { (ui::status(remedy["category"].text())) " " (remedy["details"].text()) small { (parts::external(page, remedy["url"].text())) } }
         } }
     };
     html! {
@@ -142,7 +142,7 @@ fn publication(page: &Page, advisory: &Value) -> Markup {
             (ui::fact("Publisher", advisory["publisher"].text()))
             @if advisory["published_at"].is_string() { (ui::fact("Published", ui::time(&advisory["published_at"]))) }
         (ui::fact("Last revised", ui::time(&advisory["released_at"])))
-            (ui::fact("Source", parts::external(advisory["url"].text())))
+            (ui::fact("Source", parts::external(page, advisory["url"].text())))
             @if let Some(per_million) = advisory["likelihood"].as_f64() {
                 (ui::fact("EPSS", format!("{:.2}% chance of exploitation in 30 days", per_million / 1e4)))
             }
