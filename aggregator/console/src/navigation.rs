@@ -27,7 +27,7 @@ pub(crate) const MENU: [Entry; 10] = [
 
 /// Pages beside the menu's, each with the API route that it reads.
 #[rustfmt::skip]
-const PAGES: [(&str, &str, &str); 32] = [
+const PAGES: [(&str, &str, &str); 23] = [
     ("Connections", "/segmentation/hosts", "/lists"), ("Exposures", "/lists/exposures", "/lists"), ("Work units", "/lists/work-units", "/lists"),
     ("Detection rules", "/lists/detection-rules", "/lists"), ("Policy rules", "/lists/policy-rules", "/lists"),
     ("Manual", "/help", "/guides"),
@@ -38,10 +38,21 @@ const PAGES: [(&str, &str, &str); 32] = [
     ("Accepted risks", "/work-items/acceptances", "/acceptances"), ("Activity", "/work-items/changes", "/activity"),
     ("Saved views", "/work-items/views", "/views"), ("Remote access", "/segmentation/remote-access", "/remote-access"),
     ("Device groups", "/segmentation/groups", "/groups"), ("Networks", "/coverage/networks", "/networks"), ("Questions", "/coverage/questions", "/questions"),
-    ("Set-up checklist", "/setup", "/setup"), ("Health", "/admin/health", "/cluster"), ("Sensors", "/admin/sensors", "/sensors"),
-    ("Notifications", "/admin/sinks", "/sinks"), ("Feeds", "/admin/feeds", "/feeds"), ("People", "/admin/people", "/people"),
-    ("Tokens", "/admin/tokens", "/credentials"), ("Audit log", "/admin/audit", "/audit"),
-    ("Connectors", "/admin/connectors", "/connectors"), ("Cluster", "/admin/cluster", "/cluster"),
+    ("Set-up checklist", "/setup", "/setup"),
+];
+
+/// The tabs of Administration, in the form of [`PAGES`].
+pub(crate) const ADMIN: [(&str, &str, &str); 10] = [
+    ("Sites", "/admin", "/sites"),
+    ("Sensors", "/admin/sensors", "/sensors"),
+    ("Notifications", "/admin/sinks", "/sinks"),
+    ("Connectors", "/admin/connectors", "/connectors"),
+    ("Feeds", "/admin/feeds", "/feeds"),
+    ("People", "/admin/people", "/people"),
+    ("Tokens", "/admin/tokens", "/credentials"),
+    ("Health", "/admin/health", "/cluster"),
+    ("Cluster", "/admin/cluster", "/cluster"),
+    ("Audit log", "/admin/audit", "/audit"),
 ];
 
 /// Paths under `/console`, each with the file under `docs/` that explains it and the pages below it.
@@ -85,17 +96,18 @@ pub(crate) fn current(here: &Link) -> Option<&'static Entry> {
 
 /// Whether the visitor's role may open a path under `/console`.
 pub(crate) fn may_open(page: &Page, path: &str) -> bool {
-    PAGES.iter().all(|(_, own, route)| *own != path || page.may("GET", route))
+    PAGES.iter().chain(&ADMIN).all(|(_, own, route)| *own != path || page.may("GET", route))
 }
 
 /// The pages that the visitor may open, and whose name contains a text.
 pub(crate) fn matching(page: &Page, text: &str) -> Vec<(&'static str, Link)> {
     let others = PAGES
         .into_iter()
+        .chain(ADMIN)
         .filter(|(.., route)| page.may("GET", route))
         .map(|(label, path, _)| (label, path));
-    let (all, text) =
-        (MENU.iter().map(|entry| (entry.label, entry.paths[0])).chain(others), text.to_lowercase());
+    let all = MENU.iter().map(|entry| (entry.label, entry.paths[0])).chain(others);
+    let text = text.to_lowercase();
     all.filter(|(label, _)| label.to_lowercase().contains(&text))
         .map(|(label, path)| (label, page.link(path)))
         .collect()

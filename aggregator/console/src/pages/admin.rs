@@ -19,20 +19,6 @@ mod uses;
 use super::parts;
 use crate::prelude::*;
 
-/// Label, console path and the API route that the view reads.
-const VIEWS: [(&str, &str, &str); 10] = [
-    ("Sites", "/admin", "/sites"),
-    ("Sensors", "/admin/sensors", "/sensors"),
-    ("Notifications", "/admin/sinks", "/sinks"),
-    ("Connectors", "/admin/connectors", "/connectors"),
-    ("Feeds", "/admin/feeds", "/feeds"),
-    ("People", "/admin/people", "/people"),
-    ("Tokens", "/admin/tokens", "/credentials"),
-    ("Health", "/admin/health", "/cluster"),
-    ("Cluster", "/admin/cluster", "/cluster"),
-    ("Audit log", "/admin/audit", "/audit"),
-];
-
 pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/admin", get(sites::list))
@@ -103,7 +89,7 @@ fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
 }
 
 fn render_with(page: &Page, view: &str, lead: &str, actions: Markup, body: Markup) -> Reply {
-    let views = VIEWS.iter().filter(|(.., route)| page.may("GET", route));
+    let views = crate::navigation::ADMIN.iter().filter(|(.., route)| page.may("GET", route));
     let views: Vec<_> = views.map(|&(label, path, _)| (label, path)).collect();
     page.render(
         Heading::new(view).lead(lead).actions(actions),
