@@ -22,6 +22,20 @@ fn topic(question: &Value) -> String {
     HEXLOWER.encode(&Sha256::digest(parts.join("\n"))[..6])
 }
 
+fn has_subject(question: &Value, key: &str) -> bool {
+    question["subjects"].items().iter().any(|one| one["key"] == key)
+}
+
+/// A large topic has several questions. The middle subject is the least likely to move to another.
+fn form_link(page: &Page, question: &Value) -> Link {
+    let subjects = &question["subjects"];
+    let middle = &subjects[subjects.items().len() / 2];
+    page.link("/coverage/questions")
+        .join(question["id"].text())
+        .with("topic", topic(question))
+        .with("near", middle["key"].text())
+}
+
 /// A model's products are chosen on a page of their own, which shows their flaws and has a search.
 fn link(page: &Page, question: &Value) -> Link {
     match question["kind"] == "product" {
@@ -29,10 +43,7 @@ fn link(page: &Page, question: &Value) -> Link {
             let model = json!({"vendor": question["write"]["body"]["vendor"], "model": question["subjects"][0]["key"]});
             crate::pages::models::products::link(page, &model)
         }
-        false => page
-            .link("/coverage/questions")
-            .join(question["id"].text())
-            .with("topic", topic(question)),
+        false => form_link(page, question),
     }
 }
 
@@ -79,7 +90,9 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         // The link may come from a node with a newer list.
         found = find(&page, source(&page).without("max_age"), &id).await?;
     }
-    let Some(question) = found.iter().find(|one| one["id"] == id).or(found.first()) else {
+    let same = found.iter().find(|one| one["id"] == id);
+    let nearest = found.iter().find(|one| has_subject(one, page.query("near")));
+    let Some(question) = same.or(nearest).or(found.first()) else {
         return page.done(page.link("/coverage/questions"), "That question is no longer open.");
     };
     let may_answer = page.may("POST", question["write"]["path"].text());
@@ -95,7 +108,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     });
     let choices = [&question["proposed"]].into_iter().chain(question["alternatives"].items());
     let body = match may_answer {
-        true => page.form(page.link("/coverage/questions").join(&id).with("topic", topic(question)), html! {
+        true => page.form(form_link(&page, question), html! {
             (subjects)
             (Field::new("answer", "Answer for the ticked subjects").select(choices.map(|one| (one.text(), one.text()))))
             button.primary { "Confirm" }
@@ -117,7 +130,7 @@ pub(super) async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Re
     let mut answered = 0;
     for question in find(&page, source(&page).without("max_age"), &id).await? {
         let mut chosen = ticked.clone();
-        chosen.retain(|key| question["subjects"].items().iter().any(|one| one["key"] == *key));
+        chosen.retain(|key| has_subject(&question, key));
         if chosen.is_empty() {
             continue;
         }
@@ -158,15 +171,18 @@ mod tests {
         let api = FakeApi::new().on("GET /questions", json!({ "data": [earlier] }));
         let list = api.get("/console/coverage/questions").await.body;
         let link = list.split('"').find(|text| text.contains("/questions/q_1")).unwrap();
-        (link.to_owned(), FakeApi::new().on("GET /questions", json!({ "data": current })))
+        (
+            link.replace("&amp;", "&"),
+            FakeApi::new().on("GET /questions", json!({ "data": current })),
+        )
     }
 
     #[tokio::test]
     async fn a_question_whose_subjects_have_changed_opens_and_decides_only_the_ticked_ones() {
         let (link, api) = outdated(&[
             question("q_2", "south", &["net-a", "net-c"]),
-            question("q_3", "north", &["net-new", "net-a"]),
-            question("q_4", "north", &["net-b"]),
+            question("q_3", "north", &["net-a"]),
+            question("q_4", "north", &["net-b", "net-new"]),
         ])
         .await;
         let api = api.on("POST /networks", json!({}));
