@@ -157,11 +157,11 @@ class Soak:
         return all(node.probe("readyz") and node.get("figures") for node in self.nodes)
 
     @contextmanager
-    def failover(self) -> Iterator[None]:
+    def failover(self, seconds: int) -> Iterator[None]:
         """Lasts until every node is ready and has built what its first page needs."""
         began = time.monotonic()
         yield
-        until("every node", self.is_serving, CATCH_UP_SECONDS)
+        until("every node", self.is_serving, seconds)
         self.failovers.append((began, time.monotonic()))
         print(f"all nodes answer again after {time.monotonic() - began:.0f} s")
 
@@ -172,7 +172,7 @@ class Soak:
     def kill_leader(self) -> None:
         leader = self.leader()
         print(f"killing the leader, {leader.name}")
-        with self.failover():
+        with self.failover(CATCH_UP_SECONDS):
             leader.kill()
             time.sleep(20)
             leader.spawn(BUILD)
@@ -189,7 +189,7 @@ class Soak:
                 return False
             return True
 
-        with self.failover():
+        with self.failover(TIMEOUT):
             lost.kill()
             shutil.rmtree(self.folder / lost.name)
             self.nodes = [node for node in self.nodes if node is not lost]
