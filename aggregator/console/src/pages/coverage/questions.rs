@@ -63,10 +63,13 @@ fn rows(page: &Page, table: Table, questions: &[Value]) -> Markup {
 
 pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
     let list = page.get(source(page).with("limit", FIRST)).await?;
+    let age = parts::computed(page, &list);
+    if list.items().is_empty() {
+        return Ok(html! { p.muted { "No open questions. " (age) } });
+    }
     let all = html! { a href=(page.link("/coverage/questions")) { "All questions" } };
     let table = rows(page, Table::new("Questions"), list.items());
-    let body = html! { (table) (parts::computed(page, &list)) };
-    Ok(html! { @if !list.items().is_empty() { (ui::card_with("Questions", all, body)) } })
+    Ok(ui::card_with("Questions", all, html! { (table) (age) }))
 }
 
 pub(super) async fn list(page: Page) -> Reply {
@@ -195,6 +198,12 @@ mod tests {
             .map(|key| json!({ "site": "north", "prefix": key, "zone": "office" }));
         assert_eq!(bodies, wanted);
         api.get(&done.location).await.assert_has("no longer in question: 1.");
+    }
+
+    #[tokio::test]
+    async fn coverage_dates_an_empty_list_of_questions() {
+        let page = FakeApi::new().get("/console/coverage").await;
+        page.assert_has("No open questions. <small>Computed ");
     }
 
     #[tokio::test]
