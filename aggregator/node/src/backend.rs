@@ -229,6 +229,10 @@ impl Backend for NodeBackend {
         self.metrics.rebuilt(value);
     }
 
+    fn record_query_cache(&self, bytes: usize) {
+        self.metrics.set_query_cache(bytes);
+    }
+
     fn library(&self) -> Arc<Library> {
         Arc::clone(self.replica.library())
     }

@@ -93,6 +93,12 @@ pub trait Backend: Send + Sync + 'static {
         let _ = value;
     }
 
+    /// Records the size of the cached query results, for the metrics.
+    #[doc(hidden)]
+    fn record_query_cache(&self, bytes: usize) {
+        let _ = bytes;
+    }
+
     /// The cache of compiled packs. By default the API has its own.
     fn library(&self) -> Arc<Library> {
         Arc::default()

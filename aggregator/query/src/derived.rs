@@ -167,6 +167,12 @@ enum Step<V> {
     Wait(Running, Option<(Dated<V>, Instant)>),
 }
 
+impl Entry {
+    fn bytes(&self) -> usize {
+        self.built.as_ref().map_or(ENTRY_BYTES, |built| built.bytes)
+    }
+}
+
 impl Built {
     /// The value, if it suits the recipe and includes a log index.
     fn answer<R: Recipe>(&self, recipe: &R, index: u64) -> Option<Dated<R::Value>> {
@@ -347,6 +353,12 @@ impl Derived {
         drop(self.take_unused());
     }
 
+    /// The part of the budget that is in use.
+    pub(crate) fn bytes(&self) -> usize {
+        let entries = self.entries.lock();
+        entries.values().filter(|entry| entry.kept_for.is_some()).map(Entry::bytes).sum()
+    }
+
     fn take_unused(&self) -> Vec<Built> {
         let mut entries = self.entries.lock();
         let mut evictable: Vec<_> = entries
@@ -357,7 +369,7 @@ impl Derived {
         evictable.sort_unstable_by_key(|(idle, ..)| *idle);
         let (mut bytes, mut unused) = (0, Vec::new());
         for (idle, kept_for, key, entry) in evictable {
-            bytes += entry.built.as_ref().map_or(ENTRY_BYTES, |built| built.bytes);
+            bytes += entry.bytes();
             if idle > kept_for || bytes > BYTES_MAX {
                 unused.push(key.clone());
             }

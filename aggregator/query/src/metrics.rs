@@ -119,6 +119,7 @@ pub struct Metrics {
     rebuilds: Family<ValueLabel, Counter>,
     #[doc(hidden)]
     pub lock_waits: Histogram,
+    query_cache: Gauge<u64, AtomicU64>,
     trust_loopback: Gauge<u64, AtomicU64>,
     apply_version: Gauge<u64, AtomicU64>,
     digest_peers: Gauge<u64, AtomicU64>,
@@ -261,6 +262,7 @@ impl Metrics {
             requests: Family::new_with_constructor(|| Histogram::new(DURATIONS)),
             rebuilds: Family::default(),
             lock_waits: Histogram::new(LOCK_WAITS),
+            query_cache: Gauge::default(),
             trust_loopback: Gauge::default(),
             apply_version: Gauge::default(),
             digest_peers: Gauge::default(),
@@ -315,6 +317,8 @@ impl Metrics {
         registry.register("derived_rebuilds", help, this.rebuilds.clone());
         // A family without a member is not exported.
         drop(this.rebuilds.get_or_create(&ValueLabel { value: "inventory" }));
+        let help = "Estimated memory of the query results that this node keeps for reuse";
+        registry.register("query_cache_bytes", help, this.query_cache.clone());
         let help = "Time that a log entry waited for readers of the state";
         registry.register("apply_lock_wait_seconds", help, this.lock_waits.clone());
         this.history.register(&mut registry);
@@ -397,6 +401,12 @@ impl Metrics {
     #[doc(hidden)]
     pub fn rebuilt(&self, value: &'static str) {
         self.rebuilds.get_or_create(&ValueLabel { value }).inc();
+    }
+
+    /// Sets the size of the cached query results.
+    #[doc(hidden)]
+    pub fn set_query_cache(&self, bytes: usize) {
+        self.query_cache.set(bytes as u64);
     }
 
     /// The Prometheus text format (OpenMetrics 1.0).

@@ -196,6 +196,7 @@ impl QueryApi {
             }
             let api = self.clone();
             _ = aside(move || api.derived.evict()).await;
+            self.backend.record_query_cache(self.derived.bytes());
             // Resting as long as the round took keeps this within half a core.
             sleep(started.elapsed().max(TICK)).await;
         }

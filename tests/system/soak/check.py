@@ -52,6 +52,11 @@ def memory_mib(process: subprocess.Popen[bytes] | None) -> int:
     return sum(int(size) for text in texts for size in re.findall(r"RssAnon:\s+(\d+)", text)) // 1024
 
 
+def query_cache_mib(node: Node) -> int:
+    (size,) = re.findall(r"^wardmesh_query_cache_bytes (\d+)$", node.probe("metrics"), re.MULTILINE)
+    return int(size) >> 20
+
+
 class Mirror(Sensor):
     """A running sensor, and a simulated hospital on its interface."""
 
@@ -217,7 +222,8 @@ class Soak:
             sizes |= {f"sensor {sensor.site}": memory_mib(sensor.process) for sensor in self.sensors}
             for name, size in sizes.items():
                 self.memory.setdefault(name, []).append(size)
-            print(f"minute {minute}, leader {self.leader().name}, MiB: {sizes}")
+            caches = {node.name: query_cache_mib(node) for node in self.nodes}
+            print(f"minute {minute}, leader {self.leader().name}, MiB: {sizes}; of that, query caches: {caches}")
         assert all(player.wait(TIMEOUT) == 0 for player in players)
 
     def check_events(self) -> None:

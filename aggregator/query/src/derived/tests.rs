@@ -89,6 +89,16 @@ async fn the_budget_evicts_the_longest_unused_and_answers_with_a_value_that_exce
     }
 }
 
+#[tokio::test]
+async fn the_reported_size_stops_growing_at_the_budget() {
+    let (api, _node) = node();
+    let bytes = BYTES_MAX / 3;
+    for key in 1..=4 {
+        get(&api, Indexed { key, bytes, ..SMALL }).await.unwrap();
+        assert_eq!(api.derived.bytes(), key.min(2) * (bytes + ENTRY_BYTES));
+    }
+}
+
 /// Each command needs an update of it, and none a rebuild.
 struct Updated;
 
