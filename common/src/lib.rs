@@ -37,6 +37,8 @@ pub mod clock;
 pub mod config;
 #[doc(hidden)]
 pub mod doctor;
+#[doc(hidden)]
+pub mod domain_name;
 pub mod event;
 #[doc(hidden)]
 pub mod fault;

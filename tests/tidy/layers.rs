@@ -34,6 +34,7 @@ const COMMON: Layers = &[
     ("event", &["net", "text", "time"]),
     ("mud", &["net"]),
     ("remote_tools", &["net"]),
+    ("domain_name", &[]),
     ("indicator", &["event"]),
     ("fault", &[]),
     ("sighting", &["event", "id", "net", "time"]),

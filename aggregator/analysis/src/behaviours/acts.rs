@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use wardmesh_common::domain_name::owned_domain;
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::flows::owned_domain;
 use wardmesh_store::rollups::{End, Row};
 
 use super::tools::tool;

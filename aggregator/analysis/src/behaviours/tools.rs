@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use wardmesh_domain::state::flows::owned_domain;
+use wardmesh_common::domain_name::owned_domain;
 
 /// The domains of remote control tools, after CISA's guide to securing remote access software. Model-labelled.
 const TOOLS: [(&str, &str); 22] = [

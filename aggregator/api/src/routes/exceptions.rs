@@ -4,9 +4,9 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use wardmesh_analysis::local_time;
+use wardmesh_common::domain_name::owned_domain;
 use wardmesh_domain::state::exception_list::Exception;
 use wardmesh_domain::state::exceptions::suppression_id;
-use wardmesh_domain::state::flows::owned_domain;
 use wardmesh_domain::state::suppression_terms::{HOSTS_MAX, NEVER, Terms};
 use wardmesh_domain::state::suppressions::{Scope, Suppress};
 

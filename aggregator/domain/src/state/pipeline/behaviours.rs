@@ -1,5 +1,6 @@
 //! Picks the observations that the behaviour rules need. They go into the rollups beside the flows, from apply version 3.
 
+use wardmesh_common::domain_name::owned_domain;
 use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 
 /// Starts the protocol of a rollup row that is a behaviour. No protocol's name has it.
@@ -7,48 +8,6 @@ pub const MARK: char = '!';
 
 /// The part of a query below its domain that may carry data.
 const LONG_QUERY_MIN: usize = 20;
-
-/// Domains whose subdomains belong to different customers, and suffixes with two labels.
-const SHARED: [&str; 16] = [
-    "amazonaws.com",
-    "appspot.com",
-    "azureedge.net",
-    "azurewebsites.net",
-    "blob.core.windows.net",
-    "cloudapp.azure.com",
-    "cloudfront.net",
-    "ddns.net",
-    "duckdns.org",
-    "github.io",
-    "herokuapp.com",
-    "ngrok-free.app",
-    "ngrok.io",
-    "pages.dev",
-    "trycloudflare.com",
-    "workers.dev",
-];
-const SECOND_LEVELS: [&str; 10] =
-    ["ac", "co", "com", "edu", "gov", "ne", "net", "nhs", "or", "org"];
-
-/// The part of a host name that one owner controls, such as `example.co.uk`. An address is returned whole.
-pub fn owned_domain(name: &str) -> &str {
-    let name = name.trim_end_matches('.');
-    let mut labels = name.rsplit('.');
-    let count = match (labels.next(), labels.next()) {
-        (Some(top), _) if !top.ends_with(|sign: char| sign.is_ascii_alphabetic()) => return name,
-        (Some(top), Some(second)) if top.len() == 2 && SECOND_LEVELS.contains(&second) => 3,
-        _ => match SHARED
-            .iter()
-            .find(|suffix| name.strip_suffix(**suffix).is_some_and(|own| own.ends_with('.')))
-        {
-            // The label before this one is a region or a service.
-            Some(&"amazonaws.com") => return name,
-            Some(suffix) => suffix.split('.').count() + 1,
-            None => 2,
-        },
-    };
-    name.rmatch_indices('.').nth(count - 1).map_or(name, |(at, _)| &name[at + 1..])
-}
 
 /// Something that a host did, with two measures that add up.
 pub(super) struct Behaviour<'a> {

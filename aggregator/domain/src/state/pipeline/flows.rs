@@ -15,7 +15,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 
 use super::behaviours::Behaviour;
-pub use super::behaviours::{MARK, owned_domain};
+pub use super::behaviours::MARK;
 use super::merge::Window;
 use super::observe::{sameness, stations_only};
 pub use super::usage::UsageReport;
