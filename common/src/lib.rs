@@ -33,6 +33,8 @@
 //! ```
 
 pub mod advisory;
+#[doc(hidden)]
+pub mod calls;
 pub mod clock;
 pub mod config;
 #[doc(hidden)]

@@ -378,19 +378,27 @@ impl Track {
             return false;
         }
         let earlier = events.len();
+        let mut is_forged_answer = false;
         match &packet.body {
             Body::Ip(ip) => {
                 let mut lookup = self.flows.look_up(packet, ip);
                 if !self.sightings.skim(lookup.sighting, packet, ip, self.now) {
-                    let slot = self.sightings.push(
-                        packet,
-                        None,
-                        detail.transport,
-                        self.now,
-                        events,
-                        tally,
-                    );
-                    lookup.sighting = slot.unwrap_or_default();
+                    // A firewall may complete handshakes for addresses that nobody uses.
+                    if self.flows.is_bare_answer(&lookup, ip)
+                        && self.sightings.is_new_behind_station(packet, ip)
+                    {
+                        is_forged_answer = stack::is_unrouted(ip);
+                    } else {
+                        let slot = self.sightings.push(
+                            packet,
+                            None,
+                            detail.transport,
+                            self.now,
+                            events,
+                            tally,
+                        );
+                        lookup.sighting = slot.unwrap_or_default();
+                    }
                 }
                 if let Some(recent) = &mut self.duplicates
                     && let Some(original) = recent.original(packet, ip, detail)
@@ -416,7 +424,9 @@ impl Track {
         if let Some(vlan) = detail.outer_vlan {
             mark_outer_vlan(&mut self.fresh[earlier..], vlan);
         }
-        self.signals.packet(packet, detail.outer_vlan, self.now, &mut self.fresh);
+        if !is_forged_answer {
+            self.signals.packet(packet, detail.outer_vlan, self.now, &mut self.fresh);
+        }
         true
     }
 

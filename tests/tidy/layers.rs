@@ -35,6 +35,7 @@ const COMMON: Layers = &[
     ("mud", &["net"]),
     ("remote_tools", &["net"]),
     ("domain_name", &[]),
+    ("calls", &["net"]),
     ("indicator", &["event"]),
     ("fault", &[]),
     ("sighting", &["event", "id", "net", "time"]),

@@ -11,12 +11,14 @@
 //! - `DAYS` is a day or a range, from 0. Each of them gets the row.
 //! - An end is a host's name, several with commas, an address, or a range in an address's last part.
 //! - `SERVICE` is `tcp/PORTS` or `udp/PORTS`, or `!` and a behaviour that sensors count, whose two measures are `sent` and `received`.
-//! - The keys are `protocol`, `name` (of the server, or the behaviour's object), `flows`, `sent` and `received` in bytes, and `reply=none`.
+//! - The keys are `protocol`, `name` (of the server, or the behaviour's object), `flows`, `sent` and `received` in bytes, `reply=none`, and
+//!   `reply=probe` for connections without data.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
+use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{Attribute, Counter, Event, EventKind, Party, Peer, Service};
 use wardmesh_common::net::{MacAddress, Transport};
 use wardmesh_common::time::Timestamp;
@@ -115,12 +117,14 @@ impl<'a> Line<'a> {
         let flows = self.number("flows", 1);
         let counters = match self.options.get("reply") {
             Some(&"none") => [flows, 60 * flows, 0, 0],
+            Some(&"probe") => [4 * flows, 272 * flows, 3 * flows, 250 * flows],
             _ => {
                 [9 * flows, self.number("sent", 20_000), 9 * flows, self.number("received", 20_000)]
             }
         };
         let keys = ["packets", "bytes", "peer_packets", "peer_bytes", "times"];
-        let counters = keys.into_iter().zip(counters.into_iter().chain([flows]));
+        let mark = (self.options.get("reply") == Some(&"probe")).then_some((NO_DATA, 1));
+        let counters = keys.into_iter().zip(counters.into_iter().chain([flows])).chain(mark);
         let protocol = self.options.get("protocol").map(|name| (*name).to_owned().into());
         let flow = |port| Event {
             kind: EventKind::Flow,

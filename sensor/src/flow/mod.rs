@@ -24,6 +24,7 @@ mod reassembly;
 mod record;
 mod registry;
 pub(crate) mod scene;
+mod silence;
 mod standbys;
 mod stream;
 #[cfg(test)]
@@ -38,11 +39,12 @@ pub(crate) use names::Names;
 use names::PeerName;
 pub use reassembly::{GAP_WAIT_MAX, OUT_OF_ORDER_BYTES_MAX, OUT_OF_ORDER_SEGMENTS_MAX};
 use record::Flow;
-pub(crate) use record::flow_counters;
+pub(crate) use record::{NO_DATA_COUNTER, flow_counters};
 pub use registry::Dissectors;
 use registry::Registry;
 pub use scene::Sink;
 use scene::about_sender;
+pub(crate) use silence::SilentCall;
 use standbys::Standbys;
 pub use stream::{MESSAGE_BYTES_MAX, PROBE_BYTES_MAX};
 pub use timeout::{DATAGRAM_IDLE_MAX, INTERVAL, TCP_IDLE_MAX, TCP_LINGER};
@@ -206,6 +208,12 @@ impl FlowTable {
         let known = flow.and_then(|slot| self.flows.at(slot));
         let sighting = known.map(|(_, flow)| flow.sightings[sender & 1]).unwrap_or_default();
         Lookup { tuple, sender, flow, sighting }
+    }
+
+    /// Whether a packet is a server's answer without data, in a connection that has carried none.
+    pub(crate) fn is_bare_answer(&mut self, lookup: &Lookup, ip: &Ip<'_>) -> bool {
+        let flow = lookup.flow.and_then(|slot| self.flows.at(slot));
+        flow.is_some_and(|(_, flow)| flow.is_bare_answer(lookup.sender, ip))
     }
 
     /// Counts a packet, and reads it unless it is part of a bulk transfer.

@@ -2,6 +2,7 @@
 //!
 //! There may be a million: what its key says is not held again.
 
+use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{Counter, Event, EventKind, Name, Peer, Service};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
@@ -14,6 +15,7 @@ use super::names::PeerName;
 use super::reassembly::TcpSegment;
 use super::registry::Registry;
 use super::scene::{Scene, Sink, party, read_datagram};
+use super::silence::Silence;
 use super::stream::{Known, Reader};
 use super::timeout::{self, Timer};
 use super::tuple::{FiveTuple, Side, endpoints, side_of_first};
@@ -23,6 +25,9 @@ use crate::dissect::{Carrier, Dialogue, Dissector, Endpoint};
 /// Datagrams in a row that no dissector knows, after which a flow's are not read any more: media and
 /// tunnels send the same kind for hours.
 const UNKNOWN_DATAGRAMS_MAX: u8 = 64;
+
+/// Follows the other counters of a probe's flow.
+pub(crate) const NO_DATA_COUNTER: Counter = Counter { key: Name::Borrowed(NO_DATA), value: 1 };
 
 /// What was exchanged since the last flow event; no packets mean that nothing was.
 #[derive(Default)]
@@ -50,6 +55,7 @@ pub(crate) struct Flow {
     last_used: Timestamp,
     interval: Interval,
     connection: Connection,
+    silence: Silence,
     /// The MAC addresses of its key's ends, where the first packet had them.
     macs: [Option<MacAddress>; 2],
     /// Which of its key's ends began it.
@@ -78,6 +84,7 @@ impl Flow {
             last_used: Timestamp::EPOCH,
             interval: Interval::default(),
             connection: Connection::default(),
+            silence: Silence::default(),
             macs: [None; 2],
             originator: originator as u8,
             protocol: None,
@@ -131,6 +138,13 @@ impl Flow {
             .is_some_and(|segment| self.connection.is_opening(self.side(sender), &segment))
     }
 
+    /// Whether this packet is a server's answer without data, in a connection that has carried none.
+    pub(super) fn is_bare_answer(&self, sender: usize, ip: &Ip<'_>) -> bool {
+        self.silence.is_empty()
+            && self.side(sender) == Side::Responder
+            && tcp_segment(ip).is_some_and(|one| one.wire_length == 0 && !one.flags.rst)
+    }
+
     /// Only counts a TCP segment that no dissector would read and that changes no timer. Returns whether it was one.
     #[inline(always)]
     pub(super) fn skim(
@@ -142,6 +156,7 @@ impl Flow {
         let is_plain =
             |TcpSegment { flags, .. }: &TcpSegment<'_>| !(flags.syn || flags.fin || flags.rst);
         let is_skimmed = !self.interval.is_empty()
+            && !self.silence.is_followed()
             && tcp_segment(ip)
                 .filter(is_plain)
                 .is_some_and(|segment| self.connection.skim(side, &segment, packet));
@@ -181,9 +196,11 @@ impl Flow {
         };
         match ip.segment {
             Segment::Tcp { .. } => {
-                if let Some(segment) = tcp_segment(ip)
-                    && self.connection.track(side, &segment)
-                {
+                let Some(segment) = tcp_segment(ip) else { return };
+                if self.silence.is_followed() {
+                    self.silence.follow(side, &segment);
+                }
+                if self.connection.track(side, &segment) {
                     let scene = scene(Carrier::Tcp);
                     let (protocol, dialogue) = (&mut self.protocol, Dialogue::default());
                     let mut reader = Reader { dissectors, protocol, dialogue, scene, sink };
@@ -229,8 +246,13 @@ impl Flow {
         if interval.is_empty() {
             return;
         }
-        let protocol = self.dissector(dissectors);
+        let protocol = self.dissector(dissectors).map(Dissector::protocol);
         let [originator, responder] = self.ends(tuple);
+        let mut counters = interval.counters(self.last_used, originator.port);
+        let is_half_open = self.handshake != Handshake::Complete;
+        if self.silence.report(responder.port.unwrap_or(0), protocol, is_half_open) {
+            counters.push(NO_DATA_COUNTER);
+        }
         sink.events.push(Event {
             observed_at: interval.began,
             kind: EventKind::Flow,
@@ -240,10 +262,10 @@ impl Flow {
             service: Some(Service {
                 transport: tuple.transport(),
                 port: responder.port,
-                protocol: protocol.map(|dissector| Name::Borrowed(dissector.protocol())),
+                protocol: protocol.map(Name::Borrowed),
             }),
             attributes: self.name.as_ref().map_or_else(Vec::new, |name| vec![name.attribute()]),
-            counters: interval.counters(self.last_used, originator.port),
+            counters,
         });
     }
 

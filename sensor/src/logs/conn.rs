@@ -6,7 +6,7 @@ use wardmesh_common::event::{Event, EventKind, Name};
 
 use super::Kind;
 use super::line::{Line, protocol};
-use crate::flow::flow_counters;
+use crate::flow::{NO_DATA_COUNTER, SilentCall, flow_counters};
 
 pub(super) const CONN: Kind =
     Kind { zeek: Some(("conn", zeek)), suricata: Some(("flow", suricata)) };
@@ -24,7 +24,21 @@ fn zeek(line: &Line<'_>, out: &mut Vec<Event>) {
         bytes("resp_ip_bytes", "resp_bytes"),
         Some((seconds * 1_000.0) as u64),
     ];
-    out.push(flow(line, protocol, counts));
+    let is_probe = is_probe(line, protocol.as_deref());
+    let mut flow = flow(line, protocol, counts);
+    flow.counters.extend(is_probe.then_some(NO_DATA_COUNTER));
+    out.push(flow);
+}
+
+/// Zeek counts payload by sequence numbers, and `history` begins with `Sh` if it saw the handshake.
+fn is_probe(line: &Line<'_>, protocol: Option<&str>) -> bool {
+    let is_silent = line.record.number("orig_bytes") == Some(0)
+        && line.record.text("history").starts_with("Sh");
+    let answer = line.scene.destination.port.zip(line.record.number("resp_bytes"));
+    is_silent
+        && answer.is_some_and(|(port, server_bytes)| {
+            SilentCall { port, protocol, server_bytes, is_over: true }.is_probe()
+        })
 }
 
 fn suricata(line: &Line<'_>, out: &mut Vec<Event>) {

@@ -88,11 +88,19 @@ pub(crate) struct SightingTable {
     present: LruMap<Key, Presence>,
     /// How many public addresses that ARP has not confirmed were sighted under each station.
     addresses: LruMap<Station, u32>,
+    /// The stations that were sighted under an address.
+    addressed: LruMap<Station, ()>,
 }
 
 impl SightingTable {
     pub(crate) fn new(key: HashKey) -> Self {
-        Self { present: LruMap::new(key), addresses: LruMap::new(key) }
+        Self { present: LruMap::new(key), addresses: LruMap::new(key), addressed: LruMap::new(key) }
+    }
+
+    /// Whether a packet has an address that was not sighted, and its station is known under another.
+    pub(super) fn is_new_behind_station(&mut self, packet: &Packet<'_>, ip: &Ip<'_>) -> bool {
+        self.present.find(&Key::of(packet.source, Some(ip.source), packet.vlan)).is_none()
+            && packet.source.is_some_and(|mac| self.addressed.get(&(mac, packet.vlan)).is_some())
     }
 
     /// Counts a packet without a lookup, if `slot` is its sender's and nothing is to be reported. Returns whether it did.
@@ -144,6 +152,9 @@ impl SightingTable {
                 return None;
             }
             evict(&mut self.present, SIGHTINGS_MAX, "sighting.evicted", tally);
+            if ip.is_some() {
+                self.addressed.put((mac, packet.vlan), (), STATIONS_MAX);
+            }
         }
         let slot = known.unwrap_or_else(|| self.present.insert(key, Presence::default()));
         let (_, presence) = self.present.touch(slot)?;

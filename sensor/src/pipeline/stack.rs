@@ -25,6 +25,11 @@ fn initial_ttl(ttl: u8) -> u8 {
     }
 }
 
+/// Whether the station that sent the frame has also made the packet.
+pub(super) fn is_unrouted(ip: &Ip<'_>) -> bool {
+    ip.ttl == initial_ttl(ip.ttl)
+}
+
 /// The number of routers that the packet passed, if its TTL shows that and it is below `known`.
 #[inline]
 pub(super) fn fewer_hops(packet: &Packet<'_>, ip: &Ip<'_>, known: Option<u8>) -> Option<u8> {

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{Counter, Event, Name};
 use wardmesh_common::map::{HashKey, Prehashed};
 use wardmesh_common::net::Transport;
@@ -151,6 +152,7 @@ fn class(report: &Event, totals: &Totals) -> Option<u8> {
     }
     match peer_packets {
         0 => Some(0),
+        _ if report.count(NO_DATA).is_some() => protocol.map(|_| 4),
         _ if protocol.is_some() || service.transport != Transport::Tcp => Some(1),
         _ if bytes > packets * EMPTY_FRAME_BYTES => Some(2),
         _ => (peer_bytes > peer_packets * EMPTY_FRAME_BYTES).then_some(3),

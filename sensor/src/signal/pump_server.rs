@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::map::HashKey;
 
@@ -25,6 +26,7 @@ impl Watcher for PumpServer {
     fn event(&mut self, event: &Event, signals: &mut Vec<Signal>) {
         if event.kind == EventKind::Flow
             && event.service.as_ref().and_then(|service| service.port) == Some(ALARIS)
+            && event.count(NO_DATA).is_none()
             && let Some((pump, server)) = event.device.ip.zip(event.peer.and_then(|peer| peer.ip))
         {
             let servers = self.0.of((event.device.vlan, pump));

@@ -64,6 +64,8 @@ fn remote_administration() {
         ("five office PCs", "10 pc-1 pc-2,pc-3,pc-4,pc-5,pc-6 tcp/3389 protocol=rdp", "high pc-1"),
         ("running commands", "10 pc-1 pc-2 tcp/5985", "medium pc-1"),
         ("no answer", "10 pc-1 files-1 tcp/3389 reply=none", ""),
+        ("a banner was read", "10 pc-1 files-1 tcp/22 protocol=ssh reply=probe", ""),
+        ("probes are no precedent", "0-9 pc-1 files-1 tcp/22 protocol=ssh reply=probe; 10 pc-1 files-1 tcp/22 protocol=ssh", "high pc-1"),
         ("its usual server", "0-10 pc-1 files-1 tcp/3389 protocol=rdp", ""),
         ("one more of a usual kind", "0-9 pc-1 files-1 tcp/3389 protocol=rdp; 10 pc-1 files-2 tcp/3389 protocol=rdp", ""),
         ("another kind of target", "0-9 pc-1 files-1 tcp/3389 protocol=rdp; 10 pc-1 controller tcp/3389 protocol=rdp", "medium pc-1"),

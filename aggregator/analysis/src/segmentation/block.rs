@@ -66,7 +66,7 @@ impl Offender {
         let calls = history.conversations.iter().filter(|one| {
             one.device == id
                 && !one.is_outbound()
-                && one.answered
+                && one.is_use()
                 && one.protocol.has_ports()
                 && attacked.is_none_or(|began| one.totals.first < began)
         });

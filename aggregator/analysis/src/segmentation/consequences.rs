@@ -128,7 +128,7 @@ impl Incident {
         let mut clients = BTreeMap::<_, Devices>::new();
         for call in &history.conversations {
             let is_service =
-                call.answered && !call.is_outbound() && !INFRASTRUCTURE.contains(&call.port);
+                call.is_use() && !call.is_outbound() && !INFRASTRUCTURE.contains(&call.port);
             let client = call.peer.device.filter(|id| is_service && !reached.contains(id));
             if let Some(client) =
                 client.and_then(|id| site.host(id)).filter(|one| is_care_device(one))
@@ -166,7 +166,7 @@ impl Incident {
         let earlier = history
             .conversations
             .iter()
-            .filter(|one| one.answered && one.totals.first < self.began);
+            .filter(|one| one.is_use() && one.totals.first < self.began);
         let usual =
             earlier.filter_map(|one| one.peer.device.filter(|peer| is_cut(one.address, *peer)));
         let names = |all: BTreeSet<String>| Vec::from_iter(all);

@@ -17,6 +17,7 @@ const HOSTS: &str = "
     ct-2     10.0.1.2   ct-scanner
     pacs     10.0.0.30  pacs
     archive  10.0.0.31  pacs
+    balancer 10.0.0.40  load-balancer
     pc-1     10.0.3.1   workstation
     pc-2     10.0.3.2   workstation
 ";
@@ -99,6 +100,17 @@ fn unanswered_tcp_is_not_learned() {
         ("answered", "0-5 ct-1 archive tcp/8443", "ct-1 archive tcp/8443", true),
         ("unanswered", "0-5 ct-1 archive tcp/8443 reply=none", "ct-1 archive tcp/8443", false),
         ("syslog has no answer", "0-5 ct-1 archive udp/514 protocol=syslog reply=none", "ct-1 archive udp/514", true),
+    ]);
+}
+
+#[test]
+#[rustfmt::skip]
+fn a_probe_is_learned_only_where_care_needs_it() {
+    check(&[
+        ("a monitoring server", "0-5 archive ct-1 tcp/8443 reply=probe", "archive ct-1 tcp/8443", false),
+        ("a client that also sends data", "0-5 archive ct-1 tcp/8443 reply=probe; 0-5 archive ct-1 tcp/8443", "archive ct-1 tcp/8443", true),
+        ("a balancer's health check", "0-5 balancer ct-1 tcp/8443 reply=probe", "balancer ct-1 tcp/8443", true),
+        ("the device tests its standby", "0-5 ct-1 archive tcp/8443 reply=probe", "ct-1 archive tcp/8443", true),
     ]);
 }
 

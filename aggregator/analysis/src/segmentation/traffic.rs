@@ -21,6 +21,7 @@ use super::sample;
 use super::services::{INFRASTRUCTURE, is_group};
 use super::site::{Devices, Site};
 use super::survey::Survey;
+use crate::host_kinds::is_a;
 
 /// The history that a policy should be learned from and proven on.
 pub const RECOMMENDED_DAYS: u64 = 14;
@@ -40,6 +41,7 @@ struct Key {
     protocol: Protocol,
     port: u16,
     answered: bool,
+    is_probe: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -97,6 +99,7 @@ pub(super) enum Distrust {
     Scan,
     Provisional,
     Unanswered,
+    Probe,
     NewOwner,
     LoneInternetPeer,
 }
@@ -108,6 +111,7 @@ impl fmt::Display for Distrust {
             Self::Scan => "scan",
             Self::Provisional => "the peer's medical class is provisional",
             Self::Unanswered => "unanswered",
+            Self::Probe => "the peer only connected, and sent no data",
             Self::NewOwner => "the peer's address has a new owner",
             Self::LoneInternetPeer => {
                 "an internet peer that is late, nameless and used by one unit"
@@ -131,6 +135,13 @@ pub struct History<'a> {
     care: Arc<OnceLock<Care>>,
 }
 
+/// A balancer stops using a server whose health checks fail, so its probes are needed.
+fn is_balancer(site: &Site, peer: End) -> bool {
+    peer.device
+        .and_then(|id| site.host(site.whole_of(id)))
+        .is_some_and(|host| is_a(host, "load-balancer"))
+}
+
 impl Traffic {
     pub fn add(&mut self, row: &Row) {
         let protocol = match row.transport {
@@ -150,7 +161,9 @@ impl Traffic {
             responder: row.responder,
             protocol,
             port,
-            answered: row.is_answered(),
+            // A probe shows that the path is open.
+            answered: row.is_answered() || row.is_probe(),
+            is_probe: row.is_probe(),
         };
         let totals = self.totals.entry(key).or_insert_with(|| Totals {
             first: counts.first,
@@ -195,7 +208,8 @@ impl Traffic {
 
     pub fn history<'a>(&'a self, site: &'a Site, subjects: Devices) -> History<'a> {
         let (scanners, mut conversations) = (self.scanners(), Vec::new());
-        for (&Key { initiator, responder, protocol, port, answered }, totals) in &self.totals {
+        for (key, totals) in &self.totals {
+            let Key { initiator, responder, protocol, port, answered, is_probe } = *key;
             for direction in Direction::BOTH {
                 let (own, peer) = direction.order(initiator, responder);
                 let Some(device) =
@@ -231,6 +245,9 @@ impl Traffic {
                         .is_some_and(|id| site.provisional.contains(&site.whole_of(id))) =>
                     {
                         Some(Distrust::Provisional)
+                    }
+                    None if is_probe && !one.is_outbound() && !is_balancer(site, peer) => {
+                        Some(Distrust::Probe)
                     }
                     None if protocol == Protocol::TCP && !answered => Some(Distrust::Unanswered),
                     None => peer_now.is_none().then_some(Distrust::NewOwner),
@@ -301,8 +318,13 @@ impl Conversation {
     /// Whether it shows a relation beyond name and time service. Anybody can send a datagram or a ping.
     pub(super) fn is_clinical(&self) -> bool {
         self.protocol.has_ports()
-            && (self.answered || self.is_outbound())
+            && (self.is_use() || self.is_outbound())
             && !INFRASTRUCTURE.contains(&self.port)
+    }
+
+    /// Whether the peer was served, and did not only probe the port.
+    pub(super) fn is_use(&self) -> bool {
+        self.answered && self.distrust != Some(Distrust::Probe)
     }
 
     pub(super) fn service(&self) -> Service {

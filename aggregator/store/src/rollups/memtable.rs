@@ -222,7 +222,7 @@ impl Memtable {
             vlan: flow.vlan,
             port: flow.port,
             transport: flow.transport,
-            reply: Reply::of(flow.transport, flow.target, !flow.protocol.is_empty(), &counts),
+            reply: Reply::of(flow.transport, flow.target, !flow.protocol.is_empty(), flow.counters),
         };
         Keyed { hash: self.seed.key(&key), key, counts, minute }
     }

@@ -43,7 +43,7 @@ const SYN_BYTES_MAX: u64 = 102;
 pub enum Reply {
     /// No packet came back, or the mirror port shows one direction only.
     None,
-    /// TCP without data or a full handshake: a reset, a half-open scan or a keep-alive.
+    /// TCP without data: a reset, a half-open scan, a keep-alive, or a probe that the sensor has marked.
     Empty,
     Full,
 }
@@ -51,18 +51,19 @@ pub enum Reply {
 impl Reply {
     pub(super) const ALL: [Self; 3] = [Self::None, Self::Empty, Self::Full];
 
-    /// Flow events carry no TCP flags, so this goes by the number and size of frames.
+    /// Flow events carry no TCP flags, so without the sensor's mark this goes by the number and size of frames.
     pub(super) const fn of(
         transport: Transport,
         target: IpAddr,
         has_protocol: bool,
-        counts: &Counts,
+        [packets, bytes, peer_packets, peer_bytes, _, _, no_data]: [u64; COUNTERS.len()],
     ) -> Self {
-        let Counts { packets, bytes, peer_packets, peer_bytes, .. } = *counts;
         // Tagged frames of a SYN with options, and of a reset.
         let (syn, reset) = if target.is_ipv4() { (82, 64) } else { (SYN_BYTES_MAX, 78) };
         if peer_packets == 0 {
             Self::None
+        } else if no_data > 0 {
+            Self::Empty
         } else if has_protocol
             || !matches!(transport, Transport::Tcp)
             || bytes > packets.saturating_mul(syn)
@@ -96,7 +97,7 @@ pub struct Counts {
 impl Counts {
     pub(super) const fn of_flow(
         at: Timestamp,
-        [packets, bytes, peer_packets, peer_bytes, millis, times]: [u64; 6],
+        [packets, bytes, peer_packets, peer_bytes, millis, times, _]: [u64; COUNTERS.len()],
     ) -> Self {
         let first = at.as_millis();
         let (first, last) = (from_millis(first), from_millis(first.saturating_add(millis)));
@@ -157,7 +158,7 @@ impl Row {
     pub fn of_event(site: SiteId, initiator: Option<DeviceId>, event: &Event) -> Option<Self> {
         let service = event.service.as_ref().filter(|_| event.kind == EventKind::Flow)?;
         let (at, target) = (event.observed_at, event.peer?.ip?);
-        let counts = Counts::of_flow(at, COUNTERS.map(|name| event.count(name).unwrap_or(0)));
+        let counters = COUNTERS.map(|name| event.count(name).unwrap_or(0));
         Some(Self {
             site,
             initiator: End {
@@ -171,10 +172,10 @@ impl Row {
             transport: service.transport,
             port: service.port,
             protocol: service.protocol.as_deref().map(Arc::from),
-            reply: Reply::of(service.transport, target, service.protocol.is_some(), &counts),
+            reply: Reply::of(service.transport, target, service.protocol.is_some(), counters),
             from: floor(at, HOUR),
             hours: hour_bit(at),
-            counts,
+            counts: Counts::of_flow(at, counters),
         })
     }
 
@@ -194,7 +195,15 @@ impl Row {
 
     /// It was answered, or it carried a known protocol one way, as syslog does.
     pub fn is_established(&self) -> bool {
-        self.is_answered() || self.protocol.is_some()
+        self.is_answered() || self.protocol.is_some() && self.reply == Reply::None
+    }
+
+    /// The server accepted the connections, and the client sent nothing: a scan, a health check or a test of the path.
+    pub fn is_probe(&self) -> bool {
+        let Counts { flows, packets, peer_packets, .. } = self.counts;
+        self.reply == Reply::Empty
+            && (self.protocol.is_some()
+                || packets > flows.saturating_mul(2) && peer_packets > flows)
     }
 
     /// A one-way mirror shows no reply, but a TCP client sends data only after a handshake.

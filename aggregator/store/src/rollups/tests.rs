@@ -298,17 +298,17 @@ fn a_peers_rollups_replace_a_shorter_history() {
 #[test]
 fn a_reset_is_no_answer() {
     for (counters, target, reply) in [
-        ([3, 222, 0, 0, 0, 1], "10.0.0.1", Reply::None),
-        ([1, 74, 1, 60, 0, 1], "10.0.0.1", Reply::Empty),
-        ([3, 198, 3, 180, 0, 1], "10.0.0.1", Reply::Empty),
-        ([2, 120, 1, 60, 0, 1], "10.0.0.1", Reply::Empty),
-        ([1, 94, 1, 74, 0, 1], "fd00::1", Reply::Empty),
-        ([4, 272, 2, 140, 0, 1], "10.0.0.1", Reply::Full),
-        ([1, 400, 1, 60, 0, 1], "10.0.0.1", Reply::Full),
+        ([3, 222, 0, 0, 0, 1, 0], "10.0.0.1", Reply::None),
+        ([1, 74, 1, 60, 0, 1, 0], "10.0.0.1", Reply::Empty),
+        ([3, 198, 3, 180, 0, 1, 0], "10.0.0.1", Reply::Empty),
+        ([2, 120, 1, 60, 0, 1, 0], "10.0.0.1", Reply::Empty),
+        ([1, 94, 1, 74, 0, 1, 0], "fd00::1", Reply::Empty),
+        ([4, 272, 2, 140, 0, 1, 0], "10.0.0.1", Reply::Full),
+        ([1, 400, 1, 60, 0, 1, 0], "10.0.0.1", Reply::Full),
+        ([4, 272, 3, 260, 0, 1, 1], "10.0.0.1", Reply::Empty),
     ] {
-        let counts = Counts::of_flow(at(0), counters);
         assert_eq!(
-            Reply::of(Transport::Tcp, target.parse().unwrap(), false, &counts),
+            Reply::of(Transport::Tcp, target.parse().unwrap(), false, counters),
             reply,
             "{counters:?}"
         );

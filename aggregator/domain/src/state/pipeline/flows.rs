@@ -8,6 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::ops::Range;
 use std::time::Duration;
 
+use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{EventKind, Party};
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::net::{MacAddress, Transport};
@@ -26,8 +27,8 @@ use crate::state::inventory::plan::Realm;
 use crate::state::inventory::track::Place;
 
 /// The counters of a flow event, in the order of [`Flow::counters`].
-pub const COUNTERS: [&str; 6] =
-    ["packets", "bytes", "peer_packets", "peer_bytes", "duration_ms", "times"];
+pub const COUNTERS: [&str; 7] =
+    ["packets", "bytes", "peer_packets", "peer_bytes", "duration_ms", "times", NO_DATA];
 
 /// A smaller clock offset is transit time. Correcting for it would move flows between hours at random.
 const OFFSET_MIN: Duration = Duration::from_secs(2);
@@ -57,7 +58,7 @@ pub struct Flow {
     /// For [`Flows::text`]; empty if unknown.
     pub protocol: Range<usize>,
     pub peer_name: Range<usize>,
-    pub counters: [u64; 6],
+    pub counters: [u64; COUNTERS.len()],
 }
 
 /// Flows by batch.
@@ -107,7 +108,7 @@ impl Flows {
         let (Some(target), Some(service)) = (peer.ip, event.service.as_ref()) else {
             return;
         };
-        let mut counters = [0; 6];
+        let mut counters = [0; COUNTERS.len()];
         for counter in event.counters.iter() {
             if let Some(Some(at)) = self.counters.get(usize::from(counter.key.to_native())) {
                 counters[usize::from(*at)] = counter.value.to_native();
@@ -170,7 +171,7 @@ impl Flows {
             port: peer.port,
             protocol,
             peer_name,
-            counters: [0, measures[0], 0, measures[1], 0, 0],
+            counters: [0, measures[0], 0, measures[1], 0, 0, 0],
         });
     }
 
