@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use wardmesh_common::event::Event;
+use wardmesh_common::net::is_public;
 use wardmesh_common::time::Timestamp;
 
 use crate::capture::Frame;
@@ -21,6 +22,7 @@ use crate::tally::{Counted, Noted, Tally};
 mod alternation;
 mod attachments;
 mod backlog;
+mod calls;
 mod condenser;
 mod coverage;
 mod digest;
@@ -387,7 +389,7 @@ impl Track {
                     if self.flows.is_bare_answer(&lookup, ip)
                         && self.sightings.is_new_behind_station(packet, ip)
                     {
-                        is_forged_answer = stack::is_unrouted(ip);
+                        is_forged_answer = stack::is_unrouted(ip) && !is_public(&ip.source);
                     } else {
                         let slot = self.sightings.push(
                             packet,

@@ -7,6 +7,7 @@
 //! Pure: time is an argument, and it never goes back. Bounded in flows and in bytes held; what a
 //! limit costs is counted. Nothing depends on the order of a hash.
 
+use wardmesh_common::net::is_public;
 use wardmesh_common::time::Timestamp;
 
 use crate::decode::{Ip, Packet, Segment};
@@ -35,8 +36,8 @@ pub(crate) mod tuple;
 use handshake::Handshake;
 use host_names::HostNames;
 use lru::{LruMap, Slot};
-pub(crate) use names::Names;
 use names::PeerName;
+pub(crate) use names::{Names, REQUESTED_NAME};
 pub use reassembly::{GAP_WAIT_MAX, OUT_OF_ORDER_BYTES_MAX, OUT_OF_ORDER_SEGMENTS_MAX};
 use record::Flow;
 pub(crate) use record::{NO_DATA_COUNTER, flow_counters};
@@ -265,8 +266,11 @@ impl FlowTable {
             };
             flow.name = self.names.of(client, server, now);
         }
-        if let Some(name) = sink.events.get(reported).and_then(PeerName::requested)
-            && flow.side(sender) == Side::Originator
+        // Within a proxy's tunnel, the first name is the one that the proxy was asked for.
+        if flow.side(sender) == Side::Originator
+            && let Some(event) = sink.events.get(reported)
+            && (flow.name.is_none() || is_public(&ip.destination))
+            && let Some(name) = PeerName::requested(event)
         {
             flow.name = Some(name);
         }

@@ -1,9 +1,11 @@
-//! The names of public servers, from what clients ask for and what DNS answers.
+//! The names of public servers and of web servers, from what clients ask for and what DNS answers.
 
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use wardmesh_common::calls::is_web;
+use wardmesh_common::domain_name::owned_domain;
 use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::is_public;
@@ -19,6 +21,9 @@ const NAMES_MAX: usize = 65_536;
 /// A name is forgotten after this long without a call. Devices keep using an answer long after its time to live.
 const AGE_MAX: Duration = Duration::from_hours(24);
 
+/// The attribute of a flow with the name of an internal web server. The pipeline reads and removes it.
+pub(crate) const REQUESTED_NAME: &str = "calls.name";
+
 /// A DNS name in lower case. One pointer wide, because every flow has room for one.
 #[derive(Clone)]
 pub(super) struct PeerName(Arc<Box<str>>);
@@ -33,16 +38,33 @@ impl PeerName {
         is_name.then(|| Self(Arc::new(name.to_ascii_lowercase().into())))
     }
 
-    /// The name that a client asks a public server for.
+    /// The name that a client asks a public server or a web server for.
     pub(super) fn requested(event: &Event) -> Option<Self> {
-        event.peer?.ip.filter(is_public)?;
+        let is_internal = !is_public(&event.peer?.ip?);
+        if is_internal && !is_to_web_port(event) {
+            return None;
+        }
         let is_name = |key: &str| matches!(key, "tls.sni" | "quic.sni" | "dtls.sni" | "http.host");
-        Self::new(event.attributes.iter().find(|said| is_name(&said.key))?.values.first()?)
+        let name = event.attributes.iter().find(|said| is_name(&said.key))?.values.first()?;
+        if !is_internal {
+            return Self::new(name);
+        }
+        let host = name.split(':').next()?;
+        let is_tunnel = event.values("http.method").iter().any(|method| method == "CONNECT");
+        Self::new(if is_tunnel { owned_domain(host) } else { host })
     }
 
-    pub(super) fn attribute(&self) -> Attribute {
-        attribute("peer.name", &**self.0)
+    /// The attribute that names a flow's server.
+    pub(super) fn attribute(&self, server: Option<IpAddr>) -> Attribute {
+        attribute(
+            if server.as_ref().is_some_and(is_public) { "peer.name" } else { REQUESTED_NAME },
+            &**self.0,
+        )
     }
+}
+
+fn is_to_web_port(event: &Event) -> bool {
+    event.peer.and_then(|peer| peer.port).is_some_and(is_web)
 }
 
 /// Names by server and client. One address may serve many names, so a client's own lookup comes first.
@@ -71,7 +93,7 @@ impl Names {
                 let mut lookup = Event::health(now, Vec::new());
                 lookup.device.ip = Some(client);
                 lookup.peer = Some(Peer { ip: Some(server), ..Peer::default() });
-                lookup.attributes.push(name.attribute());
+                lookup.attributes.push(name.attribute(Some(server)));
                 forwarded.push(lookup);
             } else {
                 self.remember(client, server, &name, now);
@@ -119,7 +141,14 @@ impl Names {
             return;
         };
         if event.kind == EventKind::Flow {
-            event.attributes.extend(self.of(client, server, now).map(|name| name.attribute()));
+            let name = match is_public(&server) {
+                true => self.of(client, server, now),
+                false if is_to_web_port(event) => {
+                    self.known.get(&pair(server, Some(client))).map(|known| known.0.clone())
+                }
+                false => None,
+            };
+            event.attributes.extend(name.map(|name| name.attribute(Some(server))));
         } else if let Some(name) = PeerName::requested(event) {
             self.known.put(pair(server, Some(client)), (name, now), NAMES_MAX);
         }

@@ -47,7 +47,7 @@ pub(crate) struct Flow {
     pub(crate) serial: u64,
     /// The deadline that the table's timer was armed for.
     pub(crate) armed: Timestamp,
-    /// The name of a public responder.
+    /// The name of a public responder or a web server.
     pub(super) name: Option<PeerName>,
     /// The slots that its key's ends last had in the table of sightings.
     pub(super) sightings: [Slot; 2],
@@ -264,7 +264,10 @@ impl Flow {
                 port: responder.port,
                 protocol: protocol.map(Name::Borrowed),
             }),
-            attributes: self.name.as_ref().map_or_else(Vec::new, |name| vec![name.attribute()]),
+            attributes: self
+                .name
+                .as_ref()
+                .map_or_else(Vec::new, |name| vec![name.attribute(responder.ip)]),
             counters,
         });
     }

@@ -7,7 +7,8 @@ use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 
 use super::attachments::Attachments;
-use super::repeats::Repeats;
+use super::calls::Calls;
+use super::repeats::{Repeats, changes_lease};
 use super::summaries::Summaries;
 use super::{Pipeline, Settings, unit_keys};
 use crate::dissect::{CLUE, DICOM_EQUIPMENT};
@@ -33,11 +34,12 @@ pub(super) fn is_usage(event: &Event) -> bool {
 
 pub(crate) struct Condenser {
     attachments: Attachments,
+    calls: Calls,
     repeats: Repeats,
     summaries: Summaries,
     /// [`PipelineConfig::summarise_flows`](super::PipelineConfig::summarise_flows).
     pub(super) summarises: Option<bool>,
-    /// The flow reports that are summed elsewhere, with those of an interface's other readers.
+    /// The flow reports and leases that are read elsewhere, with those of an interface's other readers.
     pub(super) forwarded: Option<Vec<Event>>,
     masks_names: bool,
     has_dicom_equipment: bool,
@@ -50,6 +52,7 @@ impl Condenser {
     pub(crate) fn new(key: HashKey, settings: &Settings) -> Self {
         Self {
             attachments: Attachments::new(key),
+            calls: Calls::new(key),
             repeats: Repeats::new(key, settings.pipeline.observations_max),
             summaries: Summaries::new(key, settings.pipeline.observations_max),
             summarises: settings.pipeline.summarise_flows,
@@ -70,10 +73,7 @@ impl Condenser {
                 out.extend(self.has_utilisation.then_some(event));
             }
             Step::Condense(mut event, now) => match event.kind {
-                EventKind::Flow if self.summarises != Some(false) => match &mut self.forwarded {
-                    Some(forwarded) => forwarded.push(event),
-                    None => self.summaries.push(event, out, &mut self.tally),
-                },
+                EventKind::Flow => self.push_flow(event, out),
                 EventKind::Health if event.device.vlan.is_none() => {
                     event.counters.extend(self.tally.report());
                     out.push(event);
@@ -93,6 +93,9 @@ impl Condenser {
                 }
                 _ => {
                     event.attributes.retain(|one| one.key != CLUE);
+                    if changes_lease(&event) {
+                        self.push_lease(&event);
+                    }
                     self.repeats.hear(event, now, out, &mut self.tally);
                 }
             },
@@ -108,6 +111,21 @@ impl Condenser {
         if self.masks_names {
             out[reported..].iter_mut().for_each(privacy::mask);
         }
+    }
+
+    #[inline(always)]
+    fn push_flow(&mut self, mut flow: Event, out: &mut Vec<Event>) {
+        let is_summed = self.summarises != Some(false);
+        if let Some(forwarded) = self.forwarded.as_mut().filter(|_| is_summed) {
+            return forwarded.push(flow);
+        }
+        self.calls.read_flow(&mut flow, out);
+        if is_summed { self.summaries.push(flow, out, &mut self.tally) } else { out.push(flow) }
+    }
+
+    fn push_lease(&mut self, lease: &Event) {
+        self.calls.read_lease(lease);
+        self.forwarded.iter_mut().for_each(|forwarded| forwarded.push(lease.clone()));
     }
 }
 

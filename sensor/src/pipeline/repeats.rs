@@ -60,7 +60,7 @@ fn weight(event: &Event) -> usize {
 }
 
 /// Whether an event starts, renews or ends a lease. The time and order of each one matter.
-fn changes_lease(event: &Event) -> bool {
+pub(super) fn changes_lease(event: &Event) -> bool {
     match event.values("dhcp.message_type").first().map(String::as_str) {
         Some("ack" | "reply") => !event.values("dhcp.your_ip").is_empty(),
         kind => matches!(kind, Some("release" | "decline")),

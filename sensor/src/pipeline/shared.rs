@@ -2,14 +2,15 @@
 //!
 //! The kernel divides packets among readers by their addresses, so each sees a fraction of a scan or one of two DHCP servers.
 //! Each reader therefore forwards its handshakes and a few observations, its *clues*, to one [`SharedSignals`].
-//! Flow reports and DNS lookups go the same way, so that sums and names do not depend on how the flows were divided.
+//! Flow reports, leases and DNS lookups go the same way, so that sums, names and calls do not depend on how the flows were divided.
 
 use std::time::Duration;
 
-use wardmesh_common::event::{Counter, Event, Name};
+use wardmesh_common::event::{Counter, Event, EventKind, Name};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 
+use super::calls::Calls;
 use super::summaries::Summaries;
 use super::{Pipeline, SET_BACK, Settings};
 use crate::flow::Names;
@@ -20,7 +21,7 @@ use crate::tally::Tally;
 /// The time that clues get to arrive.
 const TRANSIT: Duration = Duration::from_secs(1);
 
-/// The last counter of a flow report on its way here. Without it, a flow is a clue for a detector.
+/// The last counter of a flow report or a lease on its way here. Without it, a flow is a clue for a detector.
 const REPORT: &str = "report";
 
 /// The same for a DNS lookup.
@@ -57,6 +58,7 @@ impl Pipeline {
 
 pub(crate) struct SharedSignals {
     signals: Signals,
+    calls: Calls,
     summaries: Summaries,
     names: Names,
     key: HashKey,
@@ -72,6 +74,7 @@ impl SharedSignals {
         Self {
             signals: Signals::new(key),
             names: Names::new(key),
+            calls: Calls::new(key),
             summaries: Summaries::new(key, settings.pipeline.observations_max),
             key,
             masks_names,
@@ -84,11 +87,13 @@ impl SharedSignals {
     pub(crate) fn push(&mut self, mut clue: Event) {
         match clue.counters.pop_if(|last| last.key == REPORT || last.key == LOOKUP) {
             Some(mark) if mark.key == LOOKUP => self.names.take_lookup(&clue),
+            Some(_) if clue.kind != EventKind::Flow => self.calls.read_lease(&clue),
             Some(_) => {
                 let at = clue.observed_at;
                 if clue.values("peer.name").is_empty() {
                     self.names.complete(&mut clue, at);
                 }
+                self.calls.read_flow(&mut clue, &mut self.found);
                 self.summaries.push(clue, &mut self.found, &mut Tally::default());
             }
             None => self.signals.clue(&clue, &mut self.found),

@@ -14,6 +14,7 @@ use crate::dissect::{Dissector, Observation, Payload, Probe, Progress};
 use crate::flow::tests::{KEY, Toy, address, mac, packet, toy};
 
 mod backlog;
+mod calls;
 mod mirror;
 mod relays;
 mod shared_addresses;
@@ -181,6 +182,9 @@ fn a_quiet_network_is_reported_by_the_clock() {
     assert_eq!(events.len(), 1);
     pipeline.tick(at(60), &mut events);
     let kinds: Vec<_> = events.iter().map(|event| event.kind).collect();
-    assert_eq!(kinds, [EventKind::Sighting, EventKind::Flow, EventKind::Health]);
+    assert_eq!(
+        kinds,
+        [EventKind::Sighting, EventKind::Observation, EventKind::Flow, EventKind::Health]
+    );
     assert_eq!(pipeline.load(), (0, 0));
 }

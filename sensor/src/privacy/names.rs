@@ -36,6 +36,7 @@ pub(crate) fn mask(event: &mut Event) {
             | "ssdp.location"
             | "tls.issuer"
             | "tls.subject" => within_text,
+            "calls.web" => web_service,
             "dhcp.client_id" => client_id,
             _ => continue,
         };
@@ -68,6 +69,12 @@ fn requested(name: &str) -> Option<String> {
         || domain.ends_with(".local")
         || (is_possessive() && domain.contains('.'));
     if is_local { host(name) } else { None }
+}
+
+/// A port, a space and a requested name.
+fn web_service(service: &str) -> Option<String> {
+    let (port, name) = service.split_once(' ')?;
+    Some(format!("{port} {}", requested(name)?))
 }
 
 /// Host names in a banner, URL or distinguished name.

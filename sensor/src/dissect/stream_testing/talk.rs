@@ -93,6 +93,7 @@ impl Talk {
             let (host, attributes) = (host, &event.attributes);
             match event.kind {
                 _ if !event.values("usage.observed_minutes").is_empty() => {}
+                _ if attributes.iter().any(|one| one.key.starts_with("calls.")) => {}
                 EventKind::Observation => told.extend(
                     attributes
                         .iter()

@@ -1,0 +1,197 @@
+//! Reports the services that each host depends on: its first few ports and web servers, once a day.
+//!
+//! The aggregator groups hosts without a class by them. Only flows are read, so packets, logs and NetFlow give the same.
+
+use std::fmt::Write;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use wardmesh_common::calls::{MANY, NO_DATA, PORT, WEB, is_web, telling_port};
+use wardmesh_common::domain_name::owned_domain;
+use wardmesh_common::event::{Event, EventKind};
+use wardmesh_common::map::HashKey;
+use wardmesh_common::net::{Transport, is_global};
+use wardmesh_common::time::Timestamp;
+
+use super::sighting::{Key, SIGHTINGS_MAX};
+use crate::dissect::attribute;
+use crate::flow::REQUESTED_NAME;
+use crate::flow::lru::LruMap;
+
+/// The ports of one host, and its web servers. The aggregator keeps as many values of an attribute.
+const SERVICES_MAX: usize = 4;
+
+/// Ports from here on may be chosen anew for each transfer, so they get only some of a host's places.
+const HIGH_PORTS: u16 = 32_768;
+const HIGH_PORTS_MAX: usize = 2;
+
+/// A service is reported this often, and gives up its place if it is unused for as long.
+const DAY: Duration = Duration::from_hours(24);
+
+/// The port of a web proxy, whose clients ask for public names.
+const PROXY_PORT: u16 = 3_128;
+
+/// The largest TCP frame without data: a tagged IPv6 SYN with options.
+const EMPTY_FRAME_BYTES: u64 = 102;
+
+/// The largest frame of a reset.
+const RESET_BYTES: u64 = 64;
+
+struct Called {
+    service: Box<str>,
+    is_web: bool,
+    is_high: bool,
+    used: Timestamp,
+    reported: Timestamp,
+}
+
+#[derive(Default)]
+struct Caller {
+    services: Vec<Called>,
+    /// When it was reported to call more web servers than it has places for.
+    overflowed: Option<Timestamp>,
+    /// The [`Lease::number`] of its address when it was last heard.
+    lease: u64,
+}
+
+/// The latest lease of an address. On a routed mirror, nothing else shows that the address has another holder.
+struct Lease {
+    client: Box<str>,
+    number: u64,
+}
+
+pub(super) struct Calls {
+    callers: LruMap<Key, Caller>,
+    leases: LruMap<Key, Lease>,
+    lease_count: u64,
+    /// The service of the flow that is being read.
+    service: String,
+}
+
+/// Whether the server took part. NetFlow and logs show only the number and size of packets.
+fn is_answered(flow: &Event, has_protocol: bool) -> bool {
+    let [packets, bytes, peer_packets, peer_bytes] =
+        ["packets", "bytes", "peer_packets", "peer_bytes"].map(|key| flow.count(key).unwrap_or(0));
+    let has_data = has_protocol
+        || bytes > packets.saturating_mul(EMPTY_FRAME_BYTES)
+        || peer_bytes > peer_packets.saturating_mul(EMPTY_FRAME_BYTES);
+    let are_resets =
+        packets == peer_packets && peer_bytes <= peer_packets.saturating_mul(RESET_BYTES);
+    let has_handshake = packets > 2 && peer_packets > 1 && !are_resets;
+    peer_packets > 0 && (has_data || has_handshake) && flow.count(NO_DATA).is_none()
+}
+
+/// The port that a flow calls, unless it says nothing about the caller.
+fn called_port(flow: &Event) -> Option<(Transport, u16)> {
+    let service = flow.service.as_ref()?;
+    let port = telling_port(service.transport, service.port, service.protocol.as_deref())?;
+    let is_used =
+        service.transport == Transport::Udp || is_answered(flow, service.protocol.is_some());
+    // QUIC reaches the same servers as TLS.
+    let transport = if is_web(port) { Transport::Tcp } else { service.transport };
+    is_used.then_some((transport, port))
+}
+
+impl Caller {
+    /// Notes the use of a service. Returns the attribute that is due, if any.
+    fn call(&mut self, service: &str, port: u16, at: Timestamp) -> Option<&'static str> {
+        let is_web = is_web(port);
+        let key = if is_web { WEB } else { PORT };
+        if let Some(known) = self.services.iter_mut().find(|known| *known.service == *service) {
+            known.used = known.used.max(at);
+            let is_due = at.since(known.reported) >= DAY;
+            known.reported = if is_due { at } else { known.reported };
+            return is_due.then_some(key);
+        }
+        self.services.retain(|known| at.since(known.used) < DAY);
+        let is_high = port >= HIGH_PORTS;
+        let alike = || self.services.iter().filter(|known| known.is_web == is_web);
+        let has_room = alike().count() < SERVICES_MAX
+            && (!is_high || alike().filter(|known| known.is_high).count() < HIGH_PORTS_MAX);
+        if has_room {
+            self.services.reserve_exact(1);
+            self.services.push(Called {
+                service: service.into(),
+                is_web,
+                is_high,
+                used: at,
+                reported: at,
+            });
+            return Some(key);
+        }
+        let is_due = is_web && self.overflowed.is_none_or(|reported| at.since(reported) >= DAY);
+        self.overflowed = if is_due { Some(at) } else { self.overflowed };
+        is_due.then_some(MANY)
+    }
+}
+
+impl Calls {
+    pub(super) fn new(key: HashKey) -> Self {
+        Self {
+            callers: LruMap::new(key),
+            leases: LruMap::new(key),
+            lease_count: 0,
+            service: String::new(),
+        }
+    }
+
+    /// Reads a flow, and removes the name that it carries for this purpose. Appends the observation that is due.
+    pub(super) fn read_flow(&mut self, flow: &mut Event, out: &mut Vec<Event>) {
+        out.extend(self.observation(flow));
+        flow.attributes.retain(|one| one.key != REQUESTED_NAME);
+    }
+
+    /// Reads a DHCP server's acknowledgement.
+    pub(super) fn read_lease(&mut self, event: &Event) {
+        let address = event.values("dhcp.your_ip").first().and_then(|ip| ip.parse().ok());
+        let Some((ip, client)) = address.zip(event.values("dhcp.client_mac").first()) else {
+            return;
+        };
+        let key = Key::of(None, Some(ip), None);
+        if self.leases.get(&key).is_none_or(|lease| *lease.client != **client) {
+            self.lease_count += 1;
+            let lease = Lease { client: client.as_str().into(), number: self.lease_count };
+            self.leases.put(key, lease, SIGHTINGS_MAX);
+        }
+    }
+
+    fn observation(&mut self, flow: &Event) -> Option<Event> {
+        let (transport, port) = called_port(flow)?;
+        let (client, server) = flow.device.ip.zip(flow.peer?.ip)?;
+        self.write_service(flow, transport, port, server);
+        let lease =
+            self.leases.get(&Key::of(None, Some(client), None)).map_or(0, |lease| lease.number);
+        let key = Key::of(flow.device.mac, Some(client), flow.device.vlan);
+        if self.callers.get(&key).is_none_or(|caller| caller.lease != lease) {
+            self.callers.put(key, Caller { lease, ..Caller::default() }, SIGHTINGS_MAX);
+        }
+        let due = self.callers.get(&key)?.call(&self.service, port, flow.observed_at)?;
+        Some(Event {
+            observed_at: flow.observed_at,
+            kind: EventKind::Observation,
+            interface: flow.interface,
+            device: flow.device,
+            peer: None,
+            service: None,
+            attributes: vec![attribute(due, if due == MANY { "yes" } else { &self.service })],
+            counters: Vec::new(),
+        })
+    }
+
+    fn write_service(&mut self, flow: &Event, transport: Transport, port: u16, server: IpAddr) {
+        self.service.clear();
+        // Writing to a `String` cannot fail.
+        let _ = write!(self.service, "{transport}/{port}");
+        if !is_web(port) {
+            return;
+        }
+        let name = flow.values(REQUESTED_NAME).first().or(flow.values("peer.name").first());
+        let _ = match name {
+            Some(name) if is_global(&server) || port == PROXY_PORT => {
+                write!(self.service, " {}", owned_domain(name))
+            }
+            Some(name) => write!(self.service, " {name}"),
+            None => write!(self.service, " {server}"),
+        };
+    }
+}
