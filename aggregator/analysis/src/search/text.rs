@@ -43,7 +43,10 @@ pub(super) fn of<'a>(
     let mut identifiers: Vec<_> = names(device).chain(unqualified).chain(addresses).collect();
     identifiers.sort_unstable();
     identifiers.dedup();
-    push(&mut text, identifiers);
+    // The line of descriptions may be empty.
+    let mut lines = String::new();
+    push(&mut lines, identifiers);
+    text.extend(["\n", &lines]);
     text.push('\n');
     text.to_lowercase()
 }
