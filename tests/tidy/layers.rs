@@ -114,7 +114,8 @@ const DOMAIN: Layers = &[
     ("documents", &["state"]),
     ("classify", &["packs", "state"]),
     ("uses", &["classify", "documents", "state"]),
-    ("profiling", &["classify", "state", "uses"]),
+    ("look_alikes", &["classify", "state"]),
+    ("profiling", &["classify", "documents", "look_alikes", "state", "uses"]),
 ];
 
 /// `http` serves the routes, which use its problems and parameters.

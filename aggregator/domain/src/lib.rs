@@ -33,6 +33,7 @@ pub mod classify;
 pub mod command_log;
 pub mod correlate;
 pub mod documents;
+pub mod look_alikes;
 pub mod packs;
 pub mod profiling;
 pub mod state;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::look_alikes::registrant;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
@@ -22,6 +23,9 @@ use crate::identity::provisional::is_provisional;
 const KEPT: Duration = Duration::from_hours(1);
 const YOUNG: Duration = Duration::from_mins(10);
 
+/// Stands for the class of presumed equipment, so that it is another kind of target than a server without a class.
+const PRESUMED: &str = "presumed equipment";
+
 pub(super) fn hash(value: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
@@ -34,6 +38,7 @@ pub(super) struct Host {
     /// A hash of its class.
     pub(super) class: u32,
     /// The hosts that it resembles: a hash of its model if it has a purpose, or else of its class.
+    /// Presumed equipment resembles that with the same maker of network interfaces.
     pub(super) kind: u32,
     /// As far as its own record shows. The baseline adds what its clients show.
     pub(super) role: Role,
@@ -54,7 +59,11 @@ impl Host {
     /// A host with a provisional medical class is the computer that it was.
     pub(super) fn of(device: &Device) -> Self {
         let is_claim = device.category() == Some(Category::Medical) && is_provisional(device, None);
-        let class = if is_claim { Some("workstation") } else { device.value(Field::Class) };
+        let class = match device.is_presumed_equipment() {
+            true => Some(PRESUMED),
+            false if is_claim => Some("workstation"),
+            false => device.value(Field::Class),
+        };
         let is_fixed_function =
             !is_claim && device.answers().is_some_and(|answers| answers.traits.fixed_function);
         let role = if is_claim { Role::Office } else { Role::of(device) };
@@ -63,10 +72,11 @@ impl Host {
         let model = device.value(Field::Model).filter(|_| role.is_medical() || is_fixed_function);
         let is_pc = role == Role::Office && matches!(class, None | Some("computer"));
         let kind = if is_pc { Some("workstation") } else { class };
+        let maker = device.is_presumed_equipment().then(|| registrant(device));
         Self {
             id: device.id,
             class: hash(class) as u32,
-            kind: hash(model.or(kind)) as u32,
+            kind: hash(model.or(maker.as_deref()).or(kind)) as u32,
             role,
             is_fixed_function,
             is_workstation: class == Some("workstation"),

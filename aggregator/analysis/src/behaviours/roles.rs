@@ -46,6 +46,7 @@ impl Role {
             || device.value(Field::Platform).is_some_and(|name| name.starts_with("VMware ESXi"));
         match (device.category(), class) {
             _ if is_care_device(device) && class != "central-station" => Self::MedicalDevice,
+            _ if device.is_presumed_equipment() => Self::MedicalDevice,
             _ if is_care_host(device) => Self::ClinicalSystem,
             (_, "domain-controller") => Self::DomainController,
             (_, "hypervisor") => Self::Hypervisor,

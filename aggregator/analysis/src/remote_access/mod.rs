@@ -42,7 +42,7 @@ impl Verdict {
     }
 }
 
-/// A medical device, as far as vendors' terms select it.
+/// A medical device or presumed equipment, as far as vendors' terms select it.
 #[derive(Clone, Debug)]
 pub struct Target {
     class: String,
@@ -52,7 +52,7 @@ pub struct Target {
 impl Target {
     pub fn of(device: &Device) -> Option<Self> {
         let value = |field| device.value(field).unwrap_or_default().to_lowercase();
-        (device.category() == Some(Category::Medical))
+        (device.category() == Some(Category::Medical) || device.is_presumed_equipment())
             .then(|| Self { class: value(Field::Class), manufacturer: value(Field::Vendor) })
     }
 }

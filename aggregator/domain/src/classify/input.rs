@@ -5,6 +5,7 @@ use std::fmt::Write;
 use wardmesh_common::net::Transport;
 
 use super::claim::{Claim, Field};
+use super::look_alikes::Naming;
 use super::version1;
 
 /// The key under which rules read the IEEE registrant of a device's address.
@@ -30,6 +31,8 @@ pub struct Input<'a> {
     pub equipment: bool,
     /// Labels, CMMS values and evidence from apply version 1, in the same order.
     pub stored: &'a [Stored<'a>],
+    /// The answer about its look-alikes.
+    pub(crate) naming: Option<&'a Naming>,
 }
 
 /// One value of one attribute.

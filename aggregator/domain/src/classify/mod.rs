@@ -1,7 +1,7 @@
 //! Derives what a device is from the raw facts recorded about it. Pure: no state, I/O or clock.
 //!
 //! ```text
-//! facts -> claims -> drop relayed claims -> rules on vendor, model and OS -> catalogue -> answers
+//! facts -> claims -> drop relayed claims -> rules on vendor, model and OS -> catalogue -> look-alikes -> answers
 //! ```
 //!
 //! The built-in knowledge is data in `aggregator/knowledge/`; `docs/reference/knowledge-packs.md` describes its format.
@@ -17,6 +17,7 @@ mod import;
 mod input;
 mod intermediaries;
 mod knowledge;
+pub(crate) mod look_alikes;
 mod pattern;
 mod products;
 mod recog;
@@ -65,9 +66,16 @@ pub fn classify(knowledge: &Knowledge, input: &Input<'_>) -> Classification {
     knowledge.normalise_vendors(&mut derived);
     claims.append(&mut derived);
 
-    let product = products::identify(knowledge, &facts, &claims);
+    let mut product = products::identify(knowledge, &facts, &claims);
     claims.extend(product.as_ref().map(products::Match::class));
-    let class = decide::class(knowledge, &claims);
+    let mut class = decide::class(knowledge, &claims);
+    if let Some(naming) = input.naming
+        && let Some(named) = naming.class_beside(knowledge, class.as_ref())
+    {
+        class = Some(named);
+        claims.extend(naming.identity(knowledge));
+        product = products::identify(knowledge, &facts, &claims);
+    }
     // A product name implies a vendor and model only if the other evidence accepts its class.
     let product = product.filter(|found| class.as_ref().is_some_and(|class| found.fits(class)));
     claims.extend(product.iter().flat_map(products::Match::identity));

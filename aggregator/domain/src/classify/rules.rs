@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::claim::{Claim, Field};
 use super::input::Fact;
+use super::look_alikes::Naming;
 use super::pattern::{Index, Pattern};
 
 /// The keys that `any.hostname` stands for.
@@ -120,6 +121,39 @@ pub(super) fn check_confidence(value: u16) -> Result<(), String> {
 }
 
 impl Rule {
+    /// The rule of an answer about look-alikes, with a pattern for each key of its conditions.
+    pub(super) fn of_answer(
+        key: &str,
+        pattern: String,
+        conditions: Vec<(&str, String)>,
+        naming: Naming,
+        confidence: u16,
+    ) -> Self {
+        let literal = |text: String| text.replace('$', "$$");
+        let case = Case {
+            pattern: pattern.into(),
+            confidence: None,
+            class: Some(literal(naming.class)),
+            vendor: naming.vendor.map(literal),
+            model: naming.model.map(literal),
+            os: None,
+            firmware: None,
+            serial: None,
+            example: None,
+        };
+        Self {
+            keys: vec![key.to_owned()],
+            confidence,
+            when: conditions
+                .into_iter()
+                .map(|(key, pattern)| (key.to_owned(), pattern.into()))
+                .collect(),
+            unless: BTreeMap::new(),
+            source: String::new(),
+            cases: vec![case],
+        }
+    }
+
     /// Every key that the rule reads, conditions included.
     pub(super) fn keys(&self) -> impl Iterator<Item = &str> {
         self.keys.iter().chain(self.when.keys()).chain(self.unless.keys()).map(String::as_str)

@@ -22,6 +22,7 @@ mod deadlines;
 mod figures;
 mod identity;
 mod lists;
+mod look_alike;
 mod people;
 mod products;
 mod scans;
@@ -44,6 +45,7 @@ pub use identity::{
     ProviderAccount, RefusedLogout,
 };
 pub use lists::{EntryDetails, ListDates, ListDetails};
+pub use look_alike::{FleetAnswer, LOOK_ALIKES_MAX, LookAlike, Ruling};
 pub use people::{
     Account, Holder, Invitation, PROVIDER_PREFIX, Person, PersonEvent, PersonalCredential,
     SessionActivity, UsedCodes,

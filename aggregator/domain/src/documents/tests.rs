@@ -351,6 +351,18 @@ fn kinds_keep_their_encoding() {
             },
         ),
         Change::put("sample", Vec::new(), &MissingFactorClaims { names: vec![text("a")] }),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &LookAlike {
+                class: text("c"),
+                vendor: text("d"),
+                model: text("e"),
+                by: text("f"),
+                at,
+                ..LookAlike::new(text("a"), vec![text("b")], Ruling::Named)
+            },
+        ),
     ]
     .map(|change| {
         let content = change.content.unwrap();

@@ -1,10 +1,13 @@
 //! Presents a stored device to the classifier.
 
+use super::fleets::Effect;
 use super::observations::{Kind, Observation, is_observed};
 use super::weighing::weigh;
+use crate::classify::look_alikes::Naming;
 use crate::classify::{Classification, Fact, Input, Knowledge, Service, Stored, classify};
+use crate::look_alikes::registered_name;
 use crate::state::devices::Device;
-use crate::state::evidence::{Evidence, Field};
+use crate::state::evidence::Evidence;
 use crate::state::identity::Identity;
 use crate::state::sharing::Sharing;
 
@@ -16,7 +19,9 @@ pub fn explain(knowledge: &Knowledge, device: &Device) -> Classification {
         source: "people.said",
         weight: 1_000,
     });
-    run(knowledge, device, &weigh(knowledge, device).believed, |_| true, label)
+    let naming = Effect::committed(device).naming;
+    let given = Given { has_labels: true, category: label, naming: naming.as_ref() };
+    run(knowledge, device, &weigh(knowledge, device).believed, given)
 }
 
 /// Classifies a device from some of its observations, without its labels.
@@ -25,16 +30,23 @@ pub(super) fn classify_observed(
     device: &Device,
     observations: &[Observation<'_>],
 ) -> Classification {
-    run(knowledge, device, observations, |known| !known.source.is_given(), None)
+    run(knowledge, device, observations, Given::default())
 }
 
-/// Classifies a device from some of its observations, the wanted part of its other evidence and one more label.
+/// The part of people's statements that a classification includes.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Given<'a> {
+    pub(super) has_labels: bool,
+    pub(super) category: Option<Stored<'a>>,
+    pub(super) naming: Option<&'a Naming>,
+}
+
+/// Classifies a device from some of its observations and statements.
 pub(super) fn run(
     knowledge: &Knowledge,
     device: &Device,
     observations: &[Observation<'_>],
-    is_wanted: fn(&Evidence) -> bool,
-    label: Option<Stored<'_>>,
+    given: Given<'_>,
 ) -> Classification {
     let (mut facts, mut evidence, mut services) = (Vec::new(), Vec::new(), Vec::new());
     for one in observations {
@@ -56,6 +68,7 @@ pub(super) fn run(
         _ => device.is_hl7_relay().then_some("hl7"),
     };
     facts.extend(relay.map(|value| Fact { key: "relay.kind", value }));
+    let is_wanted = |known: &Evidence| given.has_labels || !known.source.is_given();
     evidence.extend(device.evidence.iter().filter(|known| !is_observed(known) && is_wanted(known)));
     let stored = evidence.into_iter().map(|known| Stored {
         field: known.field.as_str(),
@@ -63,8 +76,8 @@ pub(super) fn run(
         source: known.source.as_str(),
         weight: known.weight,
     });
-    let stored: Vec<_> = stored.chain(label).collect();
-    let oui_vendor = registrant(device);
+    let stored: Vec<_> = stored.chain(given.category).collect();
+    let oui_vendor = registered_name(device);
     let input = Input {
         facts: &facts,
         services: &services,
@@ -74,15 +87,7 @@ pub(super) fn run(
         forwards: device.router || sharing == Some(Sharing::Units) && device.resident().is_none(),
         equipment: device.is_reported(),
         stored: &stored,
+        naming: given.naming,
     };
     classify(knowledge, &input)
-}
-
-/// The registrant of its address. Among merged rows, a device maker comes before a maker of network cards.
-fn registrant(device: &Device) -> Option<&str> {
-    let registered = device.evidence.iter().filter(|known| {
-        matches!(known.field, Field::Vendor | Field::Interface)
-            && (known.source.is_of_address() || known.source.as_str() == "hl7.equipment_id")
-    });
-    registered.min_by_key(|known| (known.field, known.first_seen)).map(|known| &*known.value)
 }

@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 
+use self::fleets::{Decided, Decisions, is_presumed_wrongly};
 use self::outcome::{Judgement, Occasion};
 use self::watch::Watch;
 use crate::classify::Knowledge;
@@ -27,6 +28,7 @@ use crate::state::intents::Intent;
 use crate::state::packs::StoredPack;
 use crate::state::verdicts::{Outcome, Verdicts};
 
+mod fleets;
 mod input;
 #[allow(missing_docs)]
 mod library;
@@ -53,6 +55,9 @@ const CHANGED_MAX: usize = 1_024;
 /// Devices that one round rechecks beside the changed ones.
 const RECHECKED_MAX: usize = 2_048;
 
+/// Devices that one round searches for those that a decision affects.
+const SEARCHED_MAX: usize = 4_096;
+
 type DeviceKey = (TenantId, DeviceId);
 
 /// The devices that wait to be classified.
@@ -67,7 +72,17 @@ pub struct Profiler {
     recheck: Option<Bound<DeviceKey>>,
     /// `State::packs_hash` when the latest recheck began.
     packs: Option<u64>,
+    decisions: Decisions,
+    search: Option<Search>,
     watch: Arc<Mutex<Watch>>,
+}
+
+/// A pass over all devices for those that changed decisions affect. Classifying all of them would take far longer.
+#[derive(Clone, Debug)]
+struct Search {
+    from: Bound<DeviceKey>,
+    /// The services whose answers have changed.
+    services: BTreeSet<String>,
 }
 
 impl Profiler {
@@ -80,7 +95,9 @@ impl Profiler {
     /// A profiler for a state whose devices are all classified.
     #[doc(hidden)]
     pub fn following(state: &State) -> Self {
-        Self { packs: state.packs_hash(), ..Self::default() }
+        let mut decisions = Decisions::default();
+        decisions.follow(state);
+        Self { packs: state.packs_hash(), decisions, ..Self::default() }
     }
 
     /// An independent copy, with a library of its own.
@@ -93,6 +110,8 @@ impl Profiler {
             due: self.due.clone(),
             recheck: self.recheck.clone(),
             packs: self.packs,
+            decisions: self.decisions.clone(),
+            search: self.search.clone(),
             watch: Arc::new(self.watch.lock().clone().into()),
         }
     }
@@ -105,7 +124,10 @@ impl Profiler {
     /// Whether the latest round took all the work.
     #[must_use]
     pub fn is_idle(&self) -> bool {
-        self.recheck.is_none() && self.due.is_empty() && self.changed.is_empty()
+        self.recheck.is_none()
+            && self.search.is_none()
+            && self.due.is_empty()
+            && self.changed.is_empty()
     }
 
     /// The next round. There is none under apply version 1.
@@ -114,8 +136,13 @@ impl Profiler {
             self.changed.clear();
             return None;
         };
+        if let Some(mut services) = self.decisions.follow(state) {
+            services.extend(self.search.take().into_iter().flat_map(|search| search.services));
+            self.search = Some(Search { from: Bound::Unbounded, services });
+        }
         if self.packs.replace(packs) != Some(packs) {
             self.recheck = Some(Bound::Unbounded);
+            self.search = None;
         }
         let repeated = self.watch.lock().take_due(state);
         if self.is_idle() && repeated.is_empty() {
@@ -140,16 +167,26 @@ impl Profiler {
             found
                 .filter(|device| device.id == id)
                 .into_iter()
-                .for_each(|device| work.add(state, device, occasion));
+                .for_each(|device| work.add(state, &self.decisions, device, occasion));
         }
         if let Some(from) = self.recheck.take() {
             let mut devices = state.subjects(from);
             devices
                 .by_ref()
                 .take(RECHECKED_MAX)
-                .for_each(|device| work.add(state, device, Occasion::Relearning));
+                .for_each(|device| work.add(state, &self.decisions, device, Occasion::Relearning));
             self.recheck =
                 devices.next().map(|next| Bound::Included((next.tenant.clone(), next.id)));
+        }
+        if let Some(Search { from, services }) = self.search.take() {
+            let mut devices = state.subjects(from);
+            for device in devices.by_ref().take(SEARCHED_MAX) {
+                if self.decisions.affect(state, &device, &services) {
+                    work.add(state, &self.decisions, device, Occasion::Relearning);
+                }
+            }
+            let from = devices.next().map(|next| Bound::Included((next.tenant.clone(), next.id)));
+            self.search = from.map(|from| Search { from, services });
         }
         Some(work)
     }
@@ -193,15 +230,23 @@ struct Subject {
     device: Arc<Device>,
     occasion: Occasion,
     last_sighting: Timestamp,
+    decided: Decided,
 }
 
 impl Work {
-    fn add(&mut self, state: &State, device: Arc<Device>, occasion: Occasion) {
+    fn add(
+        &mut self,
+        state: &State,
+        decisions: &Decisions,
+        device: Arc<Device>,
+        occasion: Occasion,
+    ) {
         let new =
             |tenant: &TenantId| Share { packs: state.packs(tenant), devices: BTreeMap::new() };
         let share = self.tenants.entry(device.tenant.clone()).or_insert_with_key(new);
         let last_sighting = watch::last_sighting(state, &device);
-        share.devices.insert(device.id, Subject { device, occasion, last_sighting });
+        let decided = decisions.about(state, &device);
+        share.devices.insert(device.id, Subject { device, occasion, last_sighting, decided });
     }
 
     /// Classifies the devices. Returns one action for each tenant with something to commit.
@@ -232,15 +277,20 @@ impl Work {
     fn judge(
         &self,
         knowledge: &Knowledge,
-        Subject { device, occasion, last_sighting }: Subject,
+        Subject { device, occasion, last_sighting, decided }: Subject,
         beliefs: &mut Beliefs,
     ) -> Option<(DeviceId, u64, Option<Outcome>)> {
         let is_current = device.is_classified();
-        if is_current && occasion == Occasion::Change {
+        // A new address is no new fact, but it may be in another network.
+        if is_current
+            && occasion == Occasion::Change
+            && !is_presumed_wrongly(&device, || decided.may_be_equipment)
+        {
             return None;
         }
         let occasion = if self.is_relearning { Occasion::Relearning } else { occasion };
-        let Judgement { outcome, belief, is_open } = outcome::of(knowledge, &device, occasion);
+        let Judgement { outcome, belief, is_open } =
+            outcome::of(knowledge, &device, occasion, Some(&decided));
         self.watch.lock().set((device.tenant.clone(), device.id), is_open.then_some(last_sighting));
         let changed =
             Some(outcome).filter(|new| device.answers().is_none_or(|old| !new.confirms(old)));

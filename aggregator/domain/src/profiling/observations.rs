@@ -6,6 +6,7 @@ use wardmesh_common::id::SensorId;
 use wardmesh_common::time::Timestamp;
 
 use crate::classify::Basis;
+use crate::look_alikes::is_call;
 use crate::state::devices::{Device, ServiceSeen};
 use crate::state::evidence::{Evidence, Field};
 use crate::state::standing::Period;
@@ -74,6 +75,7 @@ impl<'a> Observation<'a> {
         self.key == other.key
             && self.value != other.value
             && !matches!(self.key, "dns.query" | "http.host" | "tls.sni")
+            && !is_call(self.key)
     }
 
     pub(super) fn is(&self, basis: &Basis) -> bool {

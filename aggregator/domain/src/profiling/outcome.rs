@@ -3,8 +3,10 @@
 use wardmesh_common::advisory::Maker;
 use wardmesh_common::time::Timestamp;
 
-use super::input;
+use super::fleets::{Decided, Effect, first_use};
+use super::input::{self, Given};
 use super::weighing::weigh;
+use crate::classify::look_alikes::SERVICE;
 use crate::classify::{Answer, Basis, Classification, Knowledge};
 use crate::state::belief::Belief;
 use crate::state::devices::Device;
@@ -33,13 +35,24 @@ pub(super) struct Judgement {
     pub(super) is_open: bool,
 }
 
-pub(super) fn of(knowledge: &Knowledge, device: &Device, occasion: Occasion) -> Judgement {
+/// Without `decided`, the committed effect of the hospital's decisions stays.
+pub(super) fn of(
+    knowledge: &Knowledge,
+    device: &Device,
+    occasion: Occasion,
+    decided: Option<&Decided>,
+) -> Judgement {
     let weighed = weigh(knowledge, device);
-    let full = input::run(knowledge, device, &weighed.believed, |_| true, None);
+    let effect = match decided {
+        Some(decided) => Effect::of(knowledge, device, &weighed.believed, decided),
+        None => Effect::committed(device),
+    };
+    let given = Given { naming: effect.naming.as_ref(), ..Given::default() };
+    let full =
+        input::run(knowledge, device, &weighed.believed, Given { has_labels: true, ..given });
     // A labelled field stores what traffic shows. It applies again once the label is removed.
     let is_labelled = ANSWERED.iter().any(|field| device.label_of(*field).is_some());
-    let unlabelled =
-        is_labelled.then(|| input::classify_observed(knowledge, device, &weighed.believed));
+    let unlabelled = is_labelled.then(|| input::run(knowledge, device, &weighed.believed, given));
     let unlabelled = unlabelled.as_ref().unwrap_or(&full);
     let has_news = occasion == Occasion::Repeats || !device.is_classified();
     let values = ANSWERED.into_iter().filter_map(|field| {
@@ -53,18 +66,25 @@ pub(super) fn of(knowledge: &Knowledge, device: &Device, occasion: Occasion) -> 
     let traits = Traits {
         category: full.category.as_ref().and_then(|category| Category::named(&category.value)),
         criticality: full.criticality,
-        fixed_function: full.fixed_function,
+        fixed_function: full.fixed_function || full.class.is_none() && effect.may_be_equipment,
     };
+    let mut belief = weighed.belief(device, unlabelled);
+    let is_open_to_answers = device.label_of(Field::Class).is_none()
+        && full
+            .class
+            .as_ref()
+            .is_none_or(|class| knowledge.yields_to_answer(&class.value, class.confidence));
+    belief.conflicts.extend(effect.conflicts.iter().filter(|_| is_open_to_answers).cloned());
     Judgement {
         outcome: Outcome { traits, values: values.collect() },
-        belief: weighed.belief(device, unlabelled),
+        belief,
         is_open: weighed.is_open,
     }
 }
 
 /// The device with the answers that some knowledge gives.
 pub fn reclassified(knowledge: &Knowledge, mut device: Device) -> Device {
-    let Judgement { outcome, belief, .. } = of(knowledge, &device, Occasion::Relearning);
+    let Judgement { outcome, belief, .. } = of(knowledge, &device, Occasion::Relearning, None);
     device.show(&outcome);
     device.believe(&belief);
     device
@@ -120,8 +140,18 @@ fn value(
         }
         _ => {}
     }
-    let (text, source) = (text.to_owned(), Source::named(&deciding.key));
-    Some(Value { field, text, source, confidence: answer.confidence, since, is_turn })
+    let source = match deciding.key.as_str() {
+        SERVICE => Source::of_look_alikes(&deciding.value),
+        key => Source::named(key),
+    };
+    Some(Value {
+        field,
+        text: text.to_owned(),
+        source,
+        confidence: answer.confidence,
+        since,
+        is_turn,
+    })
 }
 
 /// Whether traffic, and not a label or new knowledge, replaced a specific class or vendor.
@@ -149,6 +179,9 @@ fn contradicts(
 
 /// When a supporting fact first appeared.
 fn first_seen(device: &Device, Basis { key, value }: &Basis) -> Timestamp {
+    if key == SERVICE {
+        return first_use(device, value);
+    }
     let facts =
         device.profile().facts.iter().filter(|fact| (fact.key(), fact.value()) == (key, value));
     let evidence =

@@ -7,7 +7,8 @@ use crate::uses::holders;
 use crate::uses::units;
 
 /// The prefixes of the attributes with which a client shows its name and system beyond its own link.
-const CLIENT: [&str; 10] = [
+const CLIENT: [&str; 11] = [
+    "calls.",
     "dns.query",
     "http.host",
     "http.user_agent",

@@ -268,7 +268,7 @@ fn a_new_leader_keeps_an_accepted_update_until_the_old_version_is_reported_again
         };
         assert!(!is_updated(device));
         let knowledge = &Library::default().compile(&tenant(), Vec::new()).knowledge;
-        let mut accepted = outcome::of(knowledge, device, Occasion::Relearning).outcome;
+        let mut accepted = outcome::of(knowledge, device, Occasion::Relearning, None).outcome;
         let firmware = accepted.values.iter_mut().find(|one| one.field == Field::Software).unwrap();
         (firmware.text, firmware.since) = ("90.0.0".to_owned(), at(5 * DAY));
         let verdict = (device.id, device.input_hash(), Some(accepted));

@@ -19,12 +19,7 @@ impl View<'_> {
 
     /// The configured network of a device's most recent address that is in one, at the site where it was last seen.
     pub fn network_of<'d>(&'d self, device: &'d Device) -> Option<&'d Network> {
-        let here = device.sites.iter().max_by_key(|presence| presence.last_seen)?;
-        let addresses = device.ips.iter().filter(|address| address.last_seen >= here.first_seen);
-        let networks = addresses.filter_map(|address| {
-            Some((address.last_seen, self.state.network_of(self.tenant(), &here.site, address.ip)?))
-        });
-        let (_, network) = networks.max_by_key(|(seen, _)| *seen)?;
+        let network = self.state.network_of_device(device)?;
         self.principal.sees(&network.site).then_some(network)
     }
 

@@ -63,6 +63,11 @@ impl Network {
         Self { site, prefix, name: String::new(), vlan: None, zone: String::new(), shared: false }
     }
 
+    /// Whether its zone is that of medical equipment.
+    pub(crate) fn is_clinical(&self) -> bool {
+        self.zone.eq_ignore_ascii_case("clinical")
+    }
+
     /// Whether its zone gives its addresses to one host after another.
     pub(crate) fn is_pool(&self) -> bool {
         ["guest", "vpn"].iter().any(|pool| self.zone.eq_ignore_ascii_case(pool))

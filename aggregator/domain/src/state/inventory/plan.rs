@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use wardmesh_common::id::{SiteId, TenantId};
 
+use super::devices::Device;
 use super::networks::{Network, SiteNetwork};
 use crate::state::State;
 
@@ -127,6 +128,22 @@ impl State {
         !is_global(ip)
             || self.plan.containing(realm, ip).next().is_some()
             || self.is_proven_local(realm, ip)
+    }
+
+    /// The configured network of a device's latest address at its latest site.
+    #[doc(hidden)]
+    pub fn network_of_device<'a>(&'a self, device: &'a Device) -> Option<&'a Network> {
+        let here = device.sites.iter().max_by_key(|presence| presence.last_seen)?;
+        let addresses = device.ips.iter().filter(|address| address.last_seen >= here.first_seen);
+        let networks = addresses.filter_map(|address| {
+            Some((address.last_seen, self.network_of(&device.tenant, &here.site, address.ip)?))
+        });
+        networks.max_by_key(|(seen, _)| *seen).map(|(_, network)| network)
+    }
+
+    /// Changes with every network and document, and also with their traffic and bookkeeping. It reads no row.
+    pub(crate) const fn settings_sum(&self) -> u64 {
+        self.tables.networks.settled_sum() ^ self.tables.documents.settled_sum()
     }
 
     /// The configured network of an address, seen from a site.

@@ -204,7 +204,11 @@ impl Profile {
         facts.retain_mut(|fact| is_visible(&mut fact.sensor, &mut fact.first_seen, fact.last_seen));
         let answers = answers.map(|Answers { values, traits, .. }| {
             let mut answers = Answers { values, traits, ..Answers::default() };
-            answers.retain(|one| is_visible(&mut one.sensor, &mut one.first_seen, one.last_seen));
+            // Like a label, an answer about look-alikes comes from no sensor.
+            answers.retain(|one| {
+                one.source.look_alike_service().is_some()
+                    || is_visible(&mut one.sensor, &mut one.first_seen, one.last_seen)
+            });
             answers
         });
         *self = Self { facts, answers, category, ..Self::default() };
@@ -235,6 +239,13 @@ impl Device {
     #[doc(hidden)]
     pub fn answers(&self) -> Option<&Answers> {
         self.profile().answers.as_ref()
+    }
+
+    /// Whether it has no class and is protected as equipment, because it is in a clinical network.
+    #[doc(hidden)]
+    pub fn is_presumed_equipment(&self) -> bool {
+        self.answers().is_some_and(|answers| answers.traits.fixed_function)
+            && self.decided(Field::Class).is_none()
     }
 
     /// The classifier's answer for a field, even where a label overrides it.

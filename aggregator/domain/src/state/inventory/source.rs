@@ -119,6 +119,17 @@ impl Source {
         intern(&mut interned, if has_room { key } else { "classifier" })
     }
 
+    /// The source of the values that an answer about look-alikes gives. Only people add such names, so they have no limit.
+    pub(crate) fn of_look_alikes(service: &str) -> Self {
+        intern(&mut INTERNED.lock(), &format!("{LOOK_ALIKES}{service}"))
+    }
+
+    /// The service, if this is an answer about look-alikes.
+    #[doc(hidden)]
+    pub fn look_alike_service(self) -> Option<&'static str> {
+        self.as_str().strip_prefix(LOOK_ALIKES)
+    }
+
     /// Whether people say it, and no event.
     #[must_use]
     pub fn is_given(self) -> bool {
@@ -143,6 +154,9 @@ impl Source {
 pub(super) fn is_link_level(key: &str) -> bool {
     matches!(key.split('.').next(), Some("link" | "lldp" | "cdp" | "dhcp" | "profinet"))
 }
+
+/// Precedes the service in the source of an answer about look-alikes.
+const LOOK_ALIKES: &str = "look-alike ";
 
 /// Bounds the memory of sources, which is never freed. Sensors emit about 300 attributes.
 const NAMED_MAX: usize = 4_096;
