@@ -38,6 +38,7 @@ pub(super) fn at(site: &Site, scope: Option<&[SiteId]>) -> Vec<Doubt> {
         let shared = shared_address(host, behind.remove(&host.device.id).unwrap_or_default());
         doubts.extend(
             shared
+                .or_else(|| conflicting_answers(&host.device))
                 .or_else(|| provisional_class(site, &host.device))
                 .or_else(|| conflict(&host.device)),
         );
@@ -102,17 +103,26 @@ fn zone(network: Unzoned<'_>) -> Doubt {
         }
         _ => "",
     };
+    let text = match network.zone {
+        "" => "Which zone is this network? Most of its hosts are unidentified.".to_owned(),
+        zone => format!("Is '{zone}' the zone of this network?{caution}"),
+    };
     let topic = Topic {
         kind: "zone",
-        text: format!("Is '{}' the zone of this network?{caution}", network.zone),
+        text,
         proposed: network.zone.to_owned(),
         alternatives: others(ZONES, network.zone),
         meanwhile: "It is a care network only if care uses most of it. The zones 'clinical' and 'server' make it one.",
         write: Write::Zone,
     };
     let size = if network.is_assumed { "; the prefix length is assumed" } else { "" };
+    let unidentified =
+        match network.devices.iter().filter(|one| one.value(Field::Class).is_none()).count() {
+            count if network.zone.is_empty() => format!(" and {count} unidentified"),
+            _ => String::new(),
+        };
     let evidence = format!(
-        "{}, {} of them medical{size}",
+        "{}, {} of them medical{unidentified}{size}",
         counted(dependents.all.into(), "device"),
         dependents.medical
     );
@@ -156,6 +166,27 @@ fn is_same(field: Field, one: &str, other: &str) -> bool {
         field == Field::Model && long.split_once(' ').is_some_and(|(_, rest)| rest == short)
     };
     one == other || follows_a_word(one, other) || follows_a_word(other, one)
+}
+
+/// Two answers about look-alikes give the device different classes.
+fn conflicting_answers(device: &Device) -> Option<Doubt> {
+    let claims = device.belief().conflicts.iter();
+    let answers = Vec::from_iter(
+        claims.filter_map(|one| Some((&*one.value, one.source.look_alike_service()?))),
+    );
+    let classes = Vec::from_iter(answers.iter().map(|(class, _)| *class));
+    let topic = Topic {
+        kind: "conflict",
+        text: format!("Is the class of this device '{}'?", classes.join("' or '")),
+        proposed: String::new(),
+        alternatives: others(classes, ""),
+        meanwhile: "It takes no class from either answer. Label it, or undo the answer that is wrong.",
+        write: Write::Label(Field::Class),
+    };
+    let each =
+        answers.iter().map(|(class, service)| format!("The answer about {service} gave '{class}'"));
+    (!answers.is_empty())
+        .then(|| Doubt { topic, subject: subject(device, Vec::from_iter(each).join("; ")) })
 }
 
 fn conflict(device: &Device) -> Option<Doubt> {

@@ -204,7 +204,7 @@ pub(crate) struct Unzoned<'a> {
     /// No list, DHCP server or router has given its length.
     pub(crate) is_assumed: bool,
     pub(crate) devices: Vec<&'a Device>,
-    /// The zone that its hosts suggest.
+    /// The zone that its hosts suggest; empty if most of them have no class.
     pub(crate) zone: &'static str,
     /// It has a medical device or a clinical server.
     pub(crate) has_care: bool,
@@ -249,12 +249,14 @@ fn suggested_zone(
     let serving =
         count(&|host| host.device.services.iter().any(|one| one.serves) && !host.device.router);
     let endpoints = count(&|host| !host.device.router);
+    let unidentified = count(&|host| host.device.value(Field::Class).is_none());
     Some(match () {
         () if !has_care && office == 0 && hosts.iter().any(|host| is_public(&host.device)) => "dmz",
         () if is_care_subnet(parts) && parts.contains(&Part::Device) => "clinical",
         () if is_care_subnet(parts) => "server",
         () if 2 * remote > hosts.len() => "vpn",
         () if parts.iter().all(|part| *part == Part::Infrastructure) => return None,
+        () if 2 * unidentified > endpoints => "",
         () if 2 * building > endpoints => "building",
         () if office == 0 && 2 * serving > endpoints => "server",
         () => "office",
