@@ -64,6 +64,8 @@ enum Top {
     Networks(networks::Args),
     /// List and answer the questions that only the hospital can settle
     Questions(questions::Args),
+    /// List, set and undo the answers that name fleets of like devices
+    LookAlikes(crate::commands::look_alikes::Args),
     /// Set the learning period and authorise scanners and servers
     Detection(detection::Args),
     /// List, add and end exceptions: maintenance windows, scanners and expected behaviours
@@ -328,6 +330,9 @@ pub fn run() -> ExitCode {
         }
         Top::Groups(args) => return exit(printed(|out| groups::run(&args, out))).into(),
         Top::Networks(args) => return exit(printed(|out| networks::run(&args, out))).into(),
+        Top::LookAlikes(args) => {
+            return exit(printed(|out| crate::commands::look_alikes::run(&args, out))).into();
+        }
         Top::Questions(args) => return exit(printed(|out| questions::run(&args, out))).into(),
         Top::Sboms(args) => {
             return exit(printed(|out| sboms::run(&args, out))).into();

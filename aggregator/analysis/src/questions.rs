@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! site ─► one doubt for each subject ─► like doubts together ─┬─► questions
-//! models ─► products ─────────────────────────────────────────┘
+//! models ─► products ─────────────────────────────────────────┤
+//! inventory index ─► look-alikes ─────────────────────────────┘
 //! ```
 //!
 //! A new kind adds a function in `doubts`, and a [`Write`] if no present one answers it.
@@ -15,12 +16,14 @@ use wardmesh_domain::state::evidence::Field;
 use crate::segmentation::site::Site;
 
 mod doubts;
+pub mod look_alikes;
 pub mod products;
 
 /// Subjects of one question. Further ones make another question.
 const SUBJECTS_MAX: usize = 200;
 
-pub const KINDS: [&str; 5] = ["shared-address", "zone", "provisional-class", "conflict", "product"];
+pub const KINDS: [&str; 6] =
+    ["shared-address", "zone", "provisional-class", "conflict", "product", look_alikes::KIND];
 
 /// The write that answers a question.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +35,8 @@ pub enum Write {
     Link {
         vendor: String,
     },
+    /// Names the hosts of a service whose MAC registrant is the subject.
+    LookAlike(Box<look_alikes::Group>),
 }
 
 /// The part of a question that like subjects share.
@@ -40,6 +45,7 @@ pub enum Write {
 pub struct Topic {
     pub kind: &'static str,
     pub text: String,
+    /// Empty if the evidence favours no answer.
     pub proposed: String,
     /// The other usual answers.
     pub alternatives: Vec<String>,

@@ -63,7 +63,7 @@ impl Figure {
 pub const DAYS_TO_REMEDIATE: &str = "days_to_remediate";
 
 #[rustfmt::skip]
-pub const FIGURES: [Figure; 15] = [
+pub const FIGURES: [Figure; 16] = [
     Figure::count("severe_findings", "Severe findings", "/findings?severity=critical&severity=high", Source::State(severe_findings)),
     Figure::count("overdue_work", "Overdue work", "/work-items/all?status=overdue", Source::State(overdue_work)),
     Figure::count("vulnerable_life_support", "Vulnerable life support", "/devices?vital=true&exposed=yes", Source::Devices),
@@ -79,6 +79,7 @@ pub const FIGURES: [Figure; 15] = [
     Figure::share("segmented", "Segmented", "/segmentation", Source::State(segmented)),
     Figure::count(DAYS_TO_REMEDIATE, "Median days to remediate", "/work-items/all?status=any", Source::State(days_to_remediate)),
     Figure::share("contained", "Contained", "/segmentation", Source::State(contained)),
+    Figure::count("unidentified", "Unidentified in clinical networks", "/devices?class=unknown&zone=clinical", Source::Devices),
 ];
 
 /// The value of one figure.

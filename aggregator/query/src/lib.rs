@@ -57,6 +57,7 @@ mod inventory;
 pub mod invitations;
 pub mod known;
 pub mod lists;
+pub mod look_alikes;
 mod machine_settings;
 #[warn(missing_docs)]
 pub mod metrics;

@@ -29,6 +29,7 @@ pub(crate) mod guides;
 pub mod hunts;
 pub(crate) mod lists;
 pub(crate) mod login;
+pub(crate) mod look_alikes;
 pub mod manual;
 pub(crate) mod models;
 pub(crate) mod networks;

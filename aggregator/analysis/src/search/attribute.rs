@@ -5,6 +5,7 @@ use std::fmt::{Display, Write};
 
 use ipnet::IpNet;
 use wardmesh_common::switch_ports::abbreviated;
+use wardmesh_domain::look_alikes;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::networks::Network;
@@ -39,7 +40,7 @@ attributes! {
     Criticality "criticality", Lifecycle "lifecycle", Risk "risk", Software "software",
     Assessment "assessment", CareArea "care_area", LifeSupport "life_support", Switch "switch", Port "port",
     AccessPoint "access_point", Ssid "ssid", Tag "tag", Custom "field", Service "service", Internet "internet",
-    Exposed "exposed", ServiceState "service_state",
+    Exposed "exposed", ServiceState "service_state", Calls "calls", MacVendor "mac_vendor",
 }
 
 /// The first attributes were released as query parameters. A later one is only a field of the list.
@@ -173,6 +174,10 @@ impl Attribute {
                     cell,
                     directions.into_iter().filter_map(|(applies, word)| applies.then_some(word)),
                 );
+            }
+            Self::Calls => push(cell, look_alikes::services(device)),
+            Self::MacVendor => {
+                push(cell, row.unseen.is_none().then(|| look_alikes::registrant(device)))
             }
             Self::Risk | Self::Software | Self::Assessment | Self::Exposed => {}
         }

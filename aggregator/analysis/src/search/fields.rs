@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_domain::look_alikes::Part;
 
 use super::{Attribute, Entry, Scored, Search, Slot, Test, keep};
 use crate::exposures::Unseen;
@@ -32,6 +33,8 @@ crate::fields! { for<'a> |device: At<'a>|
     "asset_tag" "Asset tag" Text => device.values(Attribute::AssetTag);
     "ip" "IP" Address => device.values(Attribute::Ip);
     "mac" "MAC" Mac => device.values(Attribute::Mac);
+    "mac_vendor" "Maker of the network interface" Keyword => device.values(Attribute::MacVendor);
+    "looks_like" "Service of its look-alikes" Keyword => device.looks_like();
     "hostname" "Hostname" Host => device.values(Attribute::Hostname);
     "subnet" "Subnet" Address => device.values(Attribute::Subnet).also(device.lines(Attribute::Ip));
     "vlan" "VLAN" Number => Cell::from_iter(device.lines(Attribute::Vlan).flat_map(str::parse::<u16>));
@@ -100,6 +103,16 @@ impl<'a> At<'a> {
             Some(port) => Cell::from(format!("{port} (ended)")).also(self.lines(Attribute::Port)),
             None => self.values(Attribute::Port),
         }
+    }
+
+    /// The service that has named it, or those by which an answer could.
+    fn looks_like(self) -> Cell<'a> {
+        let count = match self.entry().part {
+            Part::Open => usize::MAX,
+            Part::Named => 1,
+            _ => 0,
+        };
+        Cell::from_iter(self.lines(Attribute::Calls).take(count))
     }
 
     fn remedies(self) -> impl Iterator<Item = &'a Remedy> {

@@ -9,6 +9,7 @@ use std::hash::BuildHasher;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::look_alikes::Part;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::identity::Identity;
@@ -74,6 +75,7 @@ pub(super) struct Entry {
     /// HL7 messages describe it, so a gateway may report for it.
     pub(super) is_in_hl7: bool,
     pub(super) has_left_port: bool,
+    pub(super) part: Part,
 }
 
 pub struct Index {
@@ -152,6 +154,7 @@ impl Index {
             is_listed: device.believed().any(|one| one.source == Source::INVENTORY),
             is_vital: supports_life(device),
             has_left_port: has_left_port(&row.around),
+            part: Part::of(built_in(), device),
             is_in_hl7: matches!(device.identity, Identity::Equipment { .. })
                 || device.believed().any(|one| one.source.as_str().starts_with("hl7.")),
         };

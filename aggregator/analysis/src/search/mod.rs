@@ -15,6 +15,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use crate::exposures::Surveyor;
 use crate::risk::OpenFindings;
 
+mod alike;
 mod attribute;
 mod dictionary;
 mod facet;
@@ -28,6 +29,7 @@ mod scores;
 mod text;
 
 pub use crate::lists::Test;
+pub use alike::{Alike, Kind};
 pub use attribute::{Attribute, UNKNOWN, vlans};
 use dictionary::Dictionary;
 pub use facet::Breakdown;

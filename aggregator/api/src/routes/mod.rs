@@ -43,6 +43,7 @@ mod groups;
 mod guides;
 mod hunts;
 mod lists;
+mod look_alikes;
 mod members;
 mod models;
 mod networks;
@@ -118,6 +119,7 @@ pub(crate) static RESOURCES: &[Operations] = &[
     sboms::OPERATIONS,
     scans::OPERATIONS,
     questions::OPERATIONS,
+    look_alikes::OPERATIONS,
     recalls::OPERATIONS,
     cluster::OPERATIONS,
     members::OPERATIONS,

@@ -3,14 +3,18 @@
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use wardmesh_analysis::questions::products::NONE;
-use wardmesh_analysis::questions::{self, Question, Write};
+use wardmesh_analysis::questions::{self, Question, Write, look_alikes::KIND as LOOK_ALIKES};
 
+use self::group::GroupView;
 use crate::access::hash;
 use crate::http::choices::{QuestionKinds, not_among};
 use crate::query::Error;
+use crate::query::look_alikes;
 use crate::query::requester::Requester;
 use crate::query::scans::Weighed;
 use crate::routes::prelude::*;
+
+mod group;
 
 operations! {
     GET "/api/v1/questions" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -36,7 +40,7 @@ struct QuestionView {
     subject: String,
     /// All subjects.
     subjects: Vec<QuestionSubject>,
-    /// The proposed answer.
+    /// The proposed answer; empty if the evidence favours none.
     proposed: String,
     /// The other usual answers.
     alternatives: Vec<String>,
@@ -48,16 +52,22 @@ struct QuestionView {
     medical_devices: u32,
     /// The request that answers it.
     write: QuestionWrite,
+    /// IDs of three units to check, in a question about look-alikes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    samples: Vec<String>,
+    /// The hosts of a question about look-alikes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<GroupView>,
 }
 
-/// An address, network, device or model in question.
+/// An address, network, device, model or MAC registrant in question.
 #[derive(Debug, Serialize, ToSchema)]
 struct QuestionSubject {
     /// The value that names it in the request.
     key: String,
     /// Display name.
     name: String,
-    /// Device ID; null for a network or model.
+    /// Device ID; null for a network, model or registrant.
     device: Option<String>,
     /// The reason for the question.
     evidence: String,
@@ -101,6 +111,15 @@ impl QuestionWrite {
                 answer_at: format!("/labels/{field}"),
                 subject_at: "/ids",
             },
+            Write::LookAlike(group) => {
+                let sites = Vec::from_iter(group.scope.iter().map(SiteId::as_str));
+                Self {
+                    path: "/look-alikes",
+                    body: json!({"service": group.service, "registrants": [], "answer": answer, "sites": sites}),
+                    answer_at: "/answer".to_owned(),
+                    subject_at: "/registrants",
+                }
+            }
             Write::Link { vendor } => {
                 let offered =
                     [answer].into_iter().chain(&topic.alternatives).filter(|one| *one != NONE);
@@ -127,7 +146,9 @@ fn id(Question { site, topic, subjects, .. }: &Question) -> String {
 
 fn key(question: &Question) -> Vec<u8> {
     let of = question.dependents;
-    let counts = [of.exploited, of.is_revealing.into(), of.medical, of.all];
+    // Any of the look-alikes may be medical.
+    let medical = if question.topic.kind == LOOK_ALIKES { of.all } else { of.medical };
+    let counts = [of.exploited, of.is_revealing.into(), medical, of.all];
     counts
         .into_iter()
         .flat_map(|count| (!count).to_be_bytes())
@@ -149,6 +170,10 @@ impl QuestionView {
             device: one.device.map(|id| id.to_string()),
             evidence: one.evidence.clone(),
         });
+        let group = match &topic.write {
+            Write::LookAlike(group) => Some(GroupView::of(group)),
+            _ => None,
+        };
         Self {
             id: id(question),
             kind: topic.kind,
@@ -162,6 +187,8 @@ impl QuestionView {
             devices: dependents.all,
             medical_devices: dependents.medical,
             write: QuestionWrite::of(question),
+            samples: group.as_ref().map(GroupView::samples).unwrap_or_default(),
+            group,
         }
     }
 }
@@ -169,6 +196,7 @@ impl QuestionView {
 /// List the questions that wait for an answer
 ///
 /// Sorted by the known exploited flaws, the medical devices and then all devices that depend on the answer.
+/// Look-alikes count as medical.
 #[describe(tag = "devices", operation_id = "list_questions",
     params(("site" = Option<String>, Query, description = "Filter by site."),
         ("kind" = inline(Option<QuestionKinds>), Query, description = "Filter by kind."),
@@ -180,16 +208,32 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     if let Some(unknown) = kind.as_deref().filter(|kind| !questions::KINDS.contains(kind)) {
         return Err(Problem::parameter("kind", not_among(unknown, &questions::KINDS)));
     }
-    let scan = open(api.clone(), Requester::new(request.asked.principal.clone()), site.clone());
-    let all = api.reuse(&request.asked, &format!("questions {site:?}"), scan).await?;
-    let wanted = all
-        .0
-        .iter()
-        .filter(|question| kind.as_ref().is_none_or(|kind| kind == question.topic.kind));
-    request.answer(&api.view(&request.asked), wanted, |one| key(one), |one| QuestionView::of(one))
+    let is_wanted = |wanted: &str| kind.as_ref().is_none_or(|kind| kind == wanted);
+    // These come from the index, so they are always current and never wait for the scan of the sites.
+    let fleets = match is_wanted(LOOK_ALIKES) {
+        true => look_alikes::questions(&api, &request.asked, site.clone()).await?,
+        false => Vec::new(),
+    };
+    let scanned = match kind.as_deref() {
+        Some(LOOK_ALIKES) => None,
+        _ => {
+            let scan =
+                open(api.clone(), Requester::new(request.asked.principal.clone()), site.clone());
+            Some(api.reuse(&request.asked, &format!("questions {site:?}"), scan).await?)
+        }
+    };
+    let others = scanned.iter().flat_map(|open| &open.0).filter(|one| is_wanted(one.topic.kind));
+    let mut all = Vec::from_iter(fleets.iter().chain(others));
+    all.sort_by_cached_key(|one| key(one));
+    request.answer(
+        &api.view(&request.asked),
+        all.into_iter(),
+        |one| key(one),
+        |one| QuestionView::of(one),
+    )
 }
 
-/// The questions in their order. All pages and kinds share them.
+/// The questions that need a scan. All pages and kinds share them.
 struct Open(Vec<Question>);
 
 impl Weighed for Open {
@@ -201,6 +245,5 @@ impl Weighed for Open {
 async fn open(api: Api, reader: Requester, site: Option<SiteId>) -> Result<Open, Error> {
     let mut all = api.questions(&reader, site.as_ref()).await?;
     all.extend(api.product_questions(&reader, site).await?);
-    all.sort_by_cached_key(key);
     Ok(Open(all))
 }

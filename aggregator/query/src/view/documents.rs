@@ -1,6 +1,6 @@
 //! Documents within the caller's scope. Routes read and change every kind through these functions.
 
-use wardmesh_domain::documents::{Kind, Typed, decode};
+use wardmesh_domain::documents::{self, FleetAnswer, Kind, LookAlike, Typed, Unreadable, decode};
 use wardmesh_domain::state::documents::{Batch, Change, Document};
 use wardmesh_domain::state::intents::Intent;
 
@@ -20,11 +20,20 @@ impl View<'_> {
         self.state.documents(self.tenant(), K::NAME).filter_map(|row| self.open_document(row))
     }
 
+    /// The tenant's answers about look-alikes, whatever their sites: each settles the questions of every caller.
+    pub(crate) fn fleet_answers(&self) -> Result<Vec<FleetAnswer>, Error> {
+        let all = documents::all::<LookAlike>(&self.state, self.tenant());
+        all.map(|one| one.map(FleetAnswer::from).map_err(unreadable)).collect()
+    }
+
     fn open_document<'d, K: Kind>(&self, row: &'d Document) -> Option<Result<Typed<'d, K>, Error>> {
-        let unreadable =
-            |cause| Error::new(ErrorKind::Unavailable, format!("The document {cause}."));
         self.principal.sees_all_of(&row.content.sites).then(|| decode(row).map_err(unreadable))
     }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it is an argument of `map_err`")]
+fn unreadable(cause: Unreadable) -> Error {
+    Error::new(ErrorKind::Unavailable, format!("The document {cause}."))
 }
 
 impl Principal {

@@ -1,0 +1,138 @@
+//! `/look-alikes`: the answers that name fleets.
+
+use wardmesh_domain::look_alikes::Wording;
+
+use crate::query::look_alikes::{self, Counted, NewAnswer, word};
+use crate::routes::prelude::*;
+
+operations! {
+    GET "/api/v1/look-alikes" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/look-alikes" => set: LABEL, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/look-alikes/{id}" => remove: LABEL, Sites, Page, Seconds, Never, Bearer;
+}
+
+/// An answer about the hosts that share a service and a maker of network interfaces.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = LookAlikeAnswer)]
+struct AnswerView {
+    /// Answer ID.
+    id: String,
+    /// The service, as in the device field `looks_like`.
+    service: String,
+    /// The service in words.
+    title: String,
+    /// The registrants of the MAC addresses, as in the device field `mac_vendor`.
+    registrants: Vec<String>,
+    /// A class, `mixed` or `ignore`.
+    answer: String,
+    /// Manufacturer; null if unknown.
+    vendor: Option<String>,
+    /// Model; null if unknown.
+    model: Option<String>,
+    /// The sites that it is limited to; empty for all.
+    sites: Vec<String>,
+    /// Number of devices that it covers.
+    devices: u32,
+    /// The author.
+    by: String,
+    /// Time of the answer.
+    at: String,
+}
+
+/// `None` for an empty text.
+pub(super) fn given(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
+}
+
+impl AnswerView {
+    fn of(Counted { answer, devices }: &Counted) -> Self {
+        let value = &answer.value;
+        Self {
+            id: answer.id.clone(),
+            service: value.service.clone(),
+            title: Wording::of(&value.service).map(|words| words.title()).unwrap_or_default(),
+            registrants: value.registrants.clone(),
+            answer: word(value).to_owned(),
+            vendor: given(&value.vendor),
+            model: given(&value.model),
+            sites: answer.sites.iter().map(SiteId::to_string).collect(),
+            devices: *devices,
+            by: value.by.clone(),
+            at: time(value.at),
+        }
+    }
+}
+
+fn key(Counted { answer, .. }: &Counted) -> Vec<u8> {
+    answer.value.at.as_nanos().to_be_bytes().into_iter().chain(answer.id.bytes()).collect()
+}
+
+/// List the answers about look-alikes
+///
+/// The oldest comes first. `GET /questions?kind=look-alikes` lists the open questions.
+#[describe(tag = "devices", operation_id = "list_look_alikes",
+    params(PageParameters, ReadParameters),
+    responses((status = 200, body = List<AnswerView>)))]
+async fn list(api: Api, request: ListRequest) -> Reply {
+    let mut all = look_alikes::list(&api, &request.asked).await?;
+    all.sort_by_cached_key(key);
+    request.answer(&api.view(&request.asked), all.into_iter(), key, AnswerView::of)
+}
+
+/// An answer to store.
+#[derive(Debug, Deserialize, ToSchema)]
+#[schema(as = NewLookAlikeAnswer)]
+#[serde(deny_unknown_fields)]
+struct AnswerBody {
+    /// The service, as in the device field `looks_like`.
+    #[schema(example = "tcp/7410")]
+    service: String,
+    /// The registrants that it covers, as in the device field `mac_vendor`; at most 16.
+    registrants: Vec<String>,
+    /// A class; `mixed` if the units differ; `ignore` if they are no equipment.
+    #[schema(example = "infusion-pump")]
+    answer: String,
+    /// Manufacturer, at most 128 bytes.
+    vendor: Option<String>,
+    /// Model, at most 128 bytes.
+    model: Option<String>,
+    /// The sites that it is limited to. By default, all of the caller's.
+    #[serde(default)]
+    sites: Vec<String>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
+/// Name the hosts that share a service and a MAC registrant
+///
+/// The answer also names later arrivals, and replaces earlier answers about the same service, registrants and sites.
+/// A label, a list or a device's own statement outranks it. Returns 409 below apply version 4.
+#[describe(tag = "devices", operation_id = "set_look_alikes",
+    request_body = AnswerBody,
+    responses((status = 200, body = AnswerView)))]
+async fn set(api: Api, asked: Asked, Body(body): Body<AnswerBody>) -> Reply {
+    let sites =
+        body.sites.iter().map(|site| site.parse().map_err(|cause| Problem::field("/sites", cause)));
+    let new = NewAnswer {
+        sites: sites.collect::<Result<_, _>>()?,
+        service: body.service,
+        registrants: body.registrants.into_iter().collect(),
+        answer: body.answer,
+        vendor: body.vendor.unwrap_or_default(),
+        model: body.model.unwrap_or_default(),
+    };
+    let (id, index) = look_alikes::answer(&api, &asked, new, reason(&body.reason, false)?).await?;
+    let stored = look_alikes::list(&api, &asked).await?.into_iter().find(|one| one.answer.id == id);
+    let stored = stored.ok_or_else(|| crate::query::Error::no_such("answer", id))?;
+    Ok(applied_at(index, Json(AnswerView::of(&stored)).into_response()))
+}
+
+/// Undo an answer about look-alikes
+#[describe(tag = "devices", operation_id = "delete_look_alikes",
+    params(("id" = String, Path, description = "Answer ID.")),
+    responses((status = 204, description = "The hosts lose the answer's names, and are asked about again.")))]
+async fn remove(api: Api, asked: Asked, Path(id): Path<String>) -> Reply {
+    let index = look_alikes::undo(&api, &asked, &id).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
