@@ -11,6 +11,7 @@ mod descriptions;
 mod detection;
 mod equipment;
 mod field;
+mod fleets;
 mod flows;
 mod fortnight;
 mod hospital;

@@ -29,7 +29,7 @@ const KEY: HashKey = HashKey([7; 16]);
 const NOW: Timestamp = Timestamp::from_parts(1_800_000_000, 0);
 
 /// Prefixes of the attributes that sensors of release 0.1.0 do not send.
-const NEW_ATTRIBUTES: [&str; 15] = [
+const NEW_ATTRIBUTES: [&str; 16] = [
     "arp.operation",
     "dhcp.lease_seconds",
     "dhcp.routers",
@@ -39,6 +39,7 @@ const NEW_ATTRIBUTES: [&str; 15] = [
     "mdns.address",
     "peer.name",
     "profinet.role",
+    "calls.",
     "relay.",
     "signal.answered",
     "signal.targets",
