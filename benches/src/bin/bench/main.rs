@@ -18,6 +18,7 @@ mod import;
 mod ingest;
 mod inspect;
 mod latency;
+mod look_alikes;
 mod notify;
 mod products;
 mod query;
@@ -47,6 +48,7 @@ benchmarks!(
     ingest,
     inspect,
     latency,
+    look_alikes,
     notify,
     products,
     query,
