@@ -24,7 +24,9 @@ pub(crate) fn is_care_device(device: &Device) -> bool {
 /// A person's computer or phone, or a printer.
 pub(crate) fn is_office_host(device: &Device) -> bool {
     device.category() == Some(Category::Personal)
-        || ["workstation", "printer", "ip-phone"].iter().any(|class| is_a(device, class))
+        || ["workstation", "printer", "ip-phone", "clinical-handset"]
+            .iter()
+            .any(|class| is_a(device, class))
 }
 
 /// A web proxy, or any other host outside care that has opened a tunnel for a client.

@@ -16,7 +16,7 @@ use wardmesh_store::rollups::End;
 
 use super::Sources;
 use super::roles::Role;
-use crate::host_kinds::is_proxy;
+use crate::host_kinds::{is_a, is_proxy};
 use crate::identity::provisional::is_provisional;
 
 /// How long a device is not looked up again, and how long a new one may wait for its class.
@@ -71,6 +71,7 @@ impl Host {
             device.services.iter().any(|service| service.serves && service.port == Some(53));
         let model = device.value(Field::Model).filter(|_| role.is_medical() || is_fixed_function);
         let is_pc = role == Role::Office && matches!(class, None | Some("computer"));
+        let is_workstation = is_claim || is_a(device, "workstation");
         let kind = if is_pc { Some("workstation") } else { class };
         let maker = device.is_presumed_equipment().then(|| registrant(device));
         Self {
@@ -79,8 +80,8 @@ impl Host {
             kind: hash(model.or(maker.as_deref()).or(kind)) as u32,
             role,
             is_fixed_function,
-            is_workstation: class == Some("workstation"),
-            is_desk: class.is_some_and(|class| class.ends_with("workstation")),
+            is_workstation,
+            is_desk: is_workstation || class.is_some_and(|class| class.ends_with("workstation")),
             has_kind: !matches!(kind, None | Some("computer" | "server")),
             is_relay: !role.is_medical() && (device.router || is_proxy(device)),
             is_resolver: !role.is_medical() && resolves,

@@ -90,7 +90,10 @@ pub fn untrusted_exemptions(
     let has_untrusted_host = |prefix: &Prefix| {
         site.holders.range(prefix.0.network()..=prefix.0.broadcast()).any(|(ip, id)| {
             site.suspicions.is_attacker(*ip)
-                || matches!(site.value(*id, Field::Class), Some("computer" | "workstation"))
+                || matches!(
+                    site.value(*id, Field::Class),
+                    Some("computer" | "thin-client" | "workstation")
+                )
         })
     };
     let mut roles = resolution.named_peers().filter(|(peer, _)| {

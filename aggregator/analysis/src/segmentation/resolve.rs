@@ -24,8 +24,8 @@ const LOCAL: [&str; 6] =
     ["100.64.0.0/10", "169.254.0.0/16", "224.0.0.0/4", "255.255.255.255", "fe80::/10", "ff00::/8"];
 
 /// Classes of hosts that anybody may bring, so that the class says nothing about a role.
-pub(super) const COMMON_CLASSES: [&str; 4] =
-    ["computer", "workstation", "dicom-node", "hl7-sender"];
+pub(super) const COMMON_CLASSES: [&str; 5] =
+    ["computer", "thin-client", "workstation", "dicom-node", "hl7-sender"];
 
 pub(super) fn parsed(prefixes: &[&str]) -> Vec<Prefix> {
     prefixes.iter().filter_map(|text| text.parse().ok()).collect()

@@ -99,7 +99,7 @@ fn was_office_host(row: &Device, at: Timestamp) -> bool {
     static KNOWLEDGE: LazyLock<Knowledge> = LazyLock::new(Knowledge::built_in);
     let classes = row.former_answers(Field::Class).chain(row.answer(Field::Class));
     classes.filter(|class| at.since(class.first_seen) >= LASTING).any(|class| {
-        KNOWLEDGE.is_a(&class.value, "workstation")
+        ["workstation", "clinical-handset"].iter().any(|kind| KNOWLEDGE.is_a(&class.value, kind))
             || KNOWLEDGE.class(&class.value).category == Some(Category::Personal)
     })
 }

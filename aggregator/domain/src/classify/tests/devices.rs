@@ -276,6 +276,45 @@ fn it_and_building_devices_that_describe_themselves_have_a_class() {
 }
 
 #[test]
+fn common_equipment_has_a_class() {
+    let mercury = r"O=Mercury Security Products\, LLC,L=Long Beach";
+    check(&format!(
+        "dhcp.vendor_class=wyse-1000 => thin-client/Dell
+        dhcp.vendor_class=PCoIP Endpoint => thin-client
+        oui=WYSE TECHNOLOGY LLC | dhcp.vendor_class=MSFT 5.0 => thin-client/Dell//Windows
+        tls.subject=CN=MAC000FE5000001,OU=LP-1501,{mercury} => door-controller/Mercury Security/LP-1501
+        tls.subject=CN=iSTAR Ultra,O=Johnson Controls => door-controller/Johnson Controls/iSTAR Ultra
+        oui=Axis Communications AB | ftp.banner=AXIS A1001 Network Door Controller 1.65.1 (2018) ready. => door-controller/Axis/A1001//1.65.1
+        oui=Centrak, Inc. => location-system/CenTrak
+        oui=Pevco => tube-station/Pevco
+        oui=Translogic Corporation => tube-station/Swisslog
+        oui=ACCU-TIME SYSTEMS, INC. => time-clock/Accu-Time Systems
+        oui=Isensix => temperature-monitor/Isensix
+        oui=Spectralink, Inc | dhcp.vendor_class=android-dhcp-13 => clinical-handset/Spectralink//Android 13
+        oui=Spectralink, Inc => ip-phone/Spectralink
+        http.user_agent=Dalvik/2.1.0 (Linux; U; Android 11; Ascom Myco 3 Build/1) => clinical-handset/Ascom/Myco 3/Android 11"
+    ));
+    let handset = built_in("oui=Ascom Tateco AB | dhcp.vendor_class=android-dhcp-10");
+    assert_eq!(handset.category.unwrap().value, "it");
+}
+
+#[test]
+fn the_address_of_a_vendor_with_several_kinds_of_equipment_gives_no_class() {
+    for registrant in [
+        "Ascom Tateco AB",
+        "HID Corporation",
+        "Midmark Corp",
+        "Primex Wireless",
+        "Stanley Security Solutions",
+        "Teradici Corporation",
+        "Vaisala Oyj",
+        "Zebra Technologies Inc",
+    ] {
+        assert_eq!(built_in(&format!("oui={registrant}")).class, None, "{registrant}");
+    }
+}
+
+#[test]
 fn a_portable_program_names_no_operating_system() {
     for agent in ["curl/8.5.0", "python-requests/2.31.0", "Wget/1.21", "Java/17.0.2"] {
         assert_eq!(built_in(&format!("http.user_agent={agent}")).os, None, "{agent}");
