@@ -2,6 +2,7 @@
 
 mod devices;
 mod packs;
+mod registrants;
 
 use wardmesh_common::net::Transport;
 
