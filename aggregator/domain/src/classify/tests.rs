@@ -9,7 +9,8 @@ use wardmesh_common::net::Transport;
 use super::*;
 
 /// Classifies a device written as `key=value` items separated by ` | `. `oui=`, `serves=PORT
-/// PROTOCOL`, `forwards=`, `equipment=` and stored evidence (`source:field=`) fill the other inputs.
+/// PROTOCOL`, `uses-udp=PORT PROTOCOL`, `forwards=`, `equipment=` and stored evidence
+/// (`source:field=`) fill the other inputs.
 fn classify_with(knowledge: &Knowledge, device: &str) -> Classification {
     let (mut facts, mut services, mut stored) = (Vec::new(), Vec::new(), Vec::new());
     let mut input = Input::default();
@@ -22,6 +23,15 @@ fn classify_with(knowledge: &Knowledge, device: &str) -> Classification {
                 let mut words = value.split(' ');
                 let (port, protocol) = (words.next().unwrap().parse().ok(), words.next());
                 services.push(Service { transport: Transport::Tcp, port, protocol, serves: true });
+            }
+            ("uses-udp", _) => {
+                let (port, protocol) = value.split_once(' ').unwrap();
+                services.push(Service {
+                    transport: Transport::Udp,
+                    port: port.parse().ok(),
+                    protocol: Some(protocol),
+                    serves: false,
+                });
             }
             (_, Some((source, field))) => {
                 let weight = match source {

@@ -201,6 +201,22 @@ fn a_sender_of_several_units_is_a_gateway() {
 }
 
 #[test]
+fn a_monitor_that_speaks_plain_hl7_is_no_information_system() {
+    let admission = "hl7.message_type=ADT^A01";
+    let vitals = "hl7.message_type=ORU^R01^ORU_R01 | hl7.sending_application=NIHON KOHDEN";
+    check(&format!(
+        "{admission} => clinical-server
+        {admission} | uses-udp=4600 hl7 => patient-monitor
+        {admission} | uses-udp=4600 hl7 | serves=4601 hl7 => patient-monitor
+        {admission} | uses-udp=4700 hl7 => medical-device
+        {vitals} => patient-monitor/Nihon Kohden
+        {vitals} | oui=VMware, Inc. => hl7-sender
+        {vitals} | dhcp.vendor_class=MSFT 5.0 => hl7-sender///Windows
+        {vitals} | hl7.unit_id=A^^^ | hl7.unit_id=B^^^ => device-gateway"
+    ));
+}
+
+#[test]
 fn middleware_is_not_the_instrument_it_is_named_after() {
     check(
         "hl7.message_type=ORU^R01 | hl7.sending_application=Atellica Data Manager => hl7-sender
