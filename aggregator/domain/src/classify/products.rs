@@ -18,6 +18,9 @@ const COMPANIONS: [&str; 16] = [
     "switch", "viewer", "wks", "ws",
 ];
 
+/// Companions that in a banner also label a value: `SW: 8.0`, `GW=10.0.0.1`.
+const FIELD_LABELS: [&str; 3] = ["app", "gw", "sw"];
+
 /// Words that, after an instrument's name, name the software that collects its results.
 const MIDDLEWARE: [&str; 8] =
     ["ams", "datamanager", "dms", "gateway", "link", "manager", "middleware", "server"];
@@ -62,11 +65,24 @@ fn searchable<'a>(fact: Fact<'a>, facts: &[Fact<'_>]) -> Option<(&'a str, u16)> 
     }
 }
 
-fn names_companion(text: &str, product: &str) -> bool {
-    let has = |text: &str, word: &str| {
-        text.split(|letter: char| !letter.is_alphabetic()).any(|one| one.eq_ignore_ascii_case(word))
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty())
+}
+
+fn has_word(text: &str, word: &str) -> bool {
+    words(text).any(|one| one.eq_ignore_ascii_case(word))
+}
+
+fn names_companion(key: &str, text: &str, product: &str) -> bool {
+    // A banner may hold a host name, in which every companion counts: `Linux pyxis-sw01 5.4`.
+    let is_in_name = |word: &str| {
+        let mut parts = text.split([' ', '\t', '\r', '\n', ',', ';', '/', '(']);
+        parts.any(|part| has_word(part, word) && words(product).any(|own| has_word(part, own)))
     };
-    COMPANIONS.iter().any(|word| has(text, word) && !has(product, word))
+    COMPANIONS.iter().any(|word| {
+        let may_be_label = BANNERS.contains(&key) && FIELD_LABELS.contains(word);
+        has_word(text, word) && !has_word(product, word) && (!may_be_label || is_in_name(word))
+    })
 }
 
 fn names_middleware(text: &str, product: &str) -> bool {
@@ -119,7 +135,7 @@ pub(super) fn identify<'a>(
                 return None;
             }
         }
-        (!is_equipment || !is_virtual() && !names_companion(text, &found.model.value))
+        (!is_equipment || !is_virtual() && !names_companion(fact.key, text, &found.model.value))
             .then_some(found)
     });
     named.min_by_key(|found| Reverse(found.model.confidence))

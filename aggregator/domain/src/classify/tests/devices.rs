@@ -104,6 +104,18 @@ fn a_product_name_gives_the_class() {
 }
 
 #[test]
+fn the_label_of_a_version_in_a_banner_is_no_switch() {
+    check(
+        "telnet.banner=Sigma Spectrum SN: 77 SW: v8.00.01 => infusion-pump/Baxter/Sigma Spectrum//8.00.01/77
+        snmp.sysdescr=Evita V500 SW 2.51 GW=10.0.0.1 => ventilator/Dräger/Evita V500
+        snmp.sysdescr=Evita V500,App-Version 2 => ventilator/Dräger/Evita V500
+        snmp.sysdescr=Acme pyxis-sw01 5.4 =>
+        http.realm=Pyxis SQL =>
+        dhcp.hostname=sw-pyxis-01 =>",
+    );
+}
+
+#[test]
 fn vendors_are_normalised_and_interface_makers_left_out() {
     check(
         "oui=Intel Corporate =>
