@@ -11,6 +11,13 @@ fn a_viewer_that_fetches_a_study_is_no_scanner() {
 }
 
 #[test]
+fn both_ends_of_dicom_over_tls_are_dicom_nodes() {
+    let inventory = Cluster::of(&lab_events("dicom-over-tls")).inventory();
+    inventory.assert_class("10.40.20.101", "dicom-node");
+    inventory.assert_class("10.40.10.30", "dicom-node");
+}
+
+#[test]
 fn hosts_without_a_product_name_have_a_class_or_a_vendor() {
     let inventory = Cluster::of(&events("roles")).inventory();
     inventory.assert_class("10.30.0.71", "computer");
