@@ -359,6 +359,10 @@ fn a_role_gives_a_general_class_unless_the_host_describes_itself() {
         sip.role=phone => ip-phone
         sip.role=phone | sip.role=registrar => computer
         sip.role=phone | sip.user_agent=Linphone/5 =>
+        sip.role=phone | sip.user_agent=Rauland Responder 5 => nurse-call/Rauland/Responder 5
+        sip.role=phone | sip.user_agent=Mediant 800B/v.7.20A => network-device/AudioCodes/Mediant 800B
+        sip.role=phone | sip.user_agent=Cisco-CSF => computer
+        sip.role=phone | sip.user_agent=Acme Voice Gateway 2 =>
         sip.role=phone | dhcp.vendor_class=MSFT 5.0 => computer///Windows
         serves=44818 enip | oui=Intel Corporate => plc
         serves=5020 modbus => plc
