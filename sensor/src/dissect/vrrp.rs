@@ -10,6 +10,9 @@ use super::{Carrier, Dissector, Observation, Observations, Payload, Probe, Progr
 
 const PROTOCOL: u8 = 112;
 
+/// The IPsec authentication header (RFC 4302), which keepalived sends with `auth_type AH`.
+const AUTHENTICATION: u8 = 51;
+
 /// The version, and the type "advertisement".
 const VERSION_2: u8 = 0x21;
 const VERSION_3: u8 = 0x31;
@@ -25,12 +28,12 @@ impl Dissector for Vrrp {
     }
 
     fn reads(&self, carrier: Carrier, first: u8) -> bool {
-        matches!((carrier, first), (Carrier::Ip(_), VERSION_2 | VERSION_3))
+        matches!((carrier, first), (Carrier::Ip(_), VERSION_2 | VERSION_3 | PROTOCOL))
     }
 
     fn probe(&self, payload: &Payload<'_>) -> Probe {
-        match (payload.carrier, payload.bytes) {
-            (Carrier::Ip(PROTOCOL), [VERSION_2 | VERSION_3, ..]) => Probe::Yes,
+        match message(payload) {
+            Some([VERSION_2 | VERSION_3, ..]) => Probe::Yes,
             _ => Probe::No,
         }
     }
@@ -42,8 +45,19 @@ impl Dissector for Vrrp {
     }
 }
 
+/// The VRRP message of a packet. The decoder leaves IPv4's authentication header in place, because a firewall's rule must name it.
+fn message<'a>(payload: &Payload<'a>) -> Option<&'a [u8]> {
+    match (payload.carrier, payload.bytes) {
+        (Carrier::Ip(PROTOCOL), bytes) => Some(bytes),
+        (Carrier::Ip(AUTHENTICATION), bytes @ [PROTOCOL, words, ..]) => {
+            bytes.get((usize::from(*words) + 2) * 4..)
+        }
+        _ => None,
+    }
+}
+
 fn read(payload: &Payload<'_>) -> Option<Observation> {
-    let (&[version, _, _, count, ..], body) = payload.bytes.split_first_chunk::<8>()?;
+    let (&[version, _, _, count, ..], body) = message(payload)?.split_first_chunk::<8>()?;
     if version == VERSION_2 && count == CARP_WORDS && body.len() == 4 * usize::from(count) {
         return Some(advertisement("carp", &[]));
     }

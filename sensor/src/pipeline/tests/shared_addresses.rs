@@ -99,10 +99,17 @@ fn stacks_that_alternate_show_several_hosts() {
 #[test]
 fn advertisements_name_the_shared_addresses() {
     let hsrp = |hex| Sent::udp([1985, 1985], hex);
+    let authenticated = |header: &str| {
+        Sent::ip(&build::ipv4(51, &bytes(&format!("{header} 2101 6401 0201 0000 0a000064 00*8"))))
+    };
     for (sent, expected) in [
         (advertisement(11), "vrrp 10.0.0.100"),
         (vrrp("3101 6402 0064 0000 0a000064 0a000065"), "vrrp 10.0.0.100 10.0.0.101"),
         (vrrp("3101 6402 0064 0000 0a000064"), ""),
+        (authenticated("7004 0000 0a00000b 00000001 5a*12"), "vrrp 10.0.0.100"),
+        (authenticated("7005 0000 0a00000b 00000001 5a*16"), "vrrp 10.0.0.100"),
+        (authenticated("70ff 0000 0a00000b 00000001 5a*12"), ""),
+        (authenticated("3204 0000 0a00000b 00000001 5a*12"), ""),
         (vrrp("2101 0007 0001 0000 5a*28"), "carp"),
         (hsrp("0000 1003 0a64 0100 41*8 0a000064"), "hsrp 10.0.0.100"),
         (hsrp("0000 0103 0a64 0100 41*8 00000000"), "hsrp"),
