@@ -57,6 +57,7 @@ mod radius;
 mod rdp;
 mod rtsp;
 mod s7;
+mod sadp;
 mod sccp;
 mod sip;
 mod smb;
@@ -134,6 +135,7 @@ pub static DISSECTORS: &[&dyn Dissector] = &[
     &netbios::NetBios,
     &ssdp::Ssdp,
     &wsd::Wsd,
+    &sadp::Sadp,
     &snmp::Snmp,
     &mdns::Mdns,
     &llmnr::Llmnr,

@@ -343,6 +343,15 @@ fn the_address_of_a_vendor_with_several_kinds_of_equipment_gives_no_class() {
 }
 
 #[test]
+fn hikvisions_discovery_names_the_product() {
+    check(
+        "sadp.model=DS-2CD1 | sadp.firmware=V5.5.6build 180326 | sadp.serial=A7 => camera/Hikvision/DS-2CD1//5.5.6/A7
+        sadp.model=DS-K2604 => door-controller/Hikvision/DS-K2604
+        sadp.model=Lens 9 => //Lens 9",
+    );
+}
+
+#[test]
 fn a_portable_program_names_no_operating_system() {
     for agent in ["curl/8.5.0", "python-requests/2.31.0", "Wget/1.21", "Java/17.0.2"] {
         assert_eq!(built_in(&format!("http.user_agent={agent}")).os, None, "{agent}");
