@@ -35,6 +35,9 @@ const SYNTHETIC: [&str; 12] = [
     "service.uses",
 ];
 
+/// Keys whose values are cut to the last two labels of a name.
+const DOMAIN_KEYS: [&str; 4] = ["dns.only_domain", "dns.query", "http.host", "tls.sni"];
+
 /// The attributes that sensors report or the state assembles, one on each line.
 pub(super) const ATTRIBUTES: &str = include_str!("../../../knowledge/attributes.txt");
 
@@ -79,6 +82,7 @@ impl ImportedPack {
             .map(|key| format!("no sensor reports '{key}': see docs/reference/protocols.md"))
             .collect();
         pack.warnings.extend(unknown);
+        pack.warnings.extend(whole_names(&pack.layer));
         Ok(pack)
     }
 
@@ -128,6 +132,29 @@ impl ImportedPack {
         keys.extend(fingerprints.iter().filter_map(|recog| recog.key.as_deref()));
         keys.into_iter().filter(|key| !SYNTHETIC.contains(key)).collect()
     }
+}
+
+/// Warnings for the examples and patterns that expect a whole name in one of [`DOMAIN_KEYS`].
+fn whole_names(layer: &Layer) -> Vec<String> {
+    let is_whole = |name: &&str| name.trim_end_matches('.').split('.').count() > 2;
+    let mut warnings = Vec::new();
+    for key in DOMAIN_KEYS {
+        let rules = &layer.rules.all;
+        let attributes = layer.attributes.iter().filter(|attribute| attribute.key == key);
+        let meanings = attributes.flat_map(|attribute| &attribute.means);
+        let examples = meanings.flat_map(|means| &means.examples).map(|(name, _)| name.as_str());
+        let cases = rules.iter().flat_map(|rule| rule.cases_of(key));
+        let examples = examples.chain(cases.filter_map(|case| case.example.as_deref()));
+        let patterns = rules.iter().flat_map(|rule| rule.patterns_of(key));
+        let patterns = patterns.filter(|pattern| pattern.dots() > 1).map(|one| one.text.as_str());
+        warnings.extend(examples.filter(is_whole).chain(patterns).map(|text| {
+            format!(
+                "'{text}' has more than two labels, but {key} holds only a name's last two: \
+                 use calls.web to match a server's whole name"
+            )
+        }));
+    }
+    warnings
 }
 
 fn check_patterns(count: usize) -> Result<(), String> {

@@ -9,6 +9,7 @@ use regex_automata::meta::Regex;
 use regex_automata::util::{interpolate, syntax};
 use regex_automata::{Anchored, Input, PatternID};
 use regex_syntax::hir::literal::Extractor;
+use regex_syntax::hir::{Hir, HirKind};
 use serde::Deserialize;
 
 /// The size limit of one compiled expression.
@@ -35,6 +36,17 @@ fn dialect() -> syntax::Config {
     syntax::Config::new().unicode(false).utf8(false).dot_matches_new_line(true)
 }
 
+fn dots(hir: &Hir) -> usize {
+    match hir.kind() {
+        HirKind::Literal(literal) => literal.0.split(|byte| *byte == b'.').count() - 1,
+        HirKind::Capture(group) => dots(&group.sub),
+        HirKind::Repetition(part) => dots(&part.sub).saturating_mul(part.min as usize),
+        HirKind::Concat(parts) => parts.iter().map(dots).fold(0, usize::saturating_add),
+        HirKind::Alternation(choices) => choices.iter().map(dots).min().unwrap_or(0),
+        HirKind::Empty | HirKind::Class(_) | HirKind::Look(_) => 0,
+    }
+}
+
 impl Pattern {
     pub(super) fn regex(&self) -> Result<&Regex, &String> {
         let compile = || {
@@ -51,6 +63,11 @@ impl Pattern {
             })
         };
         self.regex.get_or_init(compile).as_ref()
+    }
+
+    /// The least number of dots in a text that it matches.
+    pub(super) fn dots(&self) -> usize {
+        syntax::parse_with(&self.text, &dialect()).map_or(0, |hir| dots(&hir))
     }
 
     /// Whether it matches at `start`, or anywhere if that is `None`.

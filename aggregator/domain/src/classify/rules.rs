@@ -169,6 +169,17 @@ impl Rule {
         cases.chain(self.when.values()).chain(self.unless.values())
     }
 
+    /// The cases that are tried on a key's values.
+    pub(super) fn cases_of(&self, key: &str) -> &[Case] {
+        if self.keys.iter().any(|own| own == key) { &self.cases } else { &[] }
+    }
+
+    /// The patterns that are tried on a key's values, conditions included.
+    pub(super) fn patterns_of(&self, key: &str) -> impl Iterator<Item = &Pattern> {
+        let cases = self.cases_of(key).iter().map(|case| &case.pattern);
+        cases.chain(self.when.get(key)).chain(self.unless.get(key))
+    }
+
     /// Compiles the patterns and runs the examples.
     pub(super) fn check(&self) -> Result<(), String> {
         if self.keys.is_empty() || self.cases.is_empty() || self.source.trim().is_empty() {

@@ -174,6 +174,39 @@ fn a_misspelt_key_draws_a_warning() {
 }
 
 #[test]
+fn a_whole_name_for_a_key_that_holds_domains_draws_a_warning() {
+    let warnings = |text: &str| {
+        let pack = ImportedPack::compile("own", text).unwrap();
+        pack.warnings().iter().filter(|one| one.contains("use calls.web")).count()
+    };
+    let rule = |key: &str, case: &str| {
+        format!(
+            "version = 2\n[[rule]]\nkeys = ['{key}']\nconfidence = 900\nsource = 'x'\n\
+             cases = [{{ {case}, class = 'infusion-pump' }}]\n"
+        )
+    };
+    let by_example = r"match = '^app29\.', example = 'app29.hospital.example'";
+    let condition = r"when = { 'http.host' = '^a\.b\.example$' }";
+    let version_1 = "version = 1\n[[attribute]]\nkey = 'tls.sni'\n[[attribute.means]]\n\
+        field = 'model'\nweight = 600\nsource = 'x'\nbegins = { app = 'A' }\n\
+        examples = { 'app.hospital.example' = 'A' }";
+    for (text, expected) in [
+        (rule("tls.sni", by_example), 1),
+        (rule("dns.query", by_example), 1),
+        (rule("dhcp.fqdn", by_example), 0),
+        (rule("http.host", r"match = '^(app\d+|web)\.hospital\.example$'"), 1),
+        (rule("http.host", r"match = '^(\w+\.)?acme\.com$|^acme\.net$', example = 'acme.com'"), 0),
+        (rule("dhcp.hostname", "match = ''") + condition, 1),
+        (version_1.to_owned(), 1),
+    ] {
+        assert_eq!(warnings(&text), expected, "{text}");
+    }
+    for (name, text) in DOCUMENTS {
+        assert_eq!(warnings(text), 0, "{name}");
+    }
+}
+
+#[test]
 fn the_list_of_attributes_is_current() {
     let manual = include_str!("../../../../../docs/reference/protocols.md");
     let section = manual.split("\n## ").find(|one| one.starts_with("Attributes")).unwrap();
