@@ -5,6 +5,7 @@ mod belief;
 mod churn;
 mod closing;
 mod cluster;
+mod common_units;
 mod connectors;
 mod context;
 mod descriptions;
