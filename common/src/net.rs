@@ -74,6 +74,24 @@ pub fn is_public(ip: &IpAddr) -> bool {
     }
 }
 
+/// Whether no router forwards packets from an address (RFC 3927, RFC 4291).
+#[doc(hidden)]
+#[must_use]
+#[inline]
+pub const fn is_link_local(ip: IpAddr) -> bool {
+    match ip {
+        IpAddr::V4(ip) => ip.is_link_local(),
+        IpAddr::V6(ip) => ip.is_unicast_link_local(),
+    }
+}
+
+/// Orders a device's addresses for display: routable before link-local, and then IPv4 before IPv6.
+#[doc(hidden)]
+#[must_use]
+pub fn display_rank(ip: IpAddr) -> impl Ord {
+    (is_link_local(ip), ip.is_ipv6())
+}
+
 /// Whether an address is public, or in a documentation range, which stands for the internet in examples and tests.
 #[doc(hidden)]
 #[must_use]

@@ -216,6 +216,22 @@ fn bad_input_is_reported_and_good_input_is_kept() {
     }
 }
 
+/// Analyses monitors that keep a link-local address beside their lease, against their history.
+fn analyze_link_local() -> (String, String) {
+    let workspace = Workspace::new();
+    for name in ["link-local-beside", "link-local-beside-before"] {
+        let file = format!("{}/golden/field/{name}.pcap.gz", env!("CARGO_MANIFEST_DIR"));
+        fs::copy(file, workspace.path(name)).unwrap();
+    }
+    workspace.run("link-local-beside --baseline link-local-beside-before", 0)
+}
+
+#[test]
+fn no_device_is_shown_by_a_link_local_address_beside_its_lease() {
+    let (table, _) = analyze_link_local();
+    assert!(table.contains("10.89.1.50") && !table.contains("169.254."), "{table}");
+}
+
 #[test]
 fn captures_taken_years_apart_raise_no_baseline_or_health_findings() {
     let workspace = Workspace::new();

@@ -20,6 +20,7 @@ use wardmesh_domain::state::profile::Category;
 
 pub use self::timeline::Step;
 use crate::guides;
+use crate::summary::primary_ip;
 
 mod timeline;
 
@@ -51,11 +52,10 @@ impl Host {
         let name = [Field::Name, Field::Hostname, Field::AeTitle]
             .into_iter()
             .find_map(|field| device.value(field));
-        let address = device.ips.iter().max_by_key(|one| (one.ip.is_ipv4(), one.last_seen));
         Self {
             device: Some(device.id.to_string()),
             name: name.map(str::to_owned),
-            ip: address.map(|address| address.ip.to_string()),
+            ip: primary_ip(device).map(|ip| ip.to_string()),
             mac: device.macs().next().map(|mac| mac.to_string()),
             class: device.value(Field::Class).map(str::to_owned),
             medical: device.category() == Some(Category::Medical),

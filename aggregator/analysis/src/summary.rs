@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use serde::ser::{Serialize, SerializeStruct, Serializer};
 use wardmesh_common::id::DeviceId;
-use wardmesh_common::net::MacAddress;
+use wardmesh_common::net::{MacAddress, display_rank};
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
@@ -99,10 +99,10 @@ fn unit_name(device: &Device) -> Option<&str> {
     unit_id(device)?.split('^').find(|part| !part.is_empty())
 }
 
-/// The most recent IPv4 address, or else the most recent IPv6 address.
+/// The most recent IPv4 address, or else the most recent IPv6 address. A link-local address is the last resort.
 #[doc(hidden)]
 pub fn primary_ip(device: &Device) -> Option<IpAddr> {
-    let best = device.ips.iter().min_by_key(|one| (one.ip.is_ipv6(), Reverse(one.last_seen)));
+    let best = device.ips.iter().min_by_key(|one| (display_rank(one.ip), Reverse(one.last_seen)));
     best.map(|address| address.ip)
 }
 

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use serde::Serialize;
 use wardmesh_analysis::exposures::{Equipment, Unseen};
 use wardmesh_analysis::summary::{display_name, unit_id};
-use wardmesh_common::net::MacAddress;
+use wardmesh_common::net::{MacAddress, is_link_local};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
@@ -140,7 +140,7 @@ impl<'a> DeviceRow<'a> {
         risk: RiskView,
     ) -> Self {
         let mut addresses: Vec<_> = device.ips.iter().collect();
-        addresses.sort_by_key(|address| Reverse(address.last_seen));
+        addresses.sort_by_key(|address| (is_link_local(address.ip), Reverse(address.last_seen)));
         let seen = unseen.is_none();
         let mut row = Self {
             id: Equipment::of(device, unseen).reference(),

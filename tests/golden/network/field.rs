@@ -138,6 +138,16 @@ fn a_public_address_that_sends_arp_is_inside() {
 }
 
 #[test]
+fn a_link_local_address_is_shown_after_the_lease() {
+    let cluster = analyze("link-local-beside");
+    let inventory = cluster.inventory();
+    let monitor = inventory.one("hostnames", "mon-0");
+    for device in [monitor, &cluster.detail(monitor)] {
+        assert_eq!(device["ips"], json!(["10.89.1.50", "169.254.20.9"]));
+    }
+}
+
+#[test]
 fn a_web_proxy_adds_no_internet_device_and_is_no_scanner() {
     let cluster = analyze("web-proxy");
     cluster.inventory().assert_len(2);

@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+use wardmesh_common::net::display_rank;
+
 use crate::commands::prelude::*;
 use crate::commands::risks::reasons;
 use crate::resolve;
@@ -146,10 +148,10 @@ fn first(device: &Value, pointers: &[&str]) -> String {
         .unwrap_or_default()
 }
 
-/// The most recent IPv4 address, or else the most recent IPv6 address.
+/// The most recent IPv4 address, or else the most recent IPv6 address. A link-local address is the last resort.
 pub(crate) fn primary_ip(device: &Value) -> Option<IpAddr> {
     let ips = device["ips"].as_array()?.iter().filter_map(|ip| ip.as_str()?.parse().ok());
-    ips.min_by_key(IpAddr::is_ipv6)
+    ips.min_by_key(|ip| display_rank(*ip))
 }
 
 pub(crate) fn ip(device: &Value) -> String {

@@ -8,6 +8,7 @@ use wardmesh_analysis::exposures::Equipment;
 use wardmesh_analysis::risk::Risk;
 use wardmesh_analysis::search::vlans;
 use wardmesh_analysis::summary::{display_name, unit_id};
+use wardmesh_common::net::is_link_local;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::{Evidence, Field};
 use wardmesh_domain::state::networks::Network;
@@ -150,7 +151,7 @@ impl DeviceView {
             identity: if seen { device.identity.kind() } else { "listed" },
             sites: device.sites.iter().map(|presence| presence.site.to_string()).collect(),
             macs: device.macs().map(|mac| mac.to_string()).collect(),
-            ips: device.ips.iter().map(|address| address.ip.to_string()).collect(),
+            ips: ips(device),
             vlans: vlans(device, network, around),
             hostnames: owned(device.hostnames()),
             ae_titles: owned(device.ae_titles()),
@@ -170,6 +171,13 @@ impl DeviceView {
             revision: device.revision,
         }
     }
+}
+
+/// A device's addresses, the link-local ones last.
+fn ips(device: &Device) -> Vec<String> {
+    let mut ips: Vec<_> = device.ips.iter().map(|address| address.ip).collect();
+    ips.sort_by_key(|ip| is_link_local(*ip));
+    ips.iter().map(ToString::to_string).collect()
 }
 
 fn confidence(device: &Device) -> BTreeMap<&'static str, u16> {
