@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use wardmesh_common::net::Transport;
+pub(crate) use wardmesh_common::net::is_link_local;
 
 use super::scene::ip_transport;
 use crate::decode::{Ip, Packet, Segment, TcpFlags};
@@ -212,13 +213,5 @@ pub(crate) fn is_group(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(ip) => ip.is_multicast() || ip.is_broadcast(),
         IpAddr::V6(ip) => ip.is_multicast(),
-    }
-}
-
-/// Whether an address is valid on one link only.
-pub(crate) fn is_link_local(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_link_local(),
-        IpAddr::V6(ip) => ip.is_unicast_link_local(),
     }
 }

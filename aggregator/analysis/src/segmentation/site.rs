@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+pub(super) use wardmesh_common::net::is_link_local;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::profiling::explain;
@@ -72,13 +73,6 @@ pub struct Site {
     ages_until: Option<Timestamp>,
     /// The latest sight of any device. Unlike `last_event`, it leaves out the sensors' own reports.
     last_traffic: Timestamp,
-}
-
-pub(super) const fn is_link_local(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_link_local(),
-        IpAddr::V6(ip) => ip.is_unicast_link_local(),
-    }
 }
 
 impl Site {

@@ -8,6 +8,7 @@ use ureq::config::Config;
 use ureq::http::Uri;
 use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::NextTimeout;
+use wardmesh_common::net::is_link_local;
 
 /// The default admits every address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,13 +17,6 @@ pub(crate) struct Destinations {
     pub(crate) networks: Vec<IpNet>,
     /// For a client that shows what it read. Clouds serve their credentials on a link-local address.
     pub(crate) refuses_link_local: bool,
-}
-
-const fn is_link_local(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_link_local(),
-        IpAddr::V6(ip) => ip.is_unicast_link_local(),
-    }
 }
 
 fn refusal(cause: &str) -> io::Error {

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use wardmesh_common::id::{SiteId, TenantId};
+pub(in crate::state) use wardmesh_common::net::is_link_local;
 
 use super::devices::Device;
 use super::networks::{Network, SiteNetwork};
@@ -13,14 +14,6 @@ use crate::state::State;
 /// Whether an address is external unless a site shows it to be its own.
 pub(in crate::state) fn is_global(ip: IpAddr) -> bool {
     wardmesh_common::net::is_global(&ip)
-}
-
-/// Whether no router forwards packets from an address.
-pub(in crate::state) const fn is_link_local(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_link_local(),
-        IpAddr::V6(ip) => ip.is_unicast_link_local(),
-    }
 }
 
 /// An index of the networks table. `last_seen` is not kept up in it.
