@@ -233,6 +233,12 @@ fn no_device_is_shown_by_a_link_local_address_beside_its_lease() {
 }
 
 #[test]
+fn every_note_on_coverage_names_a_rule() {
+    let (_, notes) = analyze_link_local();
+    assert!(!notes.contains("local:  (") && !notes.contains("local: ,"), "{notes}");
+}
+
+#[test]
 fn captures_taken_years_apart_raise_no_baseline_or_health_findings() {
     let workspace = Workspace::new();
     let old =

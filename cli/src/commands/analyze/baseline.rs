@@ -80,7 +80,8 @@ pub(super) fn note_coverage(client: &Client) -> Result<(), Failure> {
         return Ok(());
     }
     let mut unseen = BTreeMap::<_, BTreeSet<_>>::new();
-    for row in rows.iter().filter(|row| row["state"] != "watched") {
+    // A technique without a rule is never visible in traffic, whatever the capture.
+    for row in rows.iter().filter(|row| row["state"] != "watched" && !at(row, "/rule").is_empty()) {
         unseen.entry((at(row, "/site"), at(row, "/reason"))).or_default().insert(at(row, "/rule"));
     }
     for ((site, reason), rules) in unseen {
