@@ -80,7 +80,7 @@ mod testing;
 
 pub(crate) use clue::{CLUE, Clue, Effect, Session, Use};
 pub(crate) use dicom::EQUIPMENT as DICOM_EQUIPMENT;
-pub(crate) use dns::answers::{named_host, resolved};
+pub(crate) use dns::answers::{NamedHost, named_host, resolved};
 pub(crate) use mdns::Announcement;
 
 /// Probed in this order: most certain first.

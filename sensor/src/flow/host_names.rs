@@ -2,19 +2,29 @@
 //!
 //! A name is reported as an attribute of its host, with the first packet that the host next sends in a flow. A record
 //! for an address that nobody uses therefore creates no device.
+//!
+//! A DNS filter answers blocked names with the address of its block page. A name therefore counts only if its domain is
+//! the site's own, or if the client that asked for it then uses the host for something other than the web.
 
 use std::net::IpAddr;
 use std::time::Duration;
 
+use wardmesh_common::domain_name::owned_domain;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::is_public;
 use wardmesh_common::time::Timestamp;
 
 use super::lru::LruMap;
 use super::tuple::bits;
+use crate::decode::{Ip, Segment};
 use crate::dissect::named_host;
+use domains::Domains;
 
-/// Entries of about 120 bytes.
+mod domains;
+#[cfg(test)]
+mod tests;
+
+/// Entries of about 140 bytes.
 const HOSTS_MAX: usize = 65_536;
 
 /// The first name of an address holds against others until DNS has not given it for this long.
@@ -25,42 +35,82 @@ const FRESH: Duration = Duration::from_mins(10);
 
 const REPEAT_AFTER: Duration = Duration::from_hours(1);
 
+/// The TCP ports that a filter's host answers for any name: DNS and the web.
+const FILTER_PORTS: [u16; 7] = [53, 80, 443, 853, 3_128, 8_080, 8_443];
+
 struct Named {
     name: Box<str>,
+    /// The client that last asked for the name.
+    client: IpAddr,
+    /// Names of several domains lead to the address, as they do to a block page.
+    is_shared: bool,
     answered_at: Timestamp,
     reported_at: Option<Timestamp>,
 }
 
-pub(super) struct HostNames(LruMap<(u128, u128), Named>);
+pub(super) struct HostNames {
+    hosts: LruMap<(u128, u128), Named>,
+    domains: Domains,
+}
 
 impl HostNames {
     pub(super) fn new(key: HashKey) -> Self {
-        Self(LruMap::new(key))
+        Self { hosts: LruMap::new(key), domains: Domains::new(key) }
     }
 
-    pub(super) fn learn(&mut self, response: &[u8], now: Timestamp) {
+    /// Learns from a DNS response to `client`.
+    pub(super) fn learn(&mut self, client: IpAddr, response: &[u8], now: Timestamp) {
         let is_internal = |ip: &IpAddr| !is_public(ip) && !ip.is_unspecified() && !ip.is_loopback();
-        let Some((name, ip)) = named_host(response, is_internal) else { return };
-        match self.0.get(&(bits(ip), 0)) {
-            Some(known) if *known.name == name => known.answered_at = now,
-            Some(known) if now.since(known.answered_at) < HELD => {}
-            _ if is_host_name(&name) => {
-                let named = Named { name: name.into(), answered_at: now, reported_at: None };
-                self.0.put((bits(ip), 0), named, HOSTS_MAX);
-            }
-            _ => {}
+        let Some(host) = named_host(response, is_internal) else { return };
+        if !is_host_name(&host.name) {
+            return;
         }
+        let key = (bits(host.ip), 0);
+        let known = self.hosts.get(&key);
+        let is_shared = known.as_ref().is_some_and(|known| {
+            known.is_shared || owned_domain(&known.name) != owned_domain(&host.name)
+        });
+        if host.is_reverse || !is_shared {
+            self.domains.learn(&host);
+        }
+        if let Some(known) = known {
+            known.is_shared = is_shared;
+            if *known.name == host.name {
+                known.client = client;
+                known.answered_at = now;
+                return;
+            }
+            let is_better = self.domains.is_own(&host.name) && !self.domains.is_own(&known.name);
+            if now.since(known.answered_at) < HELD && !is_better {
+                return;
+            }
+        }
+        let name = host.name.into();
+        let named = Named { name, client, is_shared, answered_at: now, reported_at: None };
+        self.hosts.put(key, named, HOSTS_MAX);
     }
 
-    /// The name of a sender, if it is to be reported now.
-    pub(super) fn due(&mut self, sender: IpAddr, now: Timestamp) -> Option<&str> {
-        let named = self.0.get(&(bits(sender), 0)).filter(|one| {
+    /// The name of the sender of a flow's first packet in one direction, if it is to be reported now.
+    pub(super) fn due(&mut self, packet: &Ip<'_>, now: Timestamp) -> Option<&str> {
+        let named = self.hosts.get(&(bits(packet.source), 0)).filter(|one| {
             now.since(one.answered_at) < FRESH
                 && one.reported_at.is_none_or(|at| now.since(at) >= REPEAT_AFTER)
         })?;
+        let is_used = !named.is_shared && packet.destination == named.client && accepts(packet);
+        if !is_used && !self.domains.is_own(&named.name) {
+            return None;
+        }
         named.reported_at = Some(now);
         Some(&named.name)
     }
+}
+
+/// Whether a packet accepts a connection to a service that no filter offers.
+fn accepts(packet: &Ip<'_>) -> bool {
+    matches!(
+        packet.segment,
+        Segment::Tcp { source, flags, .. } if flags.syn && flags.ack && !FILTER_PORTS.contains(&source)
+    )
 }
 
 /// False for service names such as `gc._msdcs.example.org` (RFC 1123 section 2.1).

@@ -276,11 +276,11 @@ impl FlowTable {
         }
         if let Segment::Udp { source: 53, payload, .. } = ip.segment {
             self.names.learn(ip.destination, payload, now);
-            self.host_names.learn(payload, now);
+            self.host_names.learn(ip.destination, payload, now);
         }
         let is_first = flow.has_sent_one(sender);
         self.standbys.observe((packet, ip, is_first), now, sink.events, reported);
-        if is_first && let Some(name) = self.host_names.due(ip.source, now) {
+        if is_first && let Some(name) = self.host_names.due(ip, now) {
             sink.events.push(about_sender((packet, ip), attribute("dns.name", name)));
         }
         let armed = flow.armed;

@@ -148,6 +148,12 @@ fn a_link_local_address_is_shown_after_the_lease() {
 }
 
 #[test]
+fn a_blocked_name_does_not_name_the_block_page() {
+    let inventory = analyze("blocked-name").inventory();
+    assert!(!inventory.one("ips", "10.87.0.80").to_string().contains("foreign"), "{inventory}");
+}
+
+#[test]
 fn a_web_proxy_adds_no_internet_device_and_is_no_scanner() {
     let cluster = analyze("web-proxy");
     cluster.inventory().assert_len(2);

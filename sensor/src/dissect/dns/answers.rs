@@ -22,20 +22,26 @@ pub(crate) fn resolved(
     Some((name.to_ascii_lower(), addresses))
 }
 
+/// A host's name and address in a response.
+pub(crate) struct NamedHost {
+    pub(crate) name: String,
+    pub(crate) ip: IpAddr,
+    /// The question was for the address's name.
+    pub(crate) is_reverse: bool,
+}
+
 /// The host that a response names: the only address of its last alias, or that of a reverse lookup.
-pub(crate) fn named_host(
-    response: &[u8],
-    is_wanted: fn(&IpAddr) -> bool,
-) -> Option<(String, IpAddr)> {
+pub(crate) fn named_host(response: &[u8], is_wanted: fn(&IpAddr) -> bool) -> Option<NamedHost> {
     let mut all = records(response).filter(|record| matches!(record.kind, 1 | 12 | 28));
     let record = all.next().filter(|_| all.next().is_none())?;
     let name_at = |at| Some(Name::read(response, at).ok()?.0.to_ascii_lower());
     if let Some(ip) = address((record.kind, record.value)) {
-        return Some((name_at(Some(record.name_at).filter(|_| is_wanted(&ip))?)?, ip));
+        let name = name_at(Some(record.name_at).filter(|_| is_wanted(&ip))?)?;
+        return Some(NamedHost { name, ip, is_reverse: false });
     }
     let reversed: Ipv4Addr = name_at(Header::BYTES)?.strip_suffix(".in-addr.arpa")?.parse().ok()?;
     let ip = Some(Ipv4Addr::from_bits(reversed.to_bits().swap_bytes()).into()).filter(is_wanted)?;
-    Some((name_at(record.value_at)?, ip))
+    Some(NamedHost { name: name_at(record.value_at)?, ip, is_reverse: true })
 }
 
 /// An answer, with the offsets of its name and its value in the response.

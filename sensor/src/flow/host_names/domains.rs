@@ -1,0 +1,65 @@
+//! The DNS domains that are the site's own, by the answers that give internal addresses.
+//!
+//! A response's authority flag shows nothing: filters set it, and forwarders do not.
+
+use std::hash::BuildHasher;
+use std::net::IpAddr;
+
+use wardmesh_common::domain_name::owned_domain;
+use wardmesh_common::map::HashKey;
+
+use crate::dissect::NamedHost;
+use crate::flow::lru::LruMap;
+
+/// Entries of about 70 bytes. Blocked domains displace each other, because the site's own are used more often.
+const DOMAINS_MAX: usize = 8_192;
+
+/// Top-level labels that have no public names (RFC 6762 appendix G, RFC 8375).
+const PRIVATE: [&str; 9] =
+    ["arpa", "corp", "home", "internal", "intranet", "lan", "local", "localdomain", "private"];
+
+enum Evidence {
+    /// The latest host of the domain, with the hash of its name.
+    OneHost {
+        name: u64,
+        ip: IpAddr,
+    },
+    Own,
+}
+
+pub(super) struct Domains {
+    key: HashKey,
+    /// By the hash of the domain.
+    known: LruMap<u64, Evidence>,
+}
+
+impl Domains {
+    pub(super) fn new(key: HashKey) -> Self {
+        Self { key, known: LruMap::new(key) }
+    }
+
+    /// A domain is the site's own if a reverse lookup gives it, or if two of its names have different addresses.
+    /// A filter has one address of each family.
+    pub(super) fn learn(&mut self, host: &NamedHost) {
+        let domain = self.key.hash_one(owned_domain(&host.name));
+        let name = self.key.hash_one(&host.name);
+        let is_own = match self.known.get(&domain) {
+            Some(Evidence::Own) => return,
+            _ if host.is_reverse => true,
+            Some(Evidence::OneHost { name: other, ip }) if ip.is_ipv4() == host.ip.is_ipv4() => {
+                *other != name && *ip != host.ip
+            }
+            // Hosts with both families are compared by IPv4.
+            Some(Evidence::OneHost { .. }) if host.ip.is_ipv6() => return,
+            _ => false,
+        };
+        let evidence = if is_own { Evidence::Own } else { Evidence::OneHost { name, ip: host.ip } };
+        self.known.put(domain, evidence, DOMAINS_MAX);
+    }
+
+    /// Whether a name is in one of the site's own domains.
+    pub(super) fn is_own(&mut self, name: &str) -> bool {
+        name.rsplit_once('.').is_none_or(|(_, top)| PRIVATE.contains(&top))
+            || matches!(self.known.get(&self.key.hash_one(owned_domain(name))), Some(Evidence::Own))
+    }
+}
