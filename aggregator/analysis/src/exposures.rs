@@ -58,6 +58,7 @@ mod vex;
 pub use advised::Advised;
 pub use catalogue::{Catalogue, Catalogues};
 pub use installed::Installed;
+pub(crate) use installed::is_version;
 pub use matcher::Matcher;
 pub(crate) use matcher::{Placement, Traits};
 pub(crate) use part::CVSS_DEFAULT;
@@ -80,6 +81,7 @@ pub use {
     reach::Vector,
     recorded::filter::{Filter, WatchList},
     scanned::ScannedDevices,
+    software::listed::{Claim, Dispute, ListedVersions},
     software::{Kind, Software},
     stated::Match,
     survey::{Cohort, Cursor, Lead, Selection, SharedExposure, Tally},

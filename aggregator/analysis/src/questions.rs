@@ -16,6 +16,7 @@ use wardmesh_domain::state::evidence::Field;
 use crate::segmentation::site::Site;
 
 mod doubts;
+pub mod firmware;
 pub mod look_alikes;
 pub mod products;
 
@@ -37,6 +38,10 @@ pub enum Write {
     },
     /// Names the hosts of a service whose MAC registrant is the subject.
     LookAlike(Box<look_alikes::Group>),
+    /// Names the list that is right about the firmware of the subject, a model of this vendor.
+    FirmwareList {
+        vendor: String,
+    },
 }
 
 /// The part of a question that like subjects share.

@@ -6,6 +6,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::{Evidence, Field};
 use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::source::Source;
 use wardmesh_domain::state::work::{Origin, Progress, Task, Unit};
 
 use crate::exposures::{Equipment, Rated, Standing};
@@ -212,7 +213,13 @@ fn has_new_input(
     device: &Device,
     seen: Option<&Evidence>,
     exposures: &[Rated<'_>],
+    listed_since: Option<Timestamp>,
 ) -> bool {
+    // Choosing anew among versions that the lists had when the unit was finished adds nothing.
+    let is_rechosen = |one: &Evidence| {
+        (one.field, one.source) == (Field::Software, Source::INVENTORY)
+            && listed_since.is_some_and(|since| since <= unit.at)
+    };
     let reason = unit.reason.trim_end_matches(DOUBTED);
     let version = seen.map_or("", |one| &one.value);
     let is_same_version = match reason {
@@ -225,10 +232,11 @@ fn has_new_input(
             .filter(|one| one.field == seen.field && reason == reports(&one.value));
         finished_with.any(|one| one.last_seen > seen.last_seen)
     });
-    let has_new_version = !is_same_version && !is_outdated;
+    let has_new_version = !is_same_version && !is_outdated && !seen.is_some_and(is_rechosen);
     let since = unit.at.max(context.now.minus(RECENT));
-    let has_new_label =
-        device.believed().any(|one| one.source.is_given() && one.first_seen > since);
+    let has_new_label = device
+        .believed()
+        .any(|one| one.source.is_given() && one.first_seen > since && !is_rechosen(one));
     let has_new_advisory = exposures.iter().any(|rated| rated.advisory.since.0 > since);
     let has_new_import = context.latest_import.is_some_and(|at| at > since);
     let has_lost_disposition = reason == DECLARED && !exposures.is_empty();
@@ -297,7 +305,14 @@ pub fn review(
         progress == Progress::Open && matches!(unit.progress, Progress::Fixed | Progress::Done);
     if reopens
         && !is_ticked
-        && !has_new_input(context, unit, device, seen.as_ref(), &exposures.unwrap_or_default())
+        && !has_new_input(
+            context,
+            unit,
+            device,
+            seen.as_ref(),
+            &exposures.unwrap_or_default(),
+            risk.assessed.listed_since,
+        )
     {
         let doubted = || Unit { reason: format!("{}{DOUBTED}", unit.reason), ..unit.clone() };
         return (!unit.reason.ends_with(DOUBTED)).then(doubted);

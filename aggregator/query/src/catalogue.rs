@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use wardmesh_analysis::cmms::units::Units;
 use wardmesh_analysis::exposures::{Catalogue, coverage_print};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{Kind, ModelSupport, ProductLink, ProductList, ScanImport};
@@ -75,24 +76,29 @@ impl Recipe for Documents {
     }
 }
 
-/// The same documents with the product links and the progress of imports, which decide how far a software is covered.
-struct Covered(TenantId, Dated<Catalogue>);
+/// The same documents with the lists' firmware, and with the product links and the progress of imports, which decide how far a software is covered.
+struct Covered {
+    tenant: TenantId,
+    documents: Dated<Catalogue>,
+    units: Dated<Units>,
+}
 
 impl Recipe for Covered {
     type Value = Catalogue;
     const NAME: &str = "coverage";
 
     fn key(&self) -> String {
-        self.0.to_string()
+        self.tenant.to_string()
     }
 
     fn inputs(&self) -> Option<Stamp> {
-        Some(self.1.stamp)
+        Some(self.documents.stamp.and(Some(self.units.stamp)))
     }
 
     fn version(&self, _: &QueryApi, state: &State) -> Version {
-        let links = state.documents_print(&self.0, ProductLink::NAME);
-        Version::of((self.1.serial, links, coverage_print(&state.imports(&self.0))))
+        let links = state.documents_print(&self.tenant, ProductLink::NAME);
+        let coverage = coverage_print(&state.imports(&self.tenant));
+        Version::of((self.documents.serial, links, coverage, self.units.value.firmware_print))
     }
 
     fn build(
@@ -101,7 +107,8 @@ impl Recipe for Covered {
         pin: Pin<'_>,
         _: Option<Arc<Catalogue>>,
     ) -> Result<Arc<Catalogue>, Error> {
-        Ok(Arc::new(self.1.value.relinked(&pin().published(), &self.0)))
+        let relinked = self.documents.value.relinked(&pin().published(), &self.tenant);
+        Ok(Arc::new(relinked.with_firmware(Arc::clone(&self.units.value.firmware))))
     }
 }
 
@@ -132,6 +139,7 @@ impl QueryApi {
         need: Need,
     ) -> Result<Dated<Catalogue>, Error> {
         let documents = self.derive(Documents(tenant.clone()), need).await?;
-        self.derive(Covered(tenant.clone(), documents), need).await
+        let units = self.listed_units_of(tenant, need).await?;
+        self.derive(Covered { tenant: tenant.clone(), documents, units }, need).await
     }
 }

@@ -14,7 +14,7 @@ use serde::Serialize;
 use wardmesh_analysis::cmms::import::{Plan, changed_values, emptied_fields};
 use wardmesh_analysis::cmms::list::{Line, Reader};
 use wardmesh_analysis::cmms::matching::Known;
-use wardmesh_analysis::cmms::supplement::{Dates, Details, drop_supplements};
+use wardmesh_analysis::cmms::supplement::{Dates, Details, Versions, drop_supplements};
 use wardmesh_analysis::cmms::units::Units;
 use wardmesh_analysis::files::Choices;
 use wardmesh_common::id::SiteId;
@@ -173,10 +173,14 @@ impl Request {
         dates.defer((&lists, tenant), &self.list, &mut lines);
         let details = Details::of(&published, tenant).map_err(unreadable)?;
         details.date_statuses(&self.list, &mut lines, units.service.next_time(state().at()));
+        let versions = Versions::of(&published, tenant).map_err(unreadable)?;
+        versions.carry_over(&lists, tenant, &self.list, &mut lines);
         let mut supplements = Vec::new();
+        let mut firmware_dates = Vec::new();
         if state().needs_upgrade(principal.write_documents(Vec::new())).is_some() {
             layout.remarks.extend(drop_supplements(&mut lines));
         } else if lines.iter().any(Line::is_accepted) {
+            firmware_dates = versions.changes(&self.list, &lines);
             supplements = supplement_intents(
                 principal,
                 [dates.changes(&self.list, &lines), details.changes(&self.list, &lines)],
@@ -218,6 +222,10 @@ impl Request {
         };
         if !may_remove {
             plan.removed.clear();
+        }
+        // The entries keep their own times for as long as their list is unchanged.
+        if plan.added + plan.updated + plan.removed.len() > 0 {
+            supplements.extend(supplement_intents(principal, [firmware_dates]));
         }
         let cleared = plan
             .removed_values((&lists, tenant), &self.list, |key| has_values(api, principal, key));
@@ -275,7 +283,10 @@ pub(crate) fn unreadable(cause: Unreadable) -> Error {
     Error::new(ErrorKind::Unavailable, format!("The document {cause}."))
 }
 
-fn supplement_intents(principal: &Principal, changes: [Vec<Change>; 2]) -> Vec<Intent> {
+fn supplement_intents(
+    principal: &Principal,
+    changes: impl IntoIterator<Item = Vec<Change>>,
+) -> Vec<Intent> {
     changes.into_iter().flatten().map(|change| principal.write_documents(vec![change])).collect()
 }
 
@@ -295,10 +306,11 @@ pub fn removal(
     let cleared = plan.removed_values((lists, tenant), name, |key| has_values(api, principal, key));
     let dates = Dates::of(&published, tenant).map_err(unreadable)?.changes(name, &[]);
     let details = Details::of(&published, tenant).map_err(unreadable)?.changes(name, &[]);
+    let versions = Versions::of(&published, tenant).map_err(unreadable)?.changes(name, &[]);
     // The entries go last, so that an interrupted removal can be repeated.
     Ok([
         cleared,
-        supplement_intents(principal, [dates, details]),
+        supplement_intents(principal, [dates, details, versions]),
         plan.intents(&template(lists, tenant, name), 0),
     ]
     .concat())
@@ -333,7 +345,7 @@ pub fn template(lists: &Lists, tenant: &TenantId, name: &str) -> ListChange {
     ListChange { list: name.to_owned(), site, import, base, ..ListChange::default() }
 }
 
-/// Commits a change of a list. The records of its units follow them to their new IDs.
+/// Commits a change of a list. The records of its units follow them to their new IDs, and devices get the newest firmware.
 pub async fn commit_list(
     api: &QueryApi,
     asked: &Requester,
@@ -345,6 +357,7 @@ pub async fn commit_list(
     let earlier = api.units(asked).await?;
     commit(api, asked, intents).await?;
     api.relocate_records(&asked.principal.tenant, Some(earlier)).await?;
+    api.correct_firmware(&asked.principal.tenant).await?;
     Ok(api.view(asked).applied())
 }
 

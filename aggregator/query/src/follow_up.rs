@@ -58,6 +58,7 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
         crate::inserted(List::all(&api.backend.state()).map(|list| list.tenant.clone()));
     for tenant in with_lists {
         log("listed units", api.relocate_records(&tenant, None).await);
+        log("listed firmware", api.correct_firmware(&tenant).await);
     }
     let mut imports = BTreeMap::new();
     for (tenant, number) in items {

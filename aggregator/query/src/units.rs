@@ -18,6 +18,7 @@ use crate::requester::Requester;
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
+mod firmware;
 mod relocation;
 pub mod service;
 

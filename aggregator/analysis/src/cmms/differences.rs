@@ -40,7 +40,7 @@ pub fn differences(device: &Device, listed: &Listed) -> Vec<Difference> {
 }
 
 /// The parts of a version, without a leading `v` or `rev` and without leading zeros.
-fn version(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn version(text: &str) -> impl Iterator<Item = &str> {
     let last = text.rsplit(' ').next().unwrap_or(text);
     last.trim_start_matches('v').split(['.', '_', '-']).map(|part| part.trim_start_matches('0'))
 }

@@ -1,8 +1,9 @@
 //! Matches stored entries to devices that appeared after the import.
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 
-use wardmesh_common::id::TenantId;
+use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_domain::state::assets::Listed;
 use wardmesh_domain::state::cmms::ListChange;
 use wardmesh_domain::state::cmms::{Join, Joins, List, Lists, Locator};
@@ -14,6 +15,8 @@ use super::import::chunks;
 use super::likeness::is_other_product;
 use super::list::Line;
 use super::matching::Known;
+use super::units::{Inputs, Units};
+use crate::exposures::Unseen;
 
 /// Joins in one command.
 const JOINS_PER_COMMAND: usize = 1_024;
@@ -30,8 +33,13 @@ pub fn actions<S: Deref<Target = State>>(state: impl Fn() -> S) -> Vec<Action> {
     for of_tenant in waiting.chunk_by(|one, other| one.tenant == other.tenant) {
         let [List { tenant, .. }, ..] = of_tenant else { continue };
         let known = index(&state, &lists, tenant);
+        let mut joined = BTreeMap::new();
         for list in of_tenant {
-            actions.extend(chunks(joins(&known, &lists, list), JOINS_PER_COMMAND).map(|entries| {
+            let joins = joins(&known, &lists, list);
+            joined.extend(
+                joins.iter().map(|join| (Unseen::id_of(&list.name, &join.key), join.device)),
+            );
+            actions.extend(chunks(joins, JOINS_PER_COMMAND).map(|entries| {
                 let intent = Intent::JoinEntries(Joins {
                     list: list.name.clone(),
                     base: list.revision,
@@ -40,8 +48,25 @@ pub fn actions<S: Deref<Target = State>>(state: impl Fn() -> S) -> Vec<Action> {
                 intent.into_action(tenant.clone())
             }));
         }
+        let has_several = List::all(&state()).filter(|list| list.tenant == *tenant).count() > 1;
+        if has_several && !joined.is_empty() {
+            let inputs = Inputs::of(&state(), tenant);
+            let labels = firmware_labels(&inputs, &joined);
+            actions.extend(labels.into_iter().map(|label| label.into_action(tenant.clone())));
+        }
     }
     actions
+}
+
+/// The commands that restore the newest firmware after some joins, which have each entry's device.
+fn firmware_labels(inputs: &Inputs, joined: &BTreeMap<DeviceId, DeviceId>) -> Vec<Intent> {
+    // The leader's follow-up reports an unreadable document, and corrects the labels later.
+    let Ok(units) = Units::of(inputs) else { return Vec::new() };
+    let rulings = joined.iter().filter_map(|(entry, device)| {
+        Some((*device, units.firmware.ruling(units.current_id(*entry), &[])?))
+    });
+    let by_device: BTreeMap<_, _> = rulings.collect();
+    by_device.into_iter().map(|(device, ruling)| ruling.label(device)).collect()
 }
 
 /// The commands that take entries from the devices at their addresses which have turned out to be other products.

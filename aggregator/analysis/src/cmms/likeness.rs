@@ -100,3 +100,14 @@ pub(super) fn are_alike(one: &str, other: &str) -> bool {
         || words.any(|word| word.len() > 2 && !COMMON.contains(&word) && others.contains(&word))
         || Maker::read(one).is(&Maker::read(other))
 }
+
+/// One spelling of a model for lists, labels and traffic. A short name or a bare number counts only with its vendor.
+pub(crate) fn model_key(vendor: &str, model: &str) -> String {
+    let [vendor, whole] = [vendor, model].map(plain);
+    let name = whole.strip_prefix(&vendor).filter(|rest| !rest.is_empty()).unwrap_or(&whole);
+    match name.len() {
+        0 => String::new(),
+        4.. if name.contains(char::is_alphabetic) => name.to_owned(),
+        _ => format!("{vendor}{name}"),
+    }
+}

@@ -55,6 +55,8 @@ pub struct Line {
     pub(super) service: Option<Box<ServiceStatement>>,
     /// The row takes its equipment out of service or returns it.
     pub(super) has_new_status: bool,
+    /// The time of an earlier import that gave the row its present firmware.
+    pub(super) firmware_since: Option<Timestamp>,
 }
 
 impl Line {

@@ -3,7 +3,7 @@
 //! ```text
 //! file ─► columns ─► list ─► matching ─► import ─► intents
 //! stored entries + new devices ─► join ─► intents
-//! stored entries + supplement ─► units ─► service states
+//! stored entries + supplement ─► units ─► service states, firmware
 //! ```
 
 mod columns;

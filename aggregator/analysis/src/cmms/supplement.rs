@@ -4,9 +4,13 @@ use std::collections::{BTreeMap, HashMap};
 
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::documents::{EntryDetails, Kind, ListDates, ListDetails, Unreadable, decode};
+use wardmesh_domain::documents::{
+    EntryDetails, FirmwareDates, Kind, ListDates, ListDetails, Unreadable, decode,
+};
 use wardmesh_domain::state::advisories::Published;
+use wardmesh_domain::state::cmms::{ListEntry, Lists};
 use wardmesh_domain::state::documents::{Change, Document};
+use wardmesh_domain::state::evidence::Field;
 
 use super::import::chunks;
 use super::list::Line;
@@ -50,6 +54,18 @@ impl PerEntry for ListDetails {
     }
 }
 
+impl PerEntry for FirmwareDates {
+    type Value = (String, Timestamp);
+
+    fn values(&mut self) -> &mut BTreeMap<String, Self::Value> {
+        &mut self.entries
+    }
+
+    fn of(line: &Line) -> Option<Self::Value> {
+        line.listed.value(Field::Software).map(str::to_owned).zip(line.firmware_since)
+    }
+}
+
 /// The stored values of one kind, for all lists of a tenant.
 pub struct Supplement<'a, K: PerEntry> {
     documents: Vec<&'a Document>,
@@ -58,6 +74,7 @@ pub struct Supplement<'a, K: PerEntry> {
 
 pub type Dates<'a> = Supplement<'a, ListDates>;
 pub type Details<'a> = Supplement<'a, ListDetails>;
+pub type Versions<'a> = Supplement<'a, FirmwareDates>;
 
 fn list_of(row: &Document) -> &str {
     row.key.rsplit_once('/').map_or("", |(list, _)| list)
@@ -116,6 +133,32 @@ impl Details<'_> {
             if let Some(stated) = &mut line.service {
                 stated.at = stored.filter(|_| !line.has_new_status).map_or(now, |one| one.at);
             }
+        }
+    }
+}
+
+impl Versions<'_> {
+    /// The time of the first import with an entry's present firmware.
+    pub(super) fn since(&self, entry: &ListEntry) -> Timestamp {
+        let present = entry.asset.listed.value(Field::Software);
+        let stored = self.get(&entry.list, &entry.locator.key);
+        let same = stored.filter(|(version, _)| Some(version.as_str()) == present);
+        same.map_or(entry.asset.listed_at, |(_, since)| *since)
+    }
+
+    /// Keeps the time of each unchanged version, so that another changed cell or a late join does not make it newer than another list's.
+    pub fn carry_over(&self, lists: &Lists, tenant: &TenantId, list: &str, lines: &mut [Line]) {
+        if lists.items(tenant).all(|item| item.list == list) {
+            return;
+        }
+        let stored: HashMap<_, _> =
+            lists.entries(tenant, list).map(|entry| (&entry.locator.key, entry)).collect();
+        for line in lines {
+            let version = line.listed.value(Field::Software);
+            let same = stored
+                .get(&line.locator.key)
+                .filter(|entry| entry.asset.listed.value(Field::Software) == version);
+            line.firmware_since = same.map(|entry| self.since(entry));
         }
     }
 }

@@ -3,16 +3,18 @@
 //! Units are derived, so an import creates no device. Each entry's ID leads to its unit, and from there to the seen device.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeSet, HashMap};
-use std::hash::Hash;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::{BuildHasher, Hash};
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::map::HashKey;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{
-    Kind, ListDates, ListDetails, ServiceStatement, Unreadable, decode,
+    FirmwareDates, FirmwareLists, Kind, ListDates, ListDetails, ServiceStatement, Unreadable,
+    decode,
 };
 use wardmesh_domain::state::advisories::Published;
 use wardmesh_domain::state::assets::Listed;
@@ -21,11 +23,15 @@ use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::sites::Site;
 use wardmesh_domain::state::{State, Stored};
 
+use super::likeness::model_key;
 use super::service::{self, Statements};
-use super::supplement::{Dates, Details};
-use crate::exposures::Unseen;
+use super::supplement::{Dates, Details, Versions};
+use crate::exposures::{Unseen, is_version};
 
+mod firmware;
 mod grouping;
+
+pub use firmware::{Firmware, answer_key};
 
 #[derive(Debug)]
 struct Entry {
@@ -35,6 +41,8 @@ struct Entry {
     day: Option<Timestamp>,
     /// In lower case; empty if the row has none.
     host_name: String,
+    /// The time of the first import with the row's present firmware.
+    firmware_since: Timestamp,
 }
 
 impl Entry {
@@ -54,6 +62,16 @@ impl Entry {
     fn recency(&self) -> impl Ord + use<> {
         let changed_at = self.row.asset.listed_at;
         (self.day.unwrap_or(changed_at), self.listed().is_in_service(), changed_at)
+    }
+
+    fn firmware(&self) -> Option<&str> {
+        self.listed().value(Field::Software).filter(|text| is_version(text))
+    }
+
+    /// Like [`Self::recency`], but only a change of the firmware counts.
+    fn firmware_recency(&self) -> impl Ord + use<> {
+        let since = self.firmware_since;
+        (self.day.unwrap_or(since), self.listed().is_in_service(), since)
     }
 }
 
@@ -79,6 +97,8 @@ pub struct ListedUnit {
     pub is_at_retired_site: bool,
     /// The latest first. Never empty.
     entries: Vec<Entry>,
+    /// The version that counts, if its lists differ.
+    firmware: Option<String>,
 }
 
 impl ListedUnit {
@@ -92,6 +112,7 @@ impl ListedUnit {
             is_at_retired_site: site.as_ref().is_some_and(|site| retired_sites.contains(site)),
             site,
             entries,
+            firmware: None,
         }
     }
 
@@ -117,6 +138,17 @@ impl ListedUnit {
             .filter(|entry| entry.site().is_none() || entry.site() == self.site.as_ref())
     }
 
+    /// The value that [`Self::unseen`] has for a field other than the lifecycle.
+    fn value(&self, field: Field) -> Option<&str> {
+        let decided = self.firmware.as_deref().filter(|_| field == Field::Software);
+        decided.or_else(|| self.local_entries().find_map(|entry| entry.listed().value(field)))
+    }
+
+    fn model_key(&self) -> String {
+        let [vendor, model] = [Field::Vendor, Field::Model].map(|field| self.value(field));
+        model_key(vendor.unwrap_or_default(), model.unwrap_or_default())
+    }
+
     /// The latest row. Earlier rows fill its empty cells, but do not retire it.
     pub fn unseen(&self) -> Unseen {
         let latest = &self.entries[0].row;
@@ -135,6 +167,10 @@ impl ListedUnit {
                     listed.said.push((*field, value.clone()));
                 }
             }
+        }
+        if let Some(version) = &self.firmware {
+            listed.said.retain(|(field, _)| *field != Field::Software);
+            listed.said.push((Field::Software, version.clone()));
         }
 
         Unseen {
@@ -202,7 +238,13 @@ impl Inputs {
 
     /// Changes with the inputs.
     pub fn print(state: &State, tenant: &TenantId) -> impl Hash + use<> {
-        let kinds = [ListDates::NAME, ListDetails::NAME, ServiceStatement::NAME];
+        let kinds = [
+            ListDates::NAME,
+            ListDetails::NAME,
+            ServiceStatement::NAME,
+            FirmwareDates::NAME,
+            FirmwareLists::NAME,
+        ];
         (
             state.lists_print(),
             kinds.map(|kind| state.documents_print(tenant, kind)),
@@ -212,6 +254,7 @@ impl Inputs {
 
     fn entries(&self, details: &Details<'_>) -> Result<Vec<Entry>, Unreadable> {
         let dates = Dates::of(&self.published, &self.tenant)?;
+        let versions = Versions::of(&self.published, &self.tenant)?;
         let entries = self.lists.shared(&self.tenant).into_iter().map(|row| {
             let key = &row.locator.key;
             let host_name = match details.get(&row.list, key) {
@@ -226,10 +269,17 @@ impl Inputs {
                 id: Unseen::id_of(&row.list, key),
                 day: dates.get(&row.list, key).copied(),
                 host_name: host_name.to_owned(),
+                firmware_since: versions.since(&row),
                 row,
             }
         });
         Ok(entries.collect())
+    }
+
+    /// By the model's [`answer_key`].
+    fn answers(&self) -> Result<BTreeMap<String, FirmwareLists>, Unreadable> {
+        let rows = self.published.documents(&self.tenant, FirmwareLists::NAME);
+        rows.map(|row| Ok((row.key.clone(), decode(row)?.value))).collect()
     }
 }
 
@@ -241,6 +291,9 @@ pub struct Units {
     /// Positions in `all`, by the ID of each entry.
     positions: HashMap<DeviceId, usize>,
     pub service: Statements,
+    pub firmware: Arc<Firmware>,
+    /// Changes with `firmware`.
+    pub firmware_print: u64,
 }
 
 impl Units {
@@ -272,6 +325,8 @@ impl Units {
                 );
             }
         }
+        units.firmware = Arc::new(Firmware::decide(&mut units.all, &inputs.answers()?));
+        units.firmware_print = HashKey::default().hash_one(&units.firmware);
         Ok(units)
     }
 

@@ -27,6 +27,7 @@ use super::products::links::Links;
 use super::recorded::index::{Index, watch_keys};
 use super::recorded::{derived, filter};
 use super::scanned::{Finding, Scans, Target};
+use super::software::listed::ListedVersions;
 use super::software::{self, Kind, Software, device};
 use super::support::{self, Support};
 use super::vendors::{self, Vendor};
@@ -35,6 +36,7 @@ use crate::advisories::company::Company;
 use crate::advisories::name::Lexicon;
 use crate::advisories::records::unreadable;
 use crate::advisories::words::fold;
+use crate::cmms::units::Firmware;
 
 /// Everything that a tenant's devices are matched against.
 #[derive(Debug)]
@@ -66,6 +68,7 @@ pub struct Catalogue {
     pub(super) products: Arc<Products>,
     pub(super) links: Arc<Links>,
     pub(super) scans: Arc<Scans>,
+    pub(super) firmware: Arc<Firmware>,
     scan_parts: Arc<Memo<Arc<Part>, Finding>>,
     /// By a device's software and its scanners' results.
     scanned: Memo<Arc<Assessment>, (Vec<Software>, Vec<Finding>)>,
@@ -136,6 +139,7 @@ impl Catalogue {
             carried: Arc::default(),
             support: support::all(published, tenant).into(),
             scans: scans.into(),
+            firmware: Arc::default(),
             scan_parts: Arc::default(),
             scanned: Memo::default(),
         }
@@ -190,6 +194,7 @@ impl Catalogue {
             products: Arc::clone(&self.products),
             links: Arc::clone(&self.links),
             scans: Arc::clone(&self.scans),
+            firmware: Arc::clone(&self.firmware),
             scan_parts: Arc::clone(&self.scan_parts),
             scanned: Memo::default(),
         }
@@ -201,6 +206,13 @@ impl Catalogue {
     pub fn relinked(&self, published: &Published, tenant: &TenantId) -> Self {
         let links = Links::of(published, tenant, &self.knowledge).into();
         Self { links, ..self.with_imports(published.imports(tenant)) }
+    }
+
+    /// Adds the equipment lists' claims about firmware.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_firmware(self, firmware: Arc<Firmware>) -> Self {
+        Self { firmware, ..self }
     }
 
     /// An advisory and its position, by ID.
@@ -269,8 +281,16 @@ impl Catalogue {
         })
     }
 
-    pub(super) fn assess(&self, device: &Device) -> Arc<Assessment> {
-        self.assess_software(&self.software_of(device))
+    /// The assessment of some software under the versions that equipment lists suggest.
+    pub(super) fn assess(
+        &self,
+        software: &[Software],
+        listed: Option<&ListedVersions>,
+    ) -> Arc<Assessment> {
+        let Some(listed) = listed else { return self.assess_software(software) };
+        let mut software = software.to_vec();
+        software.iter_mut().for_each(|one| listed.apply(one));
+        self.assess_software(&software)
     }
 
     pub(super) fn software_of(&self, device: &Device) -> Arc<[Software]> {
@@ -372,10 +392,12 @@ impl Catalogue {
     }
 
     pub(super) fn assess_listed(&self, listed: &Listed) -> Arc<Assessment> {
+        self.assess_software(&self.software_of_listed(listed))
+    }
+
+    pub(super) fn software_of_listed(&self, listed: &Listed) -> Arc<[Software]> {
         let derive = || device::of_listed(&self.knowledge, listed).into();
-        self.assess_software(
-            &self.software.get(device::listed_signature(listed).as_slice(), derive),
-        )
+        self.software.get(device::listed_signature(listed).as_slice(), derive)
     }
 }
 

@@ -84,7 +84,7 @@ fn firmware(
 }
 
 /// False for placeholders such as `N/A` and `0`.
-fn is_version(text: &str) -> bool {
+pub(crate) fn is_version(text: &str) -> bool {
     (has_digit(text) || Version::read(text).is_some()) && !text.chars().all(|c| "0.".contains(c))
 }
 

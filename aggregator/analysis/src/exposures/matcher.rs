@@ -26,8 +26,8 @@ use super::reach::{Offered, Reach};
 use super::scanned::Target as ScanTarget;
 use super::software::device;
 use super::{
-    Advised, Catalogue, Exposure, Match, Priority, Software, Standing, Term, Unseen, Urgency,
-    flaws, priority,
+    Advised, Catalogue, Exposure, ListedVersions, Match, Priority, Software, Standing, Term,
+    Unseen, Urgency, flaws, priority,
 };
 
 /// A retired device stays in the rankings for this time after it was last seen.
@@ -70,6 +70,8 @@ pub struct Assessed<'a> {
     pub(super) offered: Offered,
     /// It is retired and not seen, so it has no exposures.
     pub is_retired: bool,
+    /// If its lists differ: the time of the latest import or answer behind its listed firmware.
+    pub(crate) listed_since: Option<Timestamp>,
 }
 
 /// An exposure after dispositions.
@@ -121,7 +123,7 @@ pub(crate) struct Traits {
     listed: [Option<String>; 3],
 }
 
-/// All that dispositions, scans and retirement read from a piece of equipment.
+/// All that dispositions, scans, other lists and retirement read from a piece of equipment.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Placement {
     pub(crate) unit: Option<DeviceId>,
@@ -130,6 +132,7 @@ pub(crate) struct Placement {
     pub(crate) sites: Vec<SiteId>,
     /// The scans of the device and its parts, at its sites.
     pub(crate) scanned: Vec<ScanTarget>,
+    pub(crate) versions: Option<ListedVersions>,
     is_retired: bool,
 }
 
@@ -172,6 +175,7 @@ impl<'a> Equipment<'a> {
             aliases,
             sites: self.sites(),
             scanned: Vec::new(),
+            versions: None,
             is_retired,
         }
     }
@@ -239,21 +243,25 @@ impl<'a> Matcher<'a> {
         'a: 'd,
     {
         let (mut placement, id) = (equipment.placement(self.treatments.at()), equipment.id());
+        let parts = self.treatments.parts_of(tenant, id);
         if !self.catalogue.scans.is_empty() {
-            let mut ids = [&[id], self.treatments.parts_of(tenant, id)].concat();
+            let mut ids = [&[id], parts].concat();
             ids.sort_unstable();
             let sites = equipment.scan_sites();
             placement.scanned =
                 ids.iter().flat_map(|id| sites.iter().map(|site| (*id, site.clone()))).collect();
         }
-        self.assess_placed(tenant, equipment, &placement)
+        let firmware = &self.catalogue.firmware;
+        placement.versions = firmware.versions(equipment, parts);
+        let listed_since = firmware.ruling(id, parts).map(|ruling| ruling.since);
+        Assessed { listed_since, ..self.assess_placed(tenant, equipment, &placement) }
     }
 
     pub(crate) fn assess_placed<'d>(
         &self,
         tenant: &TenantId,
         equipment: Equipment<'d>,
-        &Placement { unit, ref aliases, ref sites, ref scanned, is_retired }: &Placement,
+        &Placement { unit, ref aliases, ref sites, ref scanned, ref versions, is_retired }: &Placement,
     ) -> Assessed<'d>
     where
         'a: 'd,
@@ -263,12 +271,13 @@ impl<'a> Matcher<'a> {
             Equipment::Seen(device) => Offered::of(device),
             Equipment::Unseen(_) => Offered::default(),
         };
+        let assess = |software: &[Software]| {
+            catalogue.with_scans(catalogue.assess(software, versions.as_ref()), scanned)
+        };
         let assessment = match equipment {
             _ if is_retired => Arc::clone(&NOTHING),
-            Equipment::Seen(device) => catalogue.with_scans(catalogue.assess(device), scanned),
-            Equipment::Unseen(unseen) => {
-                catalogue.with_scans(catalogue.assess_listed(&unseen.listed), scanned)
-            }
+            Equipment::Seen(device) => assess(&catalogue.software_of(device)),
+            Equipment::Unseen(unseen) => assess(&catalogue.software_of_listed(&unseen.listed)),
         };
         let covers = |row: &Disposition| {
             let is_target = match &row.target {
@@ -295,7 +304,15 @@ impl<'a> Matcher<'a> {
             }
             flaws::share(&assessment.links, &mut treated);
         }
-        Assessed { catalogue, equipment, assessment, treated, offered, is_retired }
+        Assessed {
+            catalogue,
+            equipment,
+            assessment,
+            treated,
+            offered,
+            is_retired,
+            listed_since: None,
+        }
     }
 
     /// The position of the advisory with an ID.
@@ -476,6 +493,11 @@ impl Assessed<'_> {
         let mut all: Vec<_> = own.collect();
         all.dedup();
         all
+    }
+
+    /// For a unit without firmware: the versions of its model's unjoined rows, in words.
+    pub fn listed_firmware(&self) -> Option<String> {
+        self.assessment.own().find_map(Software::describe_listed)
     }
 
     /// The name and version of each software, one to a line.

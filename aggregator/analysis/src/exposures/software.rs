@@ -9,6 +9,7 @@ mod banners;
 mod component;
 pub(super) mod device;
 pub(crate) mod known;
+pub(super) mod listed;
 pub(super) mod updates;
 pub(super) mod windows;
 
@@ -17,6 +18,7 @@ use wardmesh_domain::state::source::Source;
 
 pub(super) use self::component::of_sbom;
 use self::known::Known;
+use self::listed::ListedVersions;
 use self::windows::Windows;
 use super::reach::Service;
 use super::{Installed, Standing};
@@ -56,6 +58,8 @@ pub struct Software {
     pub vendors: Vec<String>,
     /// Each version with its source, if a label and the traffic disagree.
     pub conflict: Vec<(String, Source)>,
+    /// The versions that equipment lists suggest and nothing confirms.
+    pub(super) listed: Option<ListedVersions>,
     pub(super) known: Option<&'static Known>,
     pub(super) identifiers: Vec<Identifier>,
     pub(super) windows: Option<Windows>,
@@ -83,6 +87,7 @@ impl Software {
             installed,
             vendors,
             conflict,
+            listed: None,
             known,
             identifiers,
             windows,
@@ -154,7 +159,7 @@ impl Software {
         if let Some(windows) = self.windows {
             return Self::of_windows(windows.refined(version), self.installed.source);
         }
-        let mut updated = Self { conflict: Vec::new(), ..self.clone() };
+        let mut updated = Self { conflict: Vec::new(), listed: None, ..self.clone() };
         let mut shown = version;
         for identifier in &mut updated.identifiers {
             identifier.version = Some(version.to_owned());
@@ -205,6 +210,9 @@ impl Software {
 
     /// The conflicting versions in words.
     pub fn describe_conflict(&self) -> Option<String> {
+        if let Some(ListedVersions::Disputed(dispute)) = &self.listed {
+            return Some(dispute.describe());
+        }
         let claims = self.conflict.iter().map(|(version, source)| match source.as_str() {
             "people.inventory" => format!("the CMMS lists {version}"),
             "people.said" => format!("a label says {version}"),
@@ -213,11 +221,12 @@ impl Software {
         Some(claims.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty())
     }
 
-    /// Adds the conflicting versions to a reason.
+    /// Adds the conflicting or listed versions to a reason.
     pub(super) fn with_conflict(&self, reason: String) -> String {
-        match self.describe_conflict() {
-            Some(conflict) => format!("{reason}; sources disagree: {conflict}"),
-            None => reason,
+        match (self.describe_conflict(), self.describe_listed()) {
+            (Some(conflict), _) => format!("{reason}; sources disagree: {conflict}"),
+            (None, Some(listed)) => format!("{reason}; {listed}"),
+            (None, None) => reason,
         }
     }
 }

@@ -128,6 +128,9 @@ impl Stated {
             if let Some((limit, why)) = verdict.software.doubt.clone() {
                 verdict.doubt(limit, &why);
             }
+            if let Some(why) = verdict.software.unconfirmed(verdict.version.as_deref()) {
+                verdict.doubt(Standing::Likely, why);
+            }
         }
         verdicts.sort_by_key(|one| (one.position.0, one.standing, one.position.1));
         let by_advisory = verdicts.chunk_by(|a, b| a.position.0 == b.position.0);

@@ -259,7 +259,9 @@ fn software_is_derived_again_after_a_pack_import_but_not_after_a_feed_update() {
     let updated = Catalogue::of(&published, &tenant()).following(&first);
     let updated = updated.with_imports(published.imports(&tenant()));
     assert!(Arc::ptr_eq(&software, &updated.software_of(&device)));
-    assert!(!first.assess(&device).has_hits() && updated.assess(&device).has_hits());
+    assert!(
+        !first.assess(&software, None).has_hits() && updated.assess(&software, None).has_hits()
+    );
 
     let pack = ImportedPack::compile("ours", "version = 2\nvendor = [{ name = 'Acme' }]").unwrap();
     let knowledge = Knowledge::built_in().with(Arc::new(pack)).unwrap();

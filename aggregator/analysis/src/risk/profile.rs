@@ -11,7 +11,9 @@ use wardmesh_domain::state::dispositions::Target;
 
 use super::concerns::{Cause, Concern};
 use super::{OpenFinding, Risk, Scorer};
-use crate::exposures::{Assessed, Equipment, Matcher, Placement, ScannedDevices, Traits, Unseen};
+use crate::exposures::{
+    Assessed, Equipment, ListedVersions, Matcher, Placement, ScannedDevices, Traits, Unseen,
+};
 
 /// The units and sites that a tenant's dispositions and scans name. No other ID or site can change a score.
 #[derive(Debug, Default)]
@@ -79,6 +81,13 @@ impl ProfileKey {
         let os = device.os().map(str::to_owned);
         Self { traits: equipment.traits(), placement, os, conduct: conduct.collect(), findings }
     }
+
+    /// Adds the versions that equipment lists suggest.
+    #[must_use]
+    pub fn with_versions(mut self, versions: Option<ListedVersions>) -> Self {
+        self.placement.versions = versions;
+        self
+    }
 }
 
 /// A profile with a copy of its first device, which stands for the others.
@@ -91,6 +100,10 @@ pub struct Profile {
 impl Profile {
     pub(crate) fn findings(&self) -> &[Arc<OpenFinding>] {
         &self.key.findings
+    }
+
+    pub(crate) const fn versions(&self) -> Option<&ListedVersions> {
+        self.key.placement.versions.as_ref()
     }
 
     /// The exposures of each device of this profile.

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 
-use crate::exposures::Surveyor;
-use crate::risk::OpenFindings;
+use crate::exposures::{Dispute, ListedVersions, Surveyor};
+use crate::risk::{OpenFindings, Profile};
 
 mod alike;
 mod attribute;
@@ -172,6 +172,20 @@ impl Selection<'_> {
             group.get_or_insert_with(|| (self.index.id(slot), 0)).1 += 1;
         });
         groups.into_values().flatten().collect()
+    }
+
+    /// Each open dispute about firmware, with the number of its units.
+    pub fn disputes(&self) -> BTreeMap<&Dispute, u32> {
+        let mut counts = BTreeMap::new();
+        for slot in &self.slots {
+            let profile = self.index.index.profiles.get(self.index.profile(*slot));
+            if let Some(ListedVersions::Disputed(dispute)) = profile.and_then(Profile::versions)
+                && dispute.is_open()
+            {
+                *counts.entry(&**dispute).or_default() += 1;
+            }
+        }
+        counts
     }
 
     /// In no particular order.

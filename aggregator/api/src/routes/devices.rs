@@ -112,6 +112,7 @@ async fn detail_of(
         state.hash_of(&device),
         network,
         &detail.risk,
+        &detail.firmware_note,
         &detail.surroundings,
         &detail.service,
         unseen.map(|one| (one.id, &one.list, &one.site, one.listed.mac, one.listed.values())),

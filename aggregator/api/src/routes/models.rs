@@ -4,13 +4,14 @@ use crate::http::openapi::IntoParams;
 use crate::query::models::{self, ModelReview, Named};
 use crate::routes::prelude::*;
 
+mod firmware;
 mod links;
 mod support;
 mod traffic;
 
 operations! {
     GET "/api/v1/models/review" => review: SEE, Sites, Page, Seconds, Never, Bearer;
-    + links, support, traffic
+    + firmware, links, support, traffic
 }
 
 /// Names a model.

@@ -120,6 +120,12 @@ impl QuestionWrite {
                     subject_at: "/registrants",
                 }
             }
+            Write::FirmwareList { vendor } => Self {
+                path: "/models/firmware-list",
+                body: json!({"vendor": vendor, "model": "", "list": answer, "reason": reason}),
+                answer_at: "/list".to_owned(),
+                subject_at: "/model",
+            },
             Write::Link { vendor } => {
                 let offered =
                     [answer].into_iter().chain(&topic.alternatives).filter(|one| *one != NONE);
@@ -244,6 +250,7 @@ impl Weighed for Open {
 
 async fn open(api: Api, reader: Requester, site: Option<SiteId>) -> Result<Open, Error> {
     let mut all = api.questions(&reader, site.as_ref()).await?;
+    all.extend(api.firmware_questions(&reader, site.as_ref()).await?);
     all.extend(api.product_questions(&reader, site).await?);
     Ok(Open(all))
 }

@@ -48,3 +48,33 @@ impl Kind for ListDetails {
     const NAME: &str = "list-details";
     const VERSION: u16 = 1;
 }
+
+/// The firmware of some entries of a list, under the key `LIST/NUMBER`. An entry's own time moves with any change of the row.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FirmwareDates {
+    /// By the entry's key: its version, and the time of the first import with that version.
+    pub entries: BTreeMap<String, (String, Timestamp)>,
+}
+
+record!(FirmwareDates { entries });
+
+impl Kind for FirmwareDates {
+    const NAME: &str = "firmware-dates";
+    const VERSION: u16 = 1;
+}
+
+/// The lists that a person has found right about one model's firmware.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FirmwareLists {
+    /// The time of the answer, by the list's name.
+    pub confirmed: BTreeMap<String, Timestamp>,
+}
+
+record!(FirmwareLists { confirmed });
+
+impl Kind for FirmwareLists {
+    const NAME: &str = "firmware-lists";
+    const VERSION: u16 = 1;
+}

@@ -303,6 +303,12 @@ fn kinds_keep_their_encoding() {
         ),
         Change::put("sample", Vec::new(), &ListDetails { entries: [(text("a"), details)].into() }),
         Change::put("sample", Vec::new(), &service),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &FirmwareDates { entries: [(text("a"), (text("b"), at))].into() },
+        ),
+        Change::put("sample", Vec::new(), &FirmwareLists { confirmed: [(text("a"), at)].into() }),
         Change::put("sample", Vec::new(), &Deadlines::default()),
         Change::put(
             "sample",

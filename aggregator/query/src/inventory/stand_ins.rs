@@ -30,7 +30,7 @@ pub(super) struct StandIns<'a> {
     /// The units that the index has.
     pub(super) known: &'a Units,
     pub(super) units: &'a Units,
-    /// The units whose service state may have changed.
+    /// The units whose service state or disputed firmware may have changed.
     pub(super) restated: &'a BTreeSet<DeviceId>,
 }
 
@@ -68,7 +68,8 @@ impl StandIns<'_> {
                 network: None,
                 around: view.surroundings(device),
                 absence: view.absence(self.units, stand_in.equipment()),
-                profile: ProfileKey::of(device, unseen, Vec::new(), self.named, view.at()),
+                profile: ProfileKey::of(device, unseen, Vec::new(), self.named, view.at())
+                    .with_versions(self.units.firmware.versions(stand_in.equipment(), &[])),
             });
         }
         known.for_each(|(id, _)| remove(id));

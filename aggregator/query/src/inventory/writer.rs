@@ -109,6 +109,7 @@ pub(crate) fn row_of<'a>(
     named: &Named,
     units: &'a Units,
 ) -> Row<'a> {
+    let versions = units.firmware.versions(Equipment::Seen(device), &view.parts_of(device));
     Row {
         scope,
         is_shared: false,
@@ -117,7 +118,7 @@ pub(crate) fn row_of<'a>(
         network: view.network_of(device),
         around: view.surroundings(device),
         absence: view.absence(units, Equipment::Seen(device)),
-        profile: ProfileKey::of(device, None, findings, named, view.at()),
+        profile: ProfileKey::of(device, None, findings, named, view.at()).with_versions(versions),
     }
 }
 
@@ -174,15 +175,18 @@ impl Writer {
         scopes.retain(|sites| {
             self.audiences.iter().all(|one| one.principal.sites.as_ref() != Some(sites))
         });
-        let (state, findings) =
-            self.read_state(api, changed.as_deref().filter(|_| scopes.is_empty()));
+        let has_new_firmware = units.firmware_print != self.units.firmware_print;
+        let is_small = scopes.is_empty() && !has_new_firmware;
+        let (state, findings) = self.read_state(api, changed.as_deref().filter(|_| is_small));
         let old = std::mem::replace(&mut self.prints, Prints::of(&state, &self.tenant));
         let all = || state.devices(&self.tenant, None).map(|device| device.id).collect::<Vec<_>>();
-        // Networks and label rules may affect any device, and a sighting changes at least its times.
+        // Networks, label rules and unjoined rows may affect any device, and a sighting changes at least its times.
         let since = std::mem::replace(&mut self.devices, state.device_cursor());
+        let affects_all = old.configuration != self.prints.configuration
+            || has_new_firmware && !units.firmware.has_same_models(&self.units.firmware);
         let (mut changed, mut doubtful) = match changed {
             None => (all(), Vec::new()),
-            Some(changed) if old.configuration != self.prints.configuration => (changed, all()),
+            Some(changed) if affects_all => (changed, all()),
             Some(changed) => {
                 let written =
                     state.devices_written_since(since).filter(|row| row.tenant == self.tenant);
@@ -203,7 +207,10 @@ impl Writer {
             .collect();
         changed.extend(self.sweep(&state, api.backend.sweep_per_second()));
         let known = std::mem::replace(&mut self.units, Arc::clone(units));
-        let restated = self.follow_service_states(&known, state.at());
+        let mut restated = self.follow_service_states(&known, state.at());
+        if has_new_firmware {
+            restated.extend(units.firmware.changed_since(&known.firmware));
+        }
         doubtful.extend(restated.iter().map(|id| state.whole_of(*id)));
         drop(state);
         changed.sort_unstable();

@@ -31,7 +31,10 @@ pub(super) fn print(device: &Value, out: &mut dyn Write) -> io::Result<()> {
         ("Device", joined(device, &["/display_name", "/id"], "  ")),
         ("Class", label(device["class"].as_str().unwrap_or("unidentified"))),
         ("Model", format!("{} {}", at(device, "/vendor"), known("/model"))),
-        ("Firmware", known("/firmware")),
+        (
+            "Firmware",
+            device["firmware_note"].as_str().map_or_else(|| known("/firmware"), str::to_owned),
+        ),
         ("System", at(device, "/os")),
         ("Serial number", at(device, "/serial")),
         ("Asset tag", at(device, "/asset_tag")),

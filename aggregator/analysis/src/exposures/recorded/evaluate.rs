@@ -185,6 +185,9 @@ impl<'a> Evaluator<'a> {
         }
         let limits = self.software.doubt.iter();
         best.map(|best| {
+            let unconfirmed = self.software.unconfirmed(best.version);
+            let best =
+                unconfirmed.map_or(best, |why| best.limited(Standing::Likely, Why::Doubt(why)));
             limits.fold(best, |best, (limit, why)| best.limited(*limit, Why::Text(why)))
         })
     }

@@ -218,6 +218,9 @@ pub(super) struct DeviceDetail {
     /// Claims that contradict the record and have not lasted. A claim for `mac` is another system that used the address.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     conflicts: Vec<EvidenceView>,
+    /// For a device without firmware: the versions of its model's listed units that have no device, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) firmware_note: Option<String>,
     /// Risk score and its reasons.
     pub(super) risk: RiskView,
     #[serde(flatten)]
@@ -355,6 +358,7 @@ impl DeviceDetail {
                 .iter()
                 .map(|one| EvidenceView::of(device, one))
                 .collect(),
+            firmware_note: risk.assessed.listed_firmware(),
             risk: risk.into(),
         }
     }

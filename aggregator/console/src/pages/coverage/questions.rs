@@ -121,7 +121,10 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let heading = Heading::new(question["question"].text())
         .parent("Questions", page.link("/coverage/questions"))
         .lead(html! { "Until you answer: " (question["meanwhile"].text()) });
-    page.render(heading, ui::card(page.site_title(question["site"].text()), body))
+    page.render(
+        heading,
+        ui::card(question["site"].as_str().map_or("All sites", |site| page.site_title(site)), body),
+    )
 }
 
 /// Decides the ticked subjects that are still open, and none that joined the question since.

@@ -169,12 +169,16 @@ fn identity(page: &Page, device: &Value) -> Markup {
         "location",
         "care_area",
     ];
+    let text = |name: &str| match (name, device["firmware_note"].as_str()) {
+        ("firmware", Some(note)) => ui::sentence(note),
+        _ => device[name].text().to_owned(),
+    };
     ui::card_with(
         "Identity",
         html! { @if device["model"].is_string() { a href=(crate::pages::models::link(page, device)) { "About this model" } } },
         html! {
             dl.facts {
-                @for name in texts { (ui::fact(&ui::label(name), device[name].text())) }
+                @for name in texts { (ui::fact(&ui::label(name), text(name))) }
                 (ui::fact("OS support ended", ui::date(&device["risk"]["end_of_life"])))
                 @for name in keywords.into_iter().filter(|name| device["seen"] != false || device[name] != "discovered") { (ui::fact(&ui::label(name), ui::label(&device[name].plain()))) }
             }

@@ -1,0 +1,36 @@
+//! `POST /models/firmware-list`: the equipment list that is right about a model's firmware.
+
+use crate::routes::prelude::*;
+
+operations! {
+    POST "/api/v1/models/firmware-list" => confirm: LABEL, Tenant, Page, Seconds, Never, Bearer;
+}
+
+/// The list that is right about a model's firmware.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FirmwareListRequest {
+    /// Manufacturer, as listed.
+    #[serde(default)]
+    vendor: String,
+    /// Model name, as listed. Empty for equipment without a listed model.
+    model: String,
+    /// Name of the list.
+    list: String,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[serde(default)]
+    reason: String,
+}
+
+/// Confirm the list that has a model's right firmware
+///
+/// Overrules the versions that other lists have now. A later change in any list counts again. Returns 409 before apply version 4.
+#[describe(tag = "devices", operation_id = "confirm_firmware_list",
+    request_body = FirmwareListRequest, responses((status = 204, description = "The answer was stored.")))]
+async fn confirm(api: Api, asked: Asked, Body(new): Body<FirmwareListRequest>) -> Reply {
+    api.freshen(&asked, Consistency::Leader).await?;
+    let why = reason(&new.reason, false)?;
+    let list = new.list.trim().to_lowercase();
+    let index = api.confirm_firmware_list(&asked, &new.vendor, &new.model, &list, why).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
