@@ -215,7 +215,8 @@ impl Check {
 
     /// Adds the doubt about a model's identity. A product that is only proposed counts as no source.
     pub(super) fn with_identity(self, model: &Software, doubt: Option<Gap>) -> Self {
-        let gap = self.gap.into_iter().chain(doubt).min();
+        let presumed = is_named_by_fleet(model).then_some(Gap::NoProduct);
+        let gap = self.gap.into_iter().chain(doubt).chain(presumed).min();
         match model.is_proposed {
             true => Self {
                 feeds: Feeds(0),
@@ -246,6 +247,11 @@ fn is_part_number(model: &str) -> bool {
     model.len() > 4 && !model.contains(char::is_alphabetic)
 }
 
+/// Whether a model comes from an answer about look-alikes. The unit may be a sibling of that model, so it clears no flaw.
+fn is_named_by_fleet(model: &Software) -> bool {
+    model.installed.source.look_alike_service().is_some()
+}
+
 /// The kinds of software that are known of a device, or that a CVE is about.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Knows(u32);
@@ -266,6 +272,7 @@ impl Knows {
                     {
                         0
                     }
+                    Kind::Firmware if is_named_by_fleet(one) => 0,
                     Kind::Firmware => Self::MODEL,
                     Kind::OperatingSystem if one.known.is_some() || one.windows.is_some() => {
                         Self::SYSTEM

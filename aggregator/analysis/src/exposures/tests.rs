@@ -282,3 +282,23 @@ fn a_serial_number_in_a_banner_without_known_software_makes_no_profile() {
     assert!(traits(1) == traits(2));
     assert!(traits(1) != traits(3));
 }
+
+#[test]
+fn a_model_from_an_answer_about_a_fleet_is_never_checked() {
+    use wardmesh_domain::state::feeds::Feed;
+    use wardmesh_domain::state::source::Source;
+
+    let mut fleet = Fleet::at(&["east"]);
+    let said = ["hl7.manufacturer=Acme", "hl7.model=Aerolo", "hl7.software=3.1"];
+    fleet.hear(&mut fleet.feed(1), &[says("02:00:00:00:00:01", 1, &said)]);
+    fleet
+        .apply(Action::Publish { tenant: tenant(), notice: notice("A", "Acme", "Aerolo", "<3.0") });
+    let catalogue = Catalogue::of(&fleet.state.published(), &tenant());
+    let mut software = catalogue.software_of(fleet.device("02:00:00:00:00:01")).to_vec();
+    let current = Feeds::from_iter([Feed::Csaf]);
+    assert_eq!(catalogue.assess(&software, None).checked(current), Checked::Fully);
+    software[0].installed.source = Source::named("look-alike tcp/3613");
+    let named = catalogue.assess(&software, None);
+    assert_eq!(named.checked(current).gap(), Some(Gap::NoProduct));
+    assert_eq!(named.checked_for_recalls(true, true), Checked::Not(Gap::NoProduct));
+}
