@@ -102,14 +102,11 @@ impl Figures {
         Link::named(self.get(key)["list"].text()).with("site", site)
     }
 
-    /// The change of the seen devices in 30 days. Without one, the number of listed units, if any.
+    /// The change of the seen devices in 30 days. Empty if all are only listed.
     pub(crate) fn change(&self, key: &str) -> String {
-        if let count @ 1.. = self.listed(key)
-            && (self.seen(key) == 0 || self.get(key)["month_ago"].is_null())
-        {
-            return format!("{} not seen on the network", ui::number(count));
-        }
-        let (now, before) = (self.value(key), self.get(key)["month_ago"].as_u64());
+        let now = self.seen(key);
+        let before =
+            self.get(key)["month_ago"].as_u64().filter(|_| now > 0 || self.listed(key) == 0);
         before.map_or_else(String::new, |before| match now.cmp(&before) {
             std::cmp::Ordering::Less => format!("{} fewer in 30 days", ui::number(before - now)),
             std::cmp::Ordering::Equal => "As 30 days ago".to_owned(),
@@ -194,18 +191,22 @@ impl Figures {
 
     /// Some figures now, a month ago and a quarter ago.
     pub(crate) fn over_time(&self, keys: &[&str]) -> Markup {
-        let has_listed = self.listed("devices") > 0;
-        let table = Table::new("Figures over time")
-            .columns(&["Figure"])
-            .numbers(if has_listed { &["Now, with listed", "Now, seen"] } else { &["Now"] })
-            .numbers(&["30 days ago", "A quarter ago"]);
+        let table = Table::new("Figures over time").columns(&["Figure"]).numbers(&[
+            "Now",
+            "30 days ago",
+            "A quarter ago",
+        ]);
+        let at = |figure: &Value, when: &str| {
+            figure[when]
+                .as_u64()
+                .or_else(|| figure["value"].as_u64().filter(|_| when == "with_listed"))
+        };
         table.rows(keys.iter().map(|key| self.get(key)), |figure| html! {
             td.name { (figure["title"].text()) }
-            @if has_listed { td.num { (figure["with_listed"].as_u64().or(figure["value"].as_u64()).map_or_else(|| "Not measured".to_owned(), ui::number)) } }
-            @for when in ["value", "month_ago", "quarter_ago"] {
+            @for when in ["with_listed", "month_ago", "quarter_ago"] {
                 td.num {
-                    (figure[when].as_u64().map_or_else(|| "Not measured".to_owned(), ui::number))
-                    @if let (true, Some(part), Some(all)) = (figure["share"].flag(), figure[when].as_u64(), self.get("medical_devices")[when].as_u64()) {
+                    (at(figure, when).map_or_else(|| "Not measured".to_owned(), ui::number))
+                    @if let (true, Some(part), Some(all)) = (figure["share"].flag(), at(figure, when), at(self.get("medical_devices"), when)) {
                         " (" (percent(part, all)) ")"
                     }
                 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use wardmesh_analysis::search::{Filter, Selection};
+use wardmesh_analysis::search::{Filter, Overlap, Selection};
 use wardmesh_analysis::segmentation::level::Level;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
@@ -89,7 +89,7 @@ pub struct Measured {
     pub total: Option<u64>,
     /// What is at several sites counts at each.
     pub by_site: BTreeMap<String, u64>,
-    /// For a count of devices: the same with the listed units that no sensor has seen.
+    /// For a count of devices: the same with the listed units that no sensor has seen, apart from those that may be these devices.
     pub with_listed: Option<Box<Self>>,
 }
 
@@ -101,6 +101,14 @@ impl Measured {
             if only.is_none_or(|only| only.as_str() == site) {
                 *self.by_site.entry(site.to_owned()).or_default() += count;
             }
+        }
+        self
+    }
+
+    fn without(mut self, overlap: &Overlap<'_>) -> Self {
+        self.total = self.total.map(|total| total - overlap.total);
+        for (site, count) in &mut self.by_site {
+            *count -= overlap.by_site.get(site.as_str()).unwrap_or(&0);
         }
         self
     }
@@ -242,8 +250,11 @@ pub async fn measure(
         let seen = found.index.select(&there);
         let unseen = found.index.select(&Filter { with_unseen: true, without_seen: true, ..there });
         for (place, filter) in filters {
-            let own = Measured::default().and(&seen.narrowed(&filter), site.as_ref());
-            let with_listed = own.clone().and(&unseen.narrowed(&filter), site.as_ref());
+            let devices = seen.narrowed(&filter);
+            let listed = unseen.narrowed(&filter);
+            let own = Measured::default().and(&devices, site.as_ref());
+            let with_listed =
+                own.clone().and(&listed, site.as_ref()).without(&devices.overlap(&listed));
             all[place] = Measured { with_listed: Some(Box::new(with_listed)), ..own };
         }
         all

@@ -6,9 +6,12 @@
 //!
 //! Each kind is one file with its table of fields. A new field needs only its line there.
 
+use std::cell::Cell;
+
 use futures::future::BoxFuture;
 use wardmesh_analysis::lists::Schema;
 use wardmesh_analysis::search::{DEVICES, Filter, Search};
+use wardmesh_common::wording::counted;
 use wardmesh_domain::state::views::Listing;
 
 use crate::requester::Requester;
@@ -117,5 +120,15 @@ fn devices(query: &ListQuery, index: &Search<'_>) -> Result<Listed, Error> {
         terms,
         ..Filter::default()
     };
-    query.answer(index.source(), index.population(&filter), &|_| {})
+    let overlap = Cell::new(0);
+    let measure = |rows: &mut Vec<u32>| overlap.set(index.overlap_among(rows));
+    let listed = query.answer(index.source(), index.population(&filter), &measure)?;
+    let limit = (overlap.get() > 0 && matches!(query.want, Want::Page { .. })).then(|| {
+        format!(
+            "The figures count these as {}, because {} may also be here as seen. To join them, import serial numbers with MAC addresses.",
+            counted((listed.summary.total as u64).saturating_sub(overlap.get()), "device"),
+            counted(overlap.get(), "listed unit")
+        )
+    });
+    Ok(listed.limited_by(Vec::from_iter(limit)))
 }

@@ -1,6 +1,7 @@
 //! `wardmesh overview`: the headline figures of the console and the report.
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::wording::counted;
 
 use super::prelude::*;
 use crate::output::{Lister, is_for_terminal};
@@ -10,7 +11,6 @@ const LIST: &[Column] = &[
     Column { heading: "NOW", cell: |one| at(one, "/value") },
     Column { heading: "30 DAYS AGO", cell: |one| at(one, "/month_ago") },
     Column { heading: "91 DAYS AGO", cell: |one| at(one, "/quarter_ago") },
-    Column { heading: "NOW WITH LISTED", cell: |one| at(one, "/with_listed") },
 ];
 
 #[derive(clap::Args, Debug)]
@@ -23,13 +23,45 @@ pub(crate) struct Args {
     access: Access,
 }
 
+/// A count of devices as the console and the report show it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct DeviceCount {
+    pub(crate) all: u64,
+    /// The part that only equipment lists have.
+    pub(crate) only_listed: u64,
+}
+
+impl DeviceCount {
+    /// Reads one of `/figures`.
+    pub(crate) fn of(figures: &[Value], key: &str) -> Option<Self> {
+        let figure = figures.iter().find(|figure| figure["key"] == key)?;
+        let seen = figure["value"].as_u64()?;
+        let all = figure["with_listed"].as_u64().unwrap_or(seen);
+        Some(Self { all, only_listed: all.saturating_sub(seen) })
+    }
+}
+
 pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let query = args.site.iter().map(|site| ("site", site.to_string())).collect();
     let figures =
         args.access.client().pages("/api/v1/figures", query, usize::MAX).collect_items()?;
-    // Scripts rely on the released columns.
-    let columns = if is_for_terminal(args.access.output) { LIST } else { &LIST[..LIST.len() - 1] };
-    let mut lister = Lister::new(args.access.output, columns, out);
-    lister.page(figures.items)?;
-    Ok(lister.finish()?)
+    let mut figures = figures.items;
+    let mut only_listed = 0;
+    // Scripts rely on the released count, which has only seen devices.
+    if is_for_terminal(args.access.output) {
+        only_listed = DeviceCount::of(&figures, "devices").unwrap_or_default().only_listed;
+        for figure in figures.iter_mut().filter(|figure| figure["with_listed"].is_number()) {
+            figure["value"] = figure["with_listed"].take();
+        }
+    }
+    let mut lister = Lister::new(args.access.output, LIST, out);
+    lister.page(figures)?;
+    lister.finish()?;
+    if only_listed > 0 {
+        note(&format!(
+            "note: NOW includes {} only listed, which the earlier figures leave out",
+            counted(only_listed, "device")
+        ));
+    }
+    Ok(())
 }

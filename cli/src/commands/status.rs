@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::api::{Page, Pages};
 use crate::commands::networks;
+use crate::commands::overview::DeviceCount;
 use crate::commands::prelude::*;
 use crate::failure::Exit;
 use crate::feeds;
@@ -92,10 +93,8 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         return Err(gathered.missing.swap_remove(0).1);
     }
     let mut status = Value::Object(std::mem::take(&mut gathered.parts));
-    if output::is_for_terminal(args.access.output)
-        && let Ok(pending) = pending_findings(&client)
-    {
-        status["findings_open"] = pending;
+    if output::is_for_terminal(args.access.output) {
+        count_as_overview(&client, &mut status);
     }
     match args.access.output {
         Format::Table => screen::write(&status, out)?,
@@ -190,6 +189,19 @@ fn gather(client: &Client) -> Gathered {
     }
     gathered.add("blind_spots", networks::blind_spots(client).map(Value::Array));
     gathered
+}
+
+/// Replaces the released counts with those of the console, where the server has them.
+fn count_as_overview(client: &Client, status: &mut Value) {
+    if let Ok(pending) = pending_findings(client) {
+        status["findings_open"] = pending;
+    }
+    if let Ok(figures) = client.whole("/api/v1/figures")
+        && let Some(count) = DeviceCount::of(&figures.items, "devices")
+    {
+        status["devices"]["total"] = count.all.into();
+        status["devices"]["only_listed"] = count.only_listed.into();
+    }
 }
 
 /// Counts as the overview does: acknowledged findings too, and an incident without its parts.

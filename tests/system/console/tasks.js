@@ -132,9 +132,9 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
   task("the report has an insurer's four figures with last quarter's", async (page) => {
     await page.goto("/console/report");
     const table = await page.getByRole("group", { name: "Figures over time" }).innerText();
-    assert.match(table, /^Figure\tNow, with listed\tNow, seen\t30 days ago\tA quarter ago$/m);
+    assert.match(table, /^Figure\tNow\t30 days ago\tA quarter ago$/m);
     for (const figure of ["Vulnerable", "With a known exploited flaw", "Segmented", "Median days to remediate"]) {
-      assert.match(table, new RegExp(`^${figure}(\\t\\d+( \\(\\d+%\\))?){4}$`, "m"));
+      assert.match(table, new RegExp(`^${figure}(\\t\\d+( \\(\\d+%\\))?){3}$`, "m"));
     }
   });
 

@@ -24,7 +24,7 @@ operations! {
 struct FigureValues {
     /// The present value; null for a median of nothing.
     value: Option<u64>,
-    /// For a count of devices: the present value with the listed equipment that no sensor has seen.
+    /// For a count of devices: the present value with the listed equipment that no sensor has seen. Units that may be unjoined devices of their model or class count once.
     #[serde(skip_serializing_if = "Option::is_none")]
     with_listed: Option<u64>,
     /// The value 30 days ago.

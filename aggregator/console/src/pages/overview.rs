@@ -40,8 +40,10 @@ async fn overview(page: Page) -> Reply {
     } else {
         "Full report".to_owned()
     };
+    let listed =
+        format!("Without the {} only listed", ui::plural(figures.listed("devices"), "device"));
     let trend_notes = [
-        (figures.listed("devices") > 0, "Seen devices only"),
+        (figures.listed("devices") > 0, listed.as_str()),
         (figures.has_imported_days(), "Includes imported days"),
     ];
     let trend_notes: Vec<_> =

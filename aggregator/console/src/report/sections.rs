@@ -83,6 +83,9 @@ pub(super) fn inventory(evidence: &Evidence) -> Markup {
             figure { h3 { "Devices by category" } (chart::bars(categories)) }
             @if !medical.is_empty() { figure { (ranking("Medical device classes", medical.len())) (chart::bars(classes)) } }
         } }
+        @if let count @ 1.. = evidence.inventory["total"].number().saturating_sub(evidence.devices()) {
+            p { small { "This section's counts and charts also have " (ui::plural(count, "list row")) " that may be the same units as seen devices." } }
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::protection::Protection;
 use crate::api::Client;
+use crate::commands::overview::DeviceCount;
 use crate::commands::prelude::*;
 use crate::local::Mesh;
 use crate::output::text;
@@ -102,12 +103,19 @@ impl Report {
 
     /// The screen of the demo that stays.
     pub(super) fn print(&self, mesh: &Mesh, out: &mut dyn Write) -> anyhow::Result<()> {
-        let medical = self.devices.iter().filter(|device| device["category"] == "medical").count();
+        let figures = mesh.nodes()[0].client().whole("/api/v1/figures")?.items;
+        let [devices, medical] = ["devices", "medical_devices"]
+            .map(|key| DeviceCount::of(&figures, key).unwrap_or_default());
+        let listed = match devices.only_listed {
+            0 => String::new(),
+            count => format!(" and {count} only listed"),
+        };
         writeln!(
             out,
-            "\n{} devices at {} sites, {medical} of them medical. The gravest findings:\n",
-            self.devices.len(),
-            self.sites.len()
+            "\n{} devices at {} sites, {} of them medical{listed}. The gravest findings:\n",
+            devices.all,
+            self.sites.len(),
+            medical.all
         )?;
         self.found().print(out)?;
         let agreed = self.digests.windows(2).all(|pair| pair[0] == pair[1]);

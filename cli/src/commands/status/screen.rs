@@ -74,6 +74,9 @@ fn summary(counted: &Value, name: &str) -> String {
     if rest > 0 {
         shown.push(format!("{rest} of other kinds"));
     }
+    if let Some(count @ 1..) = counted["only_listed"].as_u64() {
+        shown.push(format!("{count} only listed"));
+    }
     let colon = if shown.is_empty() { "" } else { ": " };
     format!("{total}{colon}{}", shown.join(", "))
 }

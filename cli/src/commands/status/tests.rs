@@ -5,7 +5,7 @@
 use clap::Parser;
 use serde_json::{Value, json};
 
-use crate::cli::{Arguments, Command};
+use crate::cli::{Arguments, Ask, Command};
 use crate::failure::{Exit, Failure};
 use crate::testing::{Answer, Fake};
 
@@ -238,4 +238,24 @@ fn a_strict_status_needs_every_sink_to_deliver() {
     ] {
         assert_eq!(super::delivering(&sinks).is_ok(), is_healthy, "{sinks}");
     }
+}
+
+#[test]
+fn a_terminal_counts_devices_as_the_console_does() {
+    let server = Fake::serve(|line, body| match line.contains("/figures") {
+        true => list(json!([{"key": "devices", "value": 3, "with_listed": 5}])),
+        false => cluster(line, body),
+    });
+    let parsed =
+        Arguments::try_parse_from(["wardmesh", "status", "--server", &server.url]).unwrap();
+    let Command::Ask(ask) = parsed.command else { panic!("it asks nothing") };
+    let Ask::Status(args) = *ask else { panic!("it is no status") };
+    let client = args.access.client();
+    let mut status = super::known(&client);
+    super::count_as_overview(&client, &mut status);
+    let mut screen = Vec::new();
+    super::screen::write(&status, &mut screen).unwrap();
+    let screen = String::from_utf8(screen).unwrap();
+    assert!(screen.contains("5: 2 ct-scanner, 1 unknown, 2 only listed"), "{screen}");
+    assert!(run(&server, "status").1.contains("3: 2 ct-scanner, 1 unknown\n"));
 }
