@@ -50,6 +50,7 @@ impl Recipe for SurveyFor {
         let (tenant, assessor) = (&principal.tenant, &assessment.assessor);
         let mut surveyor = Surveyor::new(&assessor.catalogue, &assessor.treatments);
         assessment.read(principal, |index| index.survey(&mut surveyor))?;
+        let classes = Arc::clone(&assessment.inventory.classes.lock());
         let pin = pin();
         let is_seen = |id| {
             let device = pin.device(tenant, pin.whole_of(id)).and_then(|device| pin.shown(device));
@@ -59,7 +60,7 @@ impl Recipe for SurveyFor {
         };
         for (_, unit) in listed(&self.units.value, principal) {
             if !unit.is_at_retired_site && !unit.device.is_some_and(is_seen) {
-                surveyor.look_unseen(tenant, unit.unseen());
+                surveyor.look_unseen(tenant, classes.unseen(unit, &assessor.catalogue));
             }
         }
         Ok(Arc::new(surveyor.finish()))

@@ -6,14 +6,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use parking_lot::{Mutex, RwLock};
-use wardmesh_analysis::cmms::units::Units;
+use wardmesh_analysis::cmms::units::{ModelClasses, Units};
 use wardmesh_analysis::search::{Index, Scope, Scores, Search};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::profiling::Compiled;
 use wardmesh_domain::state::State;
 
 use super::derived::{Dated, Need, Pin, Recipe, Version};
-use super::requester::Stamp;
+use super::requester::{Requester, Stamp};
 use crate::access::principal::Principal;
 use crate::{Error, ErrorKind, QueryApi};
 
@@ -34,6 +34,8 @@ pub(super) struct Inventory {
     pub(super) index: RwLock<Index>,
     /// The units that the index has stand-ins for.
     pub(super) units: Mutex<Arc<Units>>,
+    /// The classes that those units inherit.
+    pub(super) classes: Mutex<Arc<ModelClasses>>,
     /// The site scopes whose rows are complete, with their last use.
     scopes: Mutex<Vec<(Vec<SiteId>, Scope, Instant)>>,
     /// The index's revision at the end of the last update.
@@ -134,6 +136,7 @@ impl Recipe for InventoryFor {
         let inventory = Arc::new(Inventory {
             index: RwLock::new(Index::new(key)),
             units: Mutex::default(),
+            classes: Mutex::default(),
             scopes: Mutex::default(),
             revision: AtomicU64::default(),
             writer: Mutex::new(Writer::new(tenant, foundation, &self.packs.value)),
@@ -148,6 +151,15 @@ impl Recipe for InventoryFor {
 }
 
 impl QueryApi {
+    /// The classes that listed units inherit from their models' other units.
+    pub(crate) async fn model_classes(
+        &self,
+        requester: &Requester,
+    ) -> Result<Arc<ModelClasses>, Error> {
+        let inventory = self.inventory_of(&requester.principal, self.need(requester)).await?;
+        Ok(Arc::clone(&inventory.read_by(requester).classes.lock()))
+    }
+
     pub(super) async fn inventory_of(
         &self,
         principal: &Principal,

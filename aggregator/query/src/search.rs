@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::RwLockReadGuard;
-use wardmesh_analysis::cmms::units::{ListedUnit, Units};
+use wardmesh_analysis::cmms::units::{ListedUnit, ModelClasses, Units};
 use wardmesh_analysis::risk::{Assessor, OpenFindings, Risk};
 use wardmesh_analysis::search::{Filter, Index, Order, Position, Scope, Scores, Search};
 use wardmesh_common::id::DeviceId;
@@ -31,6 +31,7 @@ pub struct Found<'a> {
     api: &'a QueryApi,
     principal: &'a Principal,
     pub units: Arc<Units>,
+    classes: Arc<ModelClasses>,
     /// The time of a past inventory.
     at: Option<Timestamp>,
 }
@@ -76,7 +77,7 @@ impl Found<'_> {
             let (view, locked_at) = (api.view_of(principal), Instant::now());
             while let Some(&id) = ids.split_off_first() {
                 let stand_in = units.get(&id).and_then(|unit| {
-                    api.stand_in(&assessor.catalogue, &principal.tenant, id, unit)
+                    api.stand_in(&assessor.catalogue, &self.classes, &principal.tenant, id, unit)
                 });
                 let unseen = stand_in.as_ref().and_then(|one| one.unseen.as_ref());
                 let device = match (&stand_in, self.at) {
@@ -111,8 +112,17 @@ impl QueryApi {
         aside(move || {
             let assessor = &assessment.assessor;
             let units = Arc::clone(&assessment.inventory.units.lock());
+            let classes = Arc::clone(&assessment.inventory.classes.lock());
             assessment.read(&principal, |index| {
-                read(&Found { index, assessor, api: &api, principal: &principal, units, at: None })
+                read(&Found {
+                    index,
+                    assessor,
+                    api: &api,
+                    principal: &principal,
+                    units,
+                    classes,
+                    at: None,
+                })
             })
         })
         .await?
@@ -201,7 +211,18 @@ impl QueryApi {
             }
             let index = Search::new(&index, &scores, Scope::TENANT, &[]);
             let (assessor, principal, at) = (&assessor, &principal, Some(at));
-            read(&Found { index, assessor, api: &api, principal, units, at }, &page)
+            read(
+                &Found {
+                    index,
+                    assessor,
+                    api: &api,
+                    principal,
+                    units,
+                    classes: Arc::default(),
+                    at,
+                },
+                &page,
+            )
         })
         .await
     }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use wardmesh_analysis::cmms::service::Absence;
-use wardmesh_analysis::cmms::units::{Inputs, ListedUnit, Units};
+use wardmesh_analysis::cmms::units::{Inputs, ListedUnit, ModelClasses, Units};
 use wardmesh_analysis::exposures::{Catalogue, Equipment, Unseen};
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_domain::state::cmms::Item;
@@ -96,11 +96,12 @@ impl QueryApi {
     pub(crate) fn stand_in(
         &self,
         products: &Catalogue,
+        classes: &ModelClasses,
         tenant: &TenantId,
         id: DeviceId,
         unit: &ListedUnit,
     ) -> Option<AnyDevice> {
-        let unseen = unit.unseen();
+        let unseen = classes.unseen(unit, products);
         let Unseen { list, key, site, listed, .. } = &unseen;
         let item = Item { list, key: key.into(), site: site.as_ref(), listed };
         let device = unseen::of(tenant, id, &item, products.class_of(listed))?;
@@ -116,12 +117,13 @@ impl QueryApi {
         principal: &Principal,
         units: &Units,
         products: &Catalogue,
+        classes: &ModelClasses,
         id: DeviceId,
     ) -> Option<AnyDevice> {
         let seen = self.view_of(principal).device(units.current_id(id)).map(Cow::into_owned);
         seen.map(|device| AnyDevice { device, unseen: None }).or_else(|| {
             let unit = units.get(id).filter(|unit| principal.sees_unit(unit))?;
-            self.stand_in(products, &principal.tenant, unseen::id(0), unit)
+            self.stand_in(products, classes, &principal.tenant, unseen::id(0), unit)
         })
     }
 
@@ -145,12 +147,14 @@ impl QueryApi {
         };
         let units = self.units(asked).await?;
         let catalogue = self.catalogue(asked).await?;
+        let classes = self.model_classes(asked).await?;
         let api = self.clone();
         let principal = asked.principal.clone();
         let text = text.trim().to_owned();
         aside(move || {
             let id = listed_id(&units, &principal, &text)?;
-            id.and_then(|id| api.any_device(&principal, &units, &catalogue, id)).ok_or(missing)
+            id.and_then(|id| api.any_device(&principal, &units, &catalogue, &classes, id))
+                .ok_or(missing)
         })
         .await?
     }

@@ -28,9 +28,11 @@ use super::service::{self, Statements};
 use super::supplement::{Dates, Details, Versions};
 use crate::exposures::{Unseen, is_version};
 
+mod classes;
 mod firmware;
 mod grouping;
 
+pub use classes::{ModelClasses, SeenModels};
 pub use firmware::{Firmware, answer_key};
 
 #[derive(Debug)]
@@ -294,6 +296,8 @@ pub struct Units {
     pub firmware: Arc<Firmware>,
     /// Changes with `firmware`.
     pub firmware_print: u64,
+    /// Without the seen devices, which the inventory adds.
+    pub classes: ModelClasses,
 }
 
 impl Units {
@@ -327,6 +331,7 @@ impl Units {
         }
         units.firmware = Arc::new(Firmware::decide(&mut units.all, &inputs.answers()?));
         units.firmware_print = HashKey::default().hash_one(&units.firmware);
+        units.classes = ModelClasses::of_listed(&units.all);
         Ok(units)
     }
 

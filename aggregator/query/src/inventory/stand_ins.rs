@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::cmms::units::{ListedUnit, Units};
+use wardmesh_analysis::cmms::units::{ListedUnit, ModelClasses, Units};
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::risk::{Named, ProfileKey};
 use wardmesh_analysis::search::{Row, Scope};
@@ -30,7 +30,8 @@ pub(super) struct StandIns<'a> {
     /// The units that the index has.
     pub(super) known: &'a Units,
     pub(super) units: &'a Units,
-    /// The units whose service state or disputed firmware may have changed.
+    pub(super) classes: &'a ModelClasses,
+    /// The units whose service state, disputed firmware or inherited class may have changed.
     pub(super) restated: &'a BTreeSet<DeviceId>,
 }
 
@@ -47,10 +48,9 @@ impl StandIns<'_> {
             if is_same && !is_stale && !self.restated.contains(&unit.id) {
                 continue;
             }
-            let stand_in = unit
-                .device
-                .is_none()
-                .then(|| self.api.stand_in(self.products, &principal.tenant, id, unit));
+            let stand_in = unit.device.is_none().then(|| {
+                self.api.stand_in(self.products, self.classes, &principal.tenant, id, unit)
+            });
             let Some(stand_in) = stand_in.flatten() else {
                 remove(id);
                 continue;

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use parking_lot::RwLockWriteGuard;
-use wardmesh_analysis::cmms::units::Units;
+use parking_lot::{Mutex, RwLockWriteGuard};
+use wardmesh_analysis::cmms::units::{ModelClasses, SeenModels, Units};
 use wardmesh_analysis::exposures::{Catalogue, Equipment};
 use wardmesh_analysis::risk::{DeviceFindings, FindingCursor, Named, OpenFinding, ProfileKey};
 use wardmesh_analysis::search::{Index, Row, Scope};
@@ -56,6 +56,8 @@ pub(super) struct Writer {
     products: Catalogue,
     named: Named,
     units: Arc<Units>,
+    seen: Mutex<SeenModels>,
+    classes: Arc<ModelClasses>,
     /// The latest start or end of an absence.
     service_date: Option<Timestamp>,
     findings: FindingCursor,
@@ -142,6 +144,8 @@ impl Writer {
             ),
             named: Named::default(),
             units: Arc::default(),
+            seen: Mutex::default(),
+            classes: Arc::default(),
             service_date: None,
             findings: FindingCursor::default(),
             devices: 0,
@@ -217,6 +221,7 @@ impl Writer {
         changed.dedup();
         doubtful.retain(|id| changed.binary_search(id).is_err());
         self.write_all(api, inventory, &changed, &doubtful);
+        restated.extend(self.follow_classes(&known));
         let stand_ins = StandIns {
             api,
             inventory,
@@ -224,6 +229,7 @@ impl Writer {
             named: &self.named,
             known: &known,
             units,
+            classes: &self.classes,
             restated: &restated,
         };
         let are_stale = affects_stand_ins || old.configuration != self.prints.configuration;
@@ -235,6 +241,7 @@ impl Writer {
             );
         }
         *inventory.units.lock() = Arc::clone(units);
+        *inventory.classes.lock() = Arc::clone(&self.classes);
         inventory.revision.store(inventory.index.read().revision(), Ordering::Release);
         inventory
             .scopes
@@ -311,11 +318,32 @@ impl Writer {
         crate::inserted(known.service.subjects().chain(self.units.service.subjects()))
     }
 
+    /// The listed units whose inherited class has changed.
+    fn follow_classes(&mut self, known: &Arc<Units>) -> Vec<DeviceId> {
+        let seen = self.seen.get_mut();
+        if !seen.take_change() && Arc::ptr_eq(known, &self.units) {
+            return Vec::new();
+        }
+        let old =
+            std::mem::replace(&mut self.classes, Arc::new(self.units.classes.with_seen(seen)));
+        if old == self.classes {
+            return Vec::new();
+        }
+        let changed = self
+            .units
+            .all()
+            .iter()
+            .filter(|unit| old.inherited(unit) != self.classes.inherited(unit));
+        changed.map(|unit| unit.id).collect()
+    }
+
     /// Writes a device's rows. Unless it is known to have changed, a row that looks the same only gets new times.
     fn write(&self, index: &mut Index, views: &[View<'_>], id: DeviceId, is_changed: bool) {
         let mut all = self.audiences.iter().zip(views);
         let Some((tenant, view)) = all.next() else { return };
-        let Some(device) = view.device(id).filter(|whole| whole.id == id) else {
+        let whole = view.device(id).filter(|whole| whole.id == id);
+        self.seen.lock().set(id, whole.as_deref());
+        let Some(device) = whole else {
             return index.retain(id, |_| false);
         };
         let mut row =

@@ -142,6 +142,7 @@ impl QueryApi {
         let assessor =
             self.assessor(&reader, item.units.iter().map(|unit| unit.device).collect()).await?;
         let listed = self.units(&reader).await?;
+        let classes = self.model_classes(&reader).await?;
         let api = self.clone();
         aside(move || {
             let task = &item.task;
@@ -171,7 +172,8 @@ impl QueryApi {
             let mut scorer = assessor.scorer();
             let mut units = Vec::new();
             for unit in &item.units {
-                let found = api.any_device(&reader.principal, &listed, catalogue, unit.device);
+                let found =
+                    api.any_device(&reader.principal, &listed, catalogue, &classes, unit.device);
                 units.extend(
                     (units.len() < UNITS_MAX)
                         .then(|| describe(&api.view(&reader), unit, found.as_ref())),

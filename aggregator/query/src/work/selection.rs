@@ -38,9 +38,10 @@ pub async fn units(
     }
     let listed = api.units(asked).await?;
     let catalogue = api.catalogue(asked).await?;
+    let classes = api.model_classes(asked).await?;
     let unit = |id: &DeviceId| {
         let found = api
-            .any_device(&asked.principal, &listed, &catalogue, *id)
+            .any_device(&asked.principal, &listed, &catalogue, &classes, *id)
             .ok_or_else(|| Error::no_such("device", id))?;
         Ok(work::unit(found.equipment(), api.view(asked).at()))
     };

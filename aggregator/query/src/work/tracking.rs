@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::cmms::units::Units;
+use wardmesh_analysis::cmms::units::{ModelClasses, Units};
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::risk::Scorer;
 use wardmesh_analysis::work::{self, Context, SELECTION_PREFIX};
@@ -29,13 +29,14 @@ struct Tracker<'a> {
     principal: &'a Principal,
     listed: &'a Units,
     catalogue: &'a Catalogue,
+    classes: &'a ModelClasses,
     context: Context<'a>,
     scorer: Scorer<'a>,
 }
 
 impl Tracker<'_> {
     fn find(&self, unit: &Unit) -> Option<AnyDevice> {
-        self.api.any_device(self.principal, self.listed, self.catalogue, unit.device)
+        self.api.any_device(self.principal, self.listed, self.catalogue, self.classes, unit.device)
     }
 
     fn is_selection(&self) -> bool {
@@ -160,6 +161,7 @@ impl QueryApi {
         let requester = Requester::new(principal.clone());
         let assessor = self.assessor(&requester, ids).await?;
         let listed = self.units(&requester).await?;
+        let classes = self.model_classes(&requester).await?;
         let api = self.clone();
         aside(move || {
             let advisories = &assessor.catalogue.select(&item.task.subject);
@@ -168,6 +170,7 @@ impl QueryApi {
                 principal: &requester.principal,
                 listed: &listed,
                 catalogue: &assessor.catalogue,
+                classes: &classes,
                 context: Context { task: &item.task, advisories, now: assessor.now, latest_import },
                 scorer: assessor.scorer(),
             };
