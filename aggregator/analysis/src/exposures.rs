@@ -85,7 +85,7 @@ pub use {
     software::{Kind, Software},
     stated::Match,
     survey::{Cohort, Cursor, Lead, Selection, SharedExposure, Tally},
-    unseen::Unseen,
+    unseen::{Entered, Unseen},
     urgency::Urgency,
 };
 

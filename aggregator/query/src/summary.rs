@@ -91,7 +91,7 @@ impl QueryApi {
                 ),
             )
             .hint("Search for a part of it with `wardmesh devices list --search`. For listed equipment \
-                 that no sensor has seen, which takes no labels or notes, add `--seen any`.")),
+                 that no sensor has seen, add `--seen any`.")),
             several => Err(ambiguous(&self.view(asked), &text, several)),
         }
     }

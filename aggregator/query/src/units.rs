@@ -19,6 +19,7 @@ use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
 mod firmware;
+mod labels;
 mod relocation;
 pub mod service;
 
@@ -104,7 +105,8 @@ impl QueryApi {
         let unseen = classes.unseen(unit, products);
         let Unseen { list, key, site, listed, .. } = &unseen;
         let item = Item { list, key: key.into(), site: site.as_ref(), listed };
-        let device = unseen::of(tenant, id, &item, products.class_of(listed))?;
+        let mut device = unseen::of(tenant, id, &item, products.class_of(listed))?;
+        device.revision += unseen.entered.as_ref().map_or(0, |entered| entered.revision);
         Some(AnyDevice {
             device: self.library.refresh(Cow::Owned(device)).into_owned(),
             unseen: Some(unseen),
@@ -170,11 +172,9 @@ impl QueryApi {
         match self.view(asked).device(units.current_id(id)) {
             Some(device) => Ok(device.id),
             None if units.get(id).is_some_and(|unit| asked.principal.sees_unit(unit)) => {
-                let detail = format!(
-                    "No sensor has seen {reference}, so it has no traffic, history, labels or notes."
-                );
-                Err(Error::new(ErrorKind::NotFound, detail)
-                    .hint("To change its values, import its list again."))
+                let detail =
+                    format!("No sensor has seen {reference}, so it has no traffic or history.");
+                Err(Error::new(ErrorKind::NotFound, detail))
             }
             None => Err(Error::no_such("device", reference)),
         }

@@ -105,7 +105,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
     await page.getByLabel(`Select all ${count}`).check();
     await menu(page, "Label");
     await page.getByRole("textbox", { name: "Owner", exact: true }).fill("Everybody");
-    await shows(page, "Equipment that no sensor has seen takes no labels");
+    await shows(page, "Equipment that no sensor has seen is left out");
     const unseen = await demo.list("/devices?seen=false");
     await follow(page, "button", "Set labels");
     await shows(page, `Labelled ${count - unseen.length} devices: owner = Everybody.`);

@@ -13,8 +13,8 @@ use wardmesh_common::map::HashKey;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{
-    FirmwareDates, FirmwareLists, Kind, ListDates, ListDetails, ServiceStatement, Unreadable,
-    decode,
+    FirmwareDates, FirmwareLists, Kind, ListDates, ListDetails, ServiceStatement, UnitLabels,
+    Unreadable, decode,
 };
 use wardmesh_domain::state::advisories::Published;
 use wardmesh_domain::state::assets::Listed;
@@ -26,7 +26,7 @@ use wardmesh_domain::state::{State, Stored};
 use super::likeness::model_key;
 use super::service::{self, Statements};
 use super::supplement::{Dates, Details, Versions};
-use crate::exposures::{Unseen, is_version};
+use crate::exposures::{Entered, Unseen, is_version};
 
 mod classes;
 mod firmware;
@@ -101,6 +101,7 @@ pub struct ListedUnit {
     entries: Vec<Entry>,
     /// The version that counts, if its lists differ.
     firmware: Option<String>,
+    entered: Option<Arc<Entered>>,
 }
 
 impl ListedUnit {
@@ -115,6 +116,7 @@ impl ListedUnit {
             site,
             entries,
             firmware: None,
+            entered: None,
         }
     }
 
@@ -130,7 +132,14 @@ impl ListedUnit {
 
     /// False if it is retired, only planned, or at a retired site.
     pub fn is_counted(&self) -> bool {
-        !self.is_at_retired_site && self.entries[0].listed().is_in_service()
+        let is_labelled = self.label(Field::Lifecycle).is_some();
+        let latest = || self.entries[0].listed().is_in_service();
+        !self.is_at_retired_site
+            && if is_labelled { self.unseen().listed.is_in_service() } else { latest() }
+    }
+
+    fn label(&self, field: Field) -> Option<&str> {
+        self.entered.as_ref()?.value.get(field)
     }
 
     /// Its entries without those of other sites, whose values its own site may not read.
@@ -142,7 +151,8 @@ impl ListedUnit {
 
     /// The value that [`Self::unseen`] has for a field other than the lifecycle.
     fn value(&self, field: Field) -> Option<&str> {
-        let decided = self.firmware.as_deref().filter(|_| field == Field::Software);
+        let decided =
+            self.label(field).or(self.firmware.as_deref().filter(|_| field == Field::Software));
         decided.or_else(|| self.local_entries().find_map(|entry| entry.listed().value(field)))
     }
 
@@ -151,7 +161,7 @@ impl ListedUnit {
         model_key(vendor.unwrap_or_default(), model.unwrap_or_default())
     }
 
-    /// The latest row. Earlier rows fill its empty cells, but do not retire it.
+    /// The latest row. Earlier rows fill its empty cells, but do not retire it. Labels override them all.
     pub fn unseen(&self) -> Unseen {
         let latest = &self.entries[0].row;
         let mut listed = latest.asset.listed.clone();
@@ -170,9 +180,11 @@ impl ListedUnit {
                 }
             }
         }
-        if let Some(version) = &self.firmware {
-            listed.said.retain(|(field, _)| *field != Field::Software);
-            listed.said.push((Field::Software, version.clone()));
+        let version = self.firmware.clone().map(|version| (Field::Software, version));
+        let labels = self.entered.iter().flat_map(|entered| entered.value.labels.clone());
+        for (field, value) in version.into_iter().chain(labels) {
+            listed.said.retain(|(own, _)| *own != field);
+            listed.said.push((field, value));
         }
 
         Unseen {
@@ -183,6 +195,7 @@ impl ListedUnit {
             site: self.site.clone(),
             is_at_retired_site: self.is_at_retired_site,
             listed,
+            entered: self.entered.clone(),
         }
     }
 
@@ -204,6 +217,7 @@ impl ListedUnit {
             [&listed.asset_tag, &listed.serial, listed.value(Field::Name).unwrap_or_default()]
         });
         names.any(|name| !name.is_empty() && name.to_lowercase() == text)
+            || self.label(Field::Name).is_some_and(|name| name.to_lowercase() == text)
             || self.host_name().is_some_and(|own| is_same_host(own, text))
     }
 
@@ -246,6 +260,7 @@ impl Inputs {
             ServiceStatement::NAME,
             FirmwareDates::NAME,
             FirmwareLists::NAME,
+            UnitLabels::NAME,
         ];
         (
             state.lists_print(),
@@ -327,6 +342,13 @@ impl Units {
                     service::Author::Person,
                     decode(row)?.value,
                 );
+            }
+        }
+        for row in inputs.published.documents(&inputs.tenant, UnitLabels::NAME) {
+            let position = service::subject(&row.key).and_then(|id| units.positions.get(&id));
+            if let Some(unit) = position.map(|at| &mut units.all[*at]) {
+                let entered = Entered { revision: row.revision, value: decode(row)?.value };
+                unit.entered = Some(Arc::new(entered));
             }
         }
         units.firmware = Arc::new(Firmware::decide(&mut units.all, &inputs.answers()?));

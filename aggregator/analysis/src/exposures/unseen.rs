@@ -1,9 +1,11 @@
 //! Equipment that a CMMS inventory lists and no sensor has seen.
 
 use std::str::FromStr;
+use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::{DeviceId, MintedId, SiteId};
+use wardmesh_domain::documents::UnitLabels;
 use wardmesh_domain::state::assets::Listed;
 use wardmesh_domain::state::device_dispositions::Treatments;
 use wardmesh_domain::state::dispositions::Target;
@@ -20,7 +22,17 @@ pub struct Unseen {
     pub key: String,
     pub site: Option<SiteId>,
     pub is_at_retired_site: bool,
+    /// With the labels in `entered`.
     pub listed: Listed,
+    pub entered: Option<Arc<Entered>>,
+}
+
+/// People's labels and notes for a listed unit.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Entered {
+    /// That of their document.
+    pub revision: u64,
+    pub value: UnitLabels,
 }
 
 impl Unseen {

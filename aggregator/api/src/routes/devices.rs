@@ -29,6 +29,7 @@ pub(super) mod lookup;
 mod reconciliation;
 mod service;
 mod view;
+mod writable;
 
 use view::{DeviceDetail, EvidenceView};
 

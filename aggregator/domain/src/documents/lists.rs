@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use wardmesh_common::time::Timestamp;
 
 use super::{Kind, ServiceStatement};
+use crate::state::annotations::{DeviceNote, Values};
+use crate::state::evidence::Field;
 use crate::state::storage::record::record;
 
 /// The days on which some entries of a list were last confirmed by its source, under the key `LIST/NUMBER`.
@@ -76,5 +78,53 @@ record!(FirmwareLists { confirmed });
 
 impl Kind for FirmwareLists {
     const NAME: &str = "firmware-lists";
+    const VERSION: u16 = 1;
+}
+
+/// People's entries for a listed unit that no sensor has seen, under the key `SITE/UNIT`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UnitLabels {
+    /// At most one for each field.
+    pub labels: Vec<(Field, String)>,
+    /// Its tags and custom fields.
+    pub values: Values,
+    /// Oldest first.
+    pub notes: Vec<DeviceNote>,
+}
+
+record!(UnitLabels { labels, values, notes });
+
+impl UnitLabels {
+    /// The label of a field.
+    pub fn get(&self, field: Field) -> Option<&str> {
+        self.labels.iter().find(|(own, _)| *own == field).map(|(_, value)| value.as_str())
+    }
+
+    /// Sets some labels. An empty value removes one.
+    pub fn label(&mut self, values: &[(Field, String)]) {
+        self.labels.retain(|(own, _)| values.iter().all(|(field, _)| field != own));
+        self.labels.extend(values.iter().filter(|(_, value)| !value.is_empty()).cloned());
+    }
+
+    /// Adds tags and sets fields. An empty value clears a field.
+    pub fn set(&mut self, values: &Values) {
+        self.values.tags.retain(|tag| !values.tags.contains(tag));
+        self.values.tags.extend_from_slice(&values.tags);
+        self.values.fields.extend(values.fields.clone());
+        self.values.fields.retain(|_, value| !value.is_empty());
+    }
+
+    /// Adds the entries of a later document about the same unit.
+    pub fn merge(&mut self, later: Self) {
+        self.label(&later.labels);
+        self.set(&later.values);
+        self.notes.extend(later.notes);
+        self.notes.sort_by_key(|note| note.id);
+    }
+}
+
+impl Kind for UnitLabels {
+    const NAME: &str = "unit-labels";
     const VERSION: u16 = 1;
 }

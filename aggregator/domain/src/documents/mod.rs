@@ -44,7 +44,7 @@ pub use identity::{
     AccountHistory, ApproverMakers, CredentialOrigin, LastSignIn, MissingFactorClaims,
     ProviderAccount, RefusedLogout,
 };
-pub use lists::{EntryDetails, FirmwareDates, FirmwareLists, ListDates, ListDetails};
+pub use lists::{EntryDetails, FirmwareDates, FirmwareLists, ListDates, ListDetails, UnitLabels};
 pub use look_alike::{FleetAnswer, LOOK_ALIKES_MAX, LookAlike, Ruling};
 pub use people::{
     Account, Holder, Invitation, PROVIDER_PREFIX, Person, PersonEvent, PersonalCredential,

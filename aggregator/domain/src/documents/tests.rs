@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use super::*;
 use crate::state::Stored;
+use crate::state::annotations::{DeviceNote, Values};
 use crate::state::credentials::Role;
 use crate::state::documents::{
     ABSENT, BODY_BYTES_MAX, BYTES_MAX, Batch, CHANGES_MAX, DOCUMENTS_MAX, DOCUMENTS_OF_KIND_MAX,
     NAME_BYTES_MAX,
 };
+use crate::state::evidence::Field;
 use crate::state::intents::Intent;
 use crate::state::receipt::Receipt;
 use crate::state::testkit::{Dice, Fleet, tenant};
@@ -303,12 +305,6 @@ fn kinds_keep_their_encoding() {
         ),
         Change::put("sample", Vec::new(), &ListDetails { entries: [(text("a"), details)].into() }),
         Change::put("sample", Vec::new(), &service),
-        Change::put(
-            "sample",
-            Vec::new(),
-            &FirmwareDates { entries: [(text("a"), (text("b"), at))].into() },
-        ),
-        Change::put("sample", Vec::new(), &FirmwareLists { confirmed: [(text("a"), at)].into() }),
         Change::put("sample", Vec::new(), &Deadlines::default()),
         Change::put(
             "sample",
@@ -369,6 +365,13 @@ fn kinds_keep_their_encoding() {
                 ..LookAlike::new(text("a"), vec![text("b")], Ruling::Named)
             },
         ),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &FirmwareDates { entries: [(text("a"), (text("b"), at))].into() },
+        ),
+        Change::put("sample", Vec::new(), &FirmwareLists { confirmed: [(text("a"), at)].into() }),
+        Change::put("sample", Vec::new(), &unit_labels()),
     ]
     .map(|change| {
         let content = change.content.unwrap();
@@ -377,6 +380,20 @@ fn kinds_keep_their_encoding() {
     let samples: Vec<_> = samples.iter().map(|(name, body)| (&**name, &**body)).collect();
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/documents.hex");
     wardmesh_common::golden::check(&path, &samples);
+}
+
+fn unit_labels() -> UnitLabels {
+    let text = str::to_owned;
+    UnitLabels {
+        labels: vec![(Field::Location, text("a"))],
+        values: Values { tags: vec![text("b")], fields: [(text("c"), text("d"))].into() },
+        notes: vec![DeviceNote {
+            id: 1,
+            at: Timestamp::from_nanos(2),
+            by: text("e"),
+            text: text("f"),
+        }],
+    }
 }
 
 /// The reference counts every document at each write.

@@ -66,7 +66,7 @@ impl StandIns<'_> {
                 device,
                 unseen,
                 network: None,
-                around: view.surroundings(device),
+                around: view.surroundings_of(device, unseen),
                 absence: view.absence(self.units, stand_in.equipment()),
                 profile: ProfileKey::of(device, unseen, Vec::new(), self.named, view.at())
                     .with_versions(self.units.firmware.versions(stand_in.equipment(), &[])),

@@ -1,4 +1,4 @@
-//! Moves a listed unit's scan results and service state to its present ID, so that they outlast the entry that they were stored under.
+//! Moves a listed unit's scan results, service state and labels to its present ID, so that they outlast the entry that they were stored under.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,7 +7,9 @@ use wardmesh_analysis::cmms::service;
 use wardmesh_analysis::cmms::units::Units;
 use wardmesh_analysis::scans;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
-use wardmesh_domain::documents::{Kind, ScanHost, ServiceStatement, Unreadable, decode, find};
+use wardmesh_domain::documents::{
+    Kind, ScanHost, ServiceStatement, Typed, UnitLabels, Unreadable, decode, find,
+};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::documents::{ABSENT, Batch, Change, Document};
 use wardmesh_domain::state::intents::Intent;
@@ -19,6 +21,9 @@ use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// Changes of one batch, whose bodies then stay well below the size of a log entry.
 const BATCH_CHANGES: usize = 64;
+
+/// The kinds of document that follow a unit. Their keys end with its ID.
+const KINDS: [&str; 3] = [ScanHost::NAME, ServiceStatement::NAME, UnitLabels::NAME];
 
 /// The present site and ID of a unit.
 struct Home {
@@ -42,20 +47,27 @@ fn home(
     Some(Home { site: Some(latest.site.clone()), id: device })
 }
 
-/// The later of two statements stays.
-fn moved_statement(state: &State, row: &Document, home: Home) -> Result<Vec<Change>, Unreadable> {
+/// `merge` combines the document with one that is at its new key already.
+fn moved<K: Kind>(
+    state: &State,
+    row: &Document,
+    home: Home,
+    merge: impl FnOnce(K, Typed<'_, K>) -> K,
+) -> Result<Vec<Change>, Unreadable> {
     let key = service::key(home.site.as_ref(), home.id);
     if key == row.key {
         return Ok(Vec::new());
     }
-    let statement = decode::<ServiceStatement>(row)?.value;
-    let present = find::<ServiceStatement>(state, &row.tenant, &key)?;
+    let own = decode::<K>(row)?.value;
+    let present = find::<K>(state, &row.tenant, &key)?;
     let revision = present.as_ref().map_or(ABSENT, |one| one.row.revision);
-    let later =
-        present.map(|one| one.value).filter(|one| one.at > statement.at).unwrap_or(statement);
+    let merged = match present {
+        Some(present) => merge(own, present),
+        None => own,
+    };
     Ok(vec![
-        Change::put(&key, Vec::from_iter(home.site), &later).expecting(revision),
-        Change::delete::<ServiceStatement>(&row.key).expecting(row.revision),
+        Change::put(&key, Vec::from_iter(home.site), &merged).expecting(revision),
+        Change::delete::<K>(&row.key).expecting(row.revision),
     ])
 }
 
@@ -68,18 +80,25 @@ fn next_batch(
 ) -> Result<Vec<Change>, Unreadable> {
     let mut batch = Vec::new();
     let mut targets = BTreeSet::new();
-    for row in state
-        .documents(tenant, ScanHost::NAME)
-        .chain(state.documents(tenant, ServiceStatement::NAME))
-    {
-        // The keys of both kinds end with the ID.
+    for row in KINDS.into_iter().flat_map(|kind| state.documents(tenant, kind)) {
         let found =
             service::subject(&row.key).and_then(|id| home(state, tenant, units, earlier, id));
         let Some(home) = found.filter(|home| !targets.contains(&home.id)) else { continue };
         let target = home.id;
-        let mut changes = match row.kind == ScanHost::NAME {
-            true => scans::relocation(state, row, home.site, home.id)?,
-            false => moved_statement(state, row, home)?,
+        let mut changes = match row.kind.as_str() {
+            ScanHost::NAME => scans::relocation(state, row, home.site, home.id)?,
+            ServiceStatement::NAME => {
+                moved::<ServiceStatement>(state, row, home, |own, present| {
+                    if present.value.at > own.at { present.value } else { own }
+                })?
+            }
+            _ => moved::<UnitLabels>(state, row, home, |own, present| {
+                let is_later = present.row.revision > row.revision;
+                let [mut merged, later] =
+                    if is_later { [own, present.value] } else { [present.value, own] };
+                merged.merge(later);
+                merged
+            })?,
         };
         targets.extend((!changes.is_empty()).then_some(target));
         changes.retain(|change| !batch.contains(change));
@@ -98,8 +117,7 @@ impl QueryApi {
         tenant: &TenantId,
         earlier: Option<Arc<Units>>,
     ) -> Result<(), Error> {
-        let kinds = [ScanHost::NAME, ServiceStatement::NAME];
-        if kinds.iter().all(|kind| self.backend.state().documents(tenant, kind).next().is_none()) {
+        if KINDS.iter().all(|kind| self.backend.state().documents(tenant, kind).next().is_none()) {
             return Ok(());
         }
         let units = self.units(&Requester::new(Principal::system(tenant.clone()))).await?;
@@ -116,9 +134,9 @@ impl QueryApi {
             };
             let changes = plan.await?.map_err(unreadable)?;
             if changes.is_empty() {
-                return Ok(());
+                return self.transfer_labels(tenant).await;
             } else if changes == previous {
-                let detail = "The cluster refused to move the scan results or service state of a listed unit.";
+                let detail = "The cluster refused to move the scan results, service state or labels of a listed unit.";
                 return Err(Error::new(ErrorKind::Refused, detail));
             }
             previous.clone_from(&changes);

@@ -1,5 +1,6 @@
 //! Attachments, annotations and label rules within the caller's scope.
 
+use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::findings::Host;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::annotations::{CustomField, LabelRule, Values};
@@ -13,6 +14,26 @@ use super::View;
 impl View<'_> {
     pub fn surroundings(&self, device: &Device) -> Surroundings<'_> {
         self.state.surroundings(device)
+    }
+
+    /// The same for a device or a stand-in, for which `unseen` is its listed unit.
+    pub fn surroundings_of<'a>(
+        &'a self,
+        device: &Device,
+        unseen: Option<&'a Unseen>,
+    ) -> Surroundings<'a> {
+        let mut around = self.surroundings(device);
+        if let Some(entered) = unseen.and_then(|unit| unit.entered.as_deref()) {
+            around.add(&entered.value.values);
+            around.notes.extend(&entered.value.notes);
+            // Removing a custom field leaves its values in documents.
+            around.fields.retain(|name, _| self.has_custom_field(name));
+        }
+        around
+    }
+
+    pub(crate) fn has_custom_field(&self, name: &str) -> bool {
+        self.state.custom_fields(self.tenant()).any(|field| field.name == name)
     }
 
     pub fn attachments_of(&self, device: &Device) -> Vec<(&SiteId, &Attachment)> {

@@ -37,7 +37,7 @@ impl Annotate {
         let ids = self
             .devices
             .iter()
-            .map(|name| resolve::device(&client, name))
+            .map(|name| resolve::any_device(&client, name))
             .collect::<Result<Vec<_>, _>>()?;
         for (id, name) in ids.iter().zip(&self.devices) {
             let answer = client.post(&format!("/api/v1/devices/{id}/annotations"), &body)?;

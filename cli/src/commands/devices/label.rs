@@ -93,7 +93,7 @@ impl Label {
             ));
         }
         let ids: Result<Vec<_>, _> =
-            self.devices.iter().map(|name| resolve::device(client, name)).collect();
+            self.devices.iter().map(|name| resolve::any_device(client, name)).collect();
         let body = self.body();
         ids?.iter().map(|id| client.patch(&format!("/api/v1/devices/{id}"), "*", &body)).collect()
     }

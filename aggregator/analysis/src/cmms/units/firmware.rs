@@ -108,8 +108,11 @@ impl Firmware {
         answers: &BTreeMap<String, FirmwareLists>,
     ) -> Self {
         let subject = |unit: &ListedUnit| unit.device.unwrap_or(unit.id);
-        let each =
-            units.iter().flat_map(|unit| unit.local_entries().map(move |one| (subject(unit), one)));
+        // A label settles the firmware of a listed unit.
+        let open = units
+            .iter()
+            .filter(|unit| unit.device.is_some() || unit.label(Field::Software).is_none());
+        let each = open.flat_map(|unit| unit.local_entries().map(move |one| (subject(unit), one)));
         // Entries without a common identifier are separate units, and may still have joined one device.
         let mut entries: Vec<_> = each.collect();
         entries.sort_by_key(|(id, _)| *id);

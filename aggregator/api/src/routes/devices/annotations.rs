@@ -8,6 +8,7 @@ use wardmesh_domain::state::annotations::{AnnotationChange, Values};
 use wardmesh_domain::state::surroundings::Surroundings;
 
 use super::find;
+use super::writable::Writable;
 use crate::query::device_row::AttachmentView;
 use crate::routes::prelude::*;
 
@@ -130,10 +131,13 @@ async fn change(
     asked: Asked,
     Body(new): Body<NewAnnotations>,
 ) -> Reply {
-    let device = api.resolve_device(&asked, &id).await?;
+    let subject = Writable::named(&api, &asked, &id).await?;
+    let device = subject.id();
     let change = {
         let state = api.view(&asked);
-        find(&state, device)?;
+        if let Writable::Seen(id) = subject {
+            find(&state, id)?;
+        }
         AnnotationChange {
             device,
             set: values(&state, ("/add_tags", &new.add_tags), &new.fields)?,
@@ -147,12 +151,16 @@ async fn change(
     } else if change == (AnnotationChange { device, ..AnnotationChange::default() }) {
         return Err(Problem::field("", "give a tag, a field or a note"));
     }
-    let (receipt, index) = api.decide(&asked, String::new(), Intent::Annotate(change)).await?;
-    decided(receipt, "device", device)?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
+    let index = if let Writable::Listed { unit, .. } = &subject {
+        api.annotate_unit(&asked, unit, &change).await?
+    } else {
+        let (receipt, index) = api.decide(&asked, String::new(), Intent::Annotate(change)).await?;
+        decided(receipt, "device", device)?;
+        api.applied_here(index, WAIT_DEFAULT).await?;
+        index
+    };
+    let changed = subject.read(&api, &asked).await?;
     let state = api.view(&asked);
-    Ok(applied_at(
-        index,
-        Json(SurroundingsView::of(&state.surroundings(&*find(&state, device)?))).into_response(),
-    ))
+    let around = state.surroundings_of(&changed.device, changed.unseen.as_ref());
+    Ok(applied_at(index, Json(SurroundingsView::of(&around)).into_response()))
 }

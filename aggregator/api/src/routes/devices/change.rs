@@ -4,10 +4,12 @@ use axum::http::HeaderMap;
 use wardmesh_domain::state::evidence::{Field, VALUE_LENGTH_MAX};
 use wardmesh_domain::state::labels::{CategoryLabel, Label, Speaker};
 use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::undo::DEVICES_MAX;
 
-use super::detail;
+use super::detail_of;
 use super::view::DeviceDetail;
+use super::writable::Writable;
 use crate::http::body::{Change, given};
 use crate::http::choices::{Categories, Criticalities, LifecycleLabels, not_among};
 use crate::http::conditional::expected;
@@ -143,7 +145,7 @@ impl DeviceChange {
 
 /// Set manual labels on a device
 ///
-/// Manual labels override observed values and are never overwritten by them.
+/// Manual labels override observed values and are never overwritten by them. A listed unit that no sensor has seen takes all but `serial`, `asset_tag` and `category`.
 #[describe(tag = "devices", operation_id = "update_device",
     request_body(content(
         (DeviceChange = "application/json"), (DeviceChange = "application/merge-patch+json"))),
@@ -161,7 +163,8 @@ async fn change(
     asked: Asked,
     Body(change): Body<DeviceChange>,
 ) -> Reply {
-    let (device, expected) = (api.resolve_device(&asked, &id).await?, expected(&headers)?);
+    let subject = Writable::named(&api, &asked, &id).await?;
+    let expected = expected(&headers)?;
     let why = reason(&change.reason, false)?;
     let (category, values) = (change.category()?, change.values()?);
     if values.is_empty() && category.is_none() {
@@ -170,15 +173,32 @@ async fn change(
             "The request body must set or remove at least one label.",
         ));
     }
-    let label = Label { device, expected, speaker: Speaker::People, values };
-    let intent = match category {
-        Some(category) => Intent::Categorise(CategoryLabel { label, category }),
-        None => Intent::Label(label),
+    let label = Label { device: subject.id(), expected, speaker: Speaker::People, values };
+    let index = match &subject {
+        Writable::Seen(_) => {
+            let intent = match category {
+                Some(category) => Intent::Categorise(CategoryLabel { label, category }),
+                None => Intent::Label(label),
+            };
+            let (receipt, index) = api.decide(&asked, why, intent).await?;
+            decided(receipt, "device", &id)?;
+            api.applied_here(index, WAIT_DEFAULT).await?;
+            index
+        }
+        Writable::Listed { .. } if category.is_some() => {
+            return Err(Problem::field(
+                "/category",
+                "follows from the class of a unit that no sensor has seen: set that instead",
+            ));
+        }
+        Writable::Listed { unit, revision } => {
+            if !label.expected.is_empty() && !label.expected.contains(revision) {
+                decided(Receipt::Stale { revision: *revision }, "device", &id)?;
+            }
+            api.label_unit(&asked, unit, &label, why).await?
+        }
     };
-    let (receipt, index) = api.decide(&asked, why, intent).await?;
-    decided(receipt, "device", &id)?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
-    let (detail, tag) = detail(&api, &asked, device).await?;
+    let (detail, tag) = detail_of(&api, &asked, subject.read(&api, &asked).await?).await?;
     // If-None-Match is for reads (RFC 9110 section 13.1.2).
     Ok(applied_at(index, tag.on(Json(detail).into_response(), &HeaderMap::new())))
 }

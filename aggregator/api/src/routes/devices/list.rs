@@ -54,8 +54,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             match is_detailed {
                 true => rows.push(&DeviceDetail::of(view, units, device, risk)),
                 false => {
-                    let around = view.surroundings(device);
                     let equipment = risk.assessed.equipment;
+                    let around = view.surroundings_of(device, equipment.unseen());
                     let service = ServiceState::of(view.absence(units, equipment));
                     let mut row = DeviceRow::of(
                         device,

@@ -335,7 +335,8 @@ impl DeviceDetail {
             first_seen: time(service.first_seen),
             last_seen: time(service.last_seen),
         });
-        let (network, around) = (state.network_of(device), state.surroundings(device));
+        let network = state.network_of(device);
+        let around = state.surroundings_of(device, equipment.unseen());
         Self {
             sharing: AddressSharing::of(state, device),
             service: ServiceState::of(state.absence(units, equipment)),

@@ -29,9 +29,9 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let device = page.get(Link::api("/devices").join(id)).await?;
     let (id, tab) = (device["id"].text(), page.query("tab"));
     let is_seen = device["seen"] != false;
-    let may_label = is_seen && page.may("PATCH", "/devices/{id}");
+    let may_label = page.may("PATCH", "/devices/{id}");
     let content = match tab {
-        _ if !is_seen && !LISTED_TABS.contains(&tab) => {
+        _ if !is_seen && tab != "labels" && !LISTED_TABS.contains(&tab) => {
             Err(Failure::not_found("No sensor has seen this device, so it has no such tab."))
         }
         "" => summary::tab(&page, &device).await,

@@ -26,6 +26,9 @@ const LABELS: [(&str, &[&str]); 15] = [
 /// The first labels describe a device's use, which many devices share.
 const SHARED: usize = 6;
 
+/// The labels that a unit takes only once a sensor has seen it.
+const FROM_LIST: [&str; 3] = ["asset_tag", "serial", "category"];
+
 fn control(name: &str, keywords: &[&str], value: &str, placeholder: &str) -> Markup {
     let label = ui::label(name);
     let field = Field::new(name, &label).value(value).placeholder(placeholder);
@@ -70,7 +73,7 @@ pub(super) async fn editor(page: &Page, device: &Value) -> Result<Markup, Failur
     let fields = |labels: &[(&str, &[&str])]| {
         html! {
             div.fields {
-                @for &(name, keywords) in labels {
+                @for &(name, keywords) in labels.iter().filter(|(name, _)| device["seen"] != false || !FROM_LIST.contains(name)) {
                     @let keywords = if name == "class" { &classes } else { keywords };
                     @let value = if device["inherited"][name].is_null() { device[name].plain() } else { String::new() };
                     @let value = if keywords.is_empty() || keywords.contains(&value.as_str()) { value.as_str() } else { "" };
@@ -120,8 +123,7 @@ pub(super) async fn save(page: Page, Path(id): Path<String>, form: Form) -> Repl
     page.changed(page.link("/devices").join(id), "Labels saved.").await
 }
 
-const ONLY_SEEN: &str =
-    "Equipment that no sensor has seen takes no labels: change its list instead.";
+const ONLY_SEEN: &str = "Equipment that no sensor has seen is left out: label it on its own page.";
 
 /// The API's list of all devices that the form's page selected.
 fn selection(form: &Form) -> Result<Link, Failure> {

@@ -46,7 +46,7 @@ pub struct Values {
 
 record!(Values { tags, fields });
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeviceNote {
     /// The log index of its decision.
     pub id: u64,
@@ -133,7 +133,8 @@ record!(AnnotationChange { device, set, remove_tags, note, remove_note });
 
 impl AnnotationChange {
     /// A note's text stays out of the audit log, so that removing the note removes it.
-    fn summary(&self) -> String {
+    #[doc(hidden)]
+    pub fn summary(&self) -> String {
         let tags = self
             .set
             .tags

@@ -60,7 +60,9 @@ pub struct Label {
 record!(Label { device, expected, speaker, values });
 
 impl Label {
-    fn told(&self) -> String {
+    /// The values in the words of the audit log.
+    #[doc(hidden)]
+    pub fn told(&self) -> String {
         let told = self.values.iter().map(|(field, value)| match value.as_str() {
             "" => format!("{field} taken back"),
             value => format!("{field}={value}"),

@@ -32,7 +32,9 @@ impl<'a> Surroundings<'a> {
         device.value(field).or_else(|| Some(self.inherited.get(&field)?.0.as_str()))
     }
 
-    fn add(&mut self, values: &'a Values) {
+    /// Adds tags, and replaces the values of fields.
+    #[doc(hidden)]
+    pub fn add(&mut self, values: &'a Values) {
         self.tags.extend(values.tags.iter().map(String::as_str));
         self.fields
             .extend(values.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));

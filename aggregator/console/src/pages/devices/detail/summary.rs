@@ -44,15 +44,13 @@ async fn listed(page: &Page, device: &Value) -> Result<Markup, Failure> {
         dl.facts {
             (ui::fact("List", device["list"].text()))
             (ui::fact("MAC address", device["macs"].plain()))
-            (ui::fact("Tags", device["tags"].plain()))
-            @for (name, value) in device["fields"].members() { (ui::fact(&ui::label(name), value.text())) }
         }
-        p.muted { "To change a value, upload the list again. Once a sensor sees the device, this page adds its traffic and findings." }
+        p.muted { "Labels override the list. Once a sensor sees the device, it keeps them, and this page adds its traffic and findings." }
     };
     Ok(html! {
         div.split {
             div.stack { (risk(&device["risk"], super::software::gap(page, device).await?)) (remedies(page, device).await?) }
-            div.stack { (identity(page, device)) (service::card(page, device)) (ui::card("Equipment list", source)) }
+            div.stack { (identity(page, device)) (service::card(page, device)) (ui::card("Equipment list", source)) (context::records(page, device).await?) }
         }
     })
 }
