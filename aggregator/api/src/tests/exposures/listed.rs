@@ -1,5 +1,9 @@
 //! Listed units as devices: their identity, figures, pages, work and service state.
 
+mod count;
+mod firmware;
+mod spares;
+
 use wardmesh_analysis::cmms::join;
 use wardmesh_domain::state::testkit::{Dice, from_ip};
 
@@ -13,6 +17,10 @@ const LIST: &str = "V-1,14001231,Example Medical,Aerolo,2.0,Active\n\
     V-4,14001234,Example Medical,Aerolo,2.0,Disposed\n";
 
 const DAY: u64 = 86_400;
+
+fn mac(number: u64) -> String {
+    format!("c0:ee:40:00:00:{number:02x}")
+}
 
 impl Ward {
     fn empty() -> Self {
@@ -58,6 +66,46 @@ impl Ward {
                 fleet.apply(action);
             }
         });
+    }
+
+    /// The sensor at a site reports units that say nothing of themselves. Call it once for each site.
+    fn see_anonymous(&self, sensor: u8, numbers: std::ops::Range<u64>) {
+        let events: Vec<_> = numbers.map(|number| says(&mac(number), 1, &[])).collect();
+        self.change(|fleet| fleet.hear(&mut fleet.feed(sensor), &events));
+    }
+
+    /// Runs the leader's matching until a serial number from one list has joined the rows of the next.
+    fn join(&self) {
+        self.change(|fleet| {
+            for _ in 0..2 {
+                for action in join::actions(|| &fleet.state) {
+                    fleet.apply(action);
+                }
+            }
+        });
+    }
+
+    /// Imports a list a minute after the previous change.
+    async fn table(&self, list: &str, table: &str) -> Value {
+        self.1.advance(60);
+        self.upload(&format!("devices/import?list={list}"), table).await
+    }
+
+    async fn patch(&self, name: &str, version: &str, labels: Value) -> Answer {
+        let request = Request::patch(format!("/api/v1/devices/{name}"))
+            .header("content-type", "application/json")
+            .header("if-match", version);
+        self.0.send(request.body(Body::from(labels.to_string())).unwrap()).await
+    }
+
+    async fn label(&self, name: &str, labels: Value) -> Value {
+        let answer = self.patch(name, "*", labels).await;
+        assert_eq!(answer.status, 200, "{}", answer.text);
+        answer.json()
+    }
+
+    async fn page(&self, path: &str) -> String {
+        self.0.fetch(&format!("/console{path}")).await.text
     }
 
     async fn follow_up(&self) {
