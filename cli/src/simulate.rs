@@ -14,6 +14,7 @@ mod dimse;
 mod dns;
 mod episode;
 mod exchange;
+mod fleets;
 mod history;
 mod hl7;
 mod hospital;
@@ -176,7 +177,7 @@ pub struct Args {
     pub start: Timestamp,
 }
 
-/// Adds `--view`, `--episode` and `--ordinary-it` to the command. [`Args`] is public and exhaustive, so it cannot hold the flags.
+/// Adds `--view` and the flags that need it to the command. [`Args`] is public and exhaustive, so it cannot hold the flags.
 pub(crate) fn with_view_flag(command: clap::Command) -> clap::Command {
     let flag = clap::Arg::new("view").long("view").value_name("VIEW");
     let help = "Simulate a hospital with departments and choose where it is captured";
@@ -193,10 +194,16 @@ pub(crate) fn with_view_flag(command: clap::Command) -> clap::Command {
         .requires("view")
         .action(clap::ArgAction::SetTrue)
         .help("Add logons, backups, patching, a help desk, a proxy and a day ward, by the UTC calendar (needs --view)");
-    command.arg(flag.value_parser(clap::value_parser!(View)).help(help)).arg(episode).arg(it)
+    let fleets = clap::Arg::new("fleets")
+        .long("fleets")
+        .requires("view")
+        .action(clap::ArgAction::SetTrue)
+        .help("Add pumps, beds, cabinets and badges that never name themselves (needs --view)");
+    let view = flag.value_parser(clap::value_parser!(View)).help(help);
+    command.args([view, episode, it, fleets])
 }
 
-/// The values of `simulate --view`, `--episode` and `--ordinary-it` on the program's command line.
+/// The values of `simulate --view` and the flags that need it on the program's command line.
 pub(crate) fn chosen_view(program: &clap::ArgMatches) -> Option<(View, Vec<Episode>)> {
     let flags = program.subcommand_matches("simulate")?;
     Some((
@@ -207,6 +214,7 @@ pub(crate) fn chosen_view(program: &clap::ArgMatches) -> Option<(View, Vec<Episo
             .flatten()
             .copied()
             .chain(flags.get_flag("ordinary-it").then_some(Episode::OrdinaryIt))
+            .chain(flags.get_flag("fleets").then_some(Episode::Fleets))
             .collect(),
     ))
 }
@@ -235,15 +243,20 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
 
 /// As [`run`], with the value of `--view`.
 pub(crate) fn run_view(args: &Args, view: Option<(View, Vec<Episode>)>) -> anyhow::Result<()> {
+    let has_fleets = view.as_ref().is_some_and(|(_, episodes)| episodes.contains(&Episode::Fleets));
+    anyhow::ensure!(
+        !has_fleets || args.devices <= fleets::DEVICES_MAX,
+        "--devices {} leaves no addresses for --fleets: use at most {}",
+        args.devices,
+        fleets::DEVICES_MAX
+    );
     let path = args.output.display();
     let file = File::create(&args.output).with_context(|| format!("cannot create {path}"))?;
     let mut out = BufWriter::new(file);
     let scenario = Scenario::from(args);
     let written = match view {
         None => write(&scenario, &mut out),
-        Some((view, episodes)) => {
-            write_view(&scenario, scenario.view_with(view, &episodes), &mut out)
-        }
+        Some((view, episodes)) => write_view(&scenario, view, &episodes, &mut out),
     };
     let counts = written.with_context(|| format!("cannot write {path}"))?;
     let (site, seed) = (&args.site, args.seed);
@@ -263,10 +276,15 @@ fn write(scenario: &Scenario, out: &mut impl Write) -> std::io::Result<Counts> {
     Ok(traffic.counts())
 }
 
-fn write_view(scenario: &Scenario, view: Frames, out: &mut impl Write) -> std::io::Result<Counts> {
+fn write_view(
+    scenario: &Scenario,
+    view: View,
+    episodes: &[Episode],
+    out: &mut impl Write,
+) -> std::io::Result<Counts> {
     let mut frames = 0;
-    save(view.inspect(|_| frames += 1), out)?;
-    Ok(Counts { devices: scenario.roster().len(), frames })
+    save(scenario.view_with(view, episodes).inspect(|_| frames += 1), out)?;
+    Ok(Counts { devices: scenario.hospital_for(view, episodes).devices.len(), frames })
 }
 
 /// Writes frames as a capture: classic pcap with nanoseconds.

@@ -1,7 +1,7 @@
 //! DHCPv4 (RFC 2131): a client takes its lease, all four messages.
 //!
-//! Options sent: 12, 50, 53, 54, 55, 60, 61 by all, 81 by PCs (RFC 4702), 161 by the camera (RFC
-//! 8520).
+//! Options sent: 50, 53, 54, 55, 60, 61 by all, 12 by all but the fleets, 81 by PCs (RFC 4702), 161
+//! by the camera (RFC 8520).
 
 use std::net::Ipv4Addr;
 
@@ -84,7 +84,9 @@ impl Exchange<'_> {
         let mut identifier = vec![1];
         identifier.extend_from_slice(&device.host.mac.0);
         options.add(61, &identifier);
-        options.add(12, device.name.as_bytes());
+        if !device.role.is_of_a_fleet() {
+            options.add(12, device.name.as_bytes());
+        }
         if matches!(device.role, Role::Pc | Role::Research) {
             let mut name = vec![0, 0, 0];
             name.extend_from_slice(self.hospital.fqdn(device).as_bytes());

@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
+use super::fleets::Fleet;
 use super::hospital::{Device, Hospital, Host};
 use super::intruder::merged;
 use super::rng::Rng;
@@ -13,7 +14,8 @@ use super::subnets::Subnet;
 use super::tcp::{Tcp, syn};
 use super::wire::Script;
 use super::{
-    Frames, Scenario, Traffic, View, arp, dhcp, dicom, hl7, internet, intrusion, ordinary_it, tls,
+    Frames, Scenario, Traffic, View, administration, arp, dhcp, dicom, hl7, internet, intrusion,
+    ordinary_it, tls,
 };
 
 /// Hosts in a sweep: more than the 100 that make a scan.
@@ -56,17 +58,34 @@ pub enum Episode {
     /// The hospital's ordinary IT, throughout the capture
     #[value(skip)]
     OrdinaryIt,
+    /// Pumps, beds, cabinets and badges that never name themselves, throughout the capture
+    #[value(skip)]
+    Fleets,
+    /// research-1 logs in to a pump, which then calls the internet; with --fleets, an anonymous pump
+    PumpTakeover,
 }
 
 impl Scenario {
+    /// The hospital in which the episodes take place.
+    pub(super) fn hospital_for(&self, view: View, episodes: &[Episode]) -> Hospital {
+        let mut hospital = if episodes.contains(&Episode::Fleets) {
+            self.hospital_with_fleets(view.layout())
+        } else {
+            self.hospital(view.layout())
+        };
+        hospital.has_two_resolvers = episodes.contains(&Episode::ReorderedDns);
+        hospital
+    }
+
     /// The frames of a view, with episodes at even intervals in the given order.
     #[must_use]
     pub fn view_with(&self, view: View, episodes: &[Episode]) -> Frames {
         let scenario = self.clamped();
-        let mut hospital = self.hospital(view.layout());
-        hospital.has_two_resolvers = episodes.contains(&Episode::ReorderedDns);
-        let (daily, episodes): (Vec<_>, Vec<_>) =
-            episodes.iter().copied().partition(|one| *one == Episode::OrdinaryIt);
+        let hospital = self.hospital_for(view, episodes);
+        let (lasting, episodes): (Vec<_>, Vec<_>) = episodes
+            .iter()
+            .copied()
+            .partition(|one| matches!(one, Episode::OrdinaryIt | Episode::Fleets));
         let length = u64::from(scenario.minutes) * 60_000_000_000;
         let (interval, end) =
             (length / (episodes.len() as u64 + 1), scenario.start.as_nanos() + length);
@@ -90,9 +109,9 @@ impl Scenario {
         }
         frames.sort_by_key(|(at, _)| *at);
         let span = scenario.start.as_nanos()..end;
-        let it = daily
-            .first()
-            .map(|_| ordinary_it::frames(hospital.clone(), span, scenario.rate_per_mille));
+        let it = lasting
+            .contains(&Episode::OrdinaryIt)
+            .then(|| ordinary_it::frames(hospital.clone(), span, scenario.rate_per_mille));
         let all = merged(
             merged(Traffic::of(&scenario, hospital.clone()), frames.into_iter()),
             it.into_iter().flatten(),
@@ -196,7 +215,8 @@ impl Episode {
             }),
             Self::Intrusion => intrusion::begin(script, hospital),
             Self::IntrusionSpreads => intrusion::spread(script, hospital),
-            Self::OrdinaryIt => {}
+            Self::OrdinaryIt | Self::Fleets => {}
+            Self::PumpTakeover => take_over_pump(script, hospital),
             Self::Hl7Leak => {
                 let outside =
                     Device { host: hospital.outside(9), ..hospital.server(Role::Ehr).clone() };
@@ -215,6 +235,15 @@ fn connect_all(
     for server in servers {
         Tcp::open(script, (client, 40_000), (&server, port)).close();
     }
+}
+
+/// Aims at the first anonymous pump, or else at the first named one.
+fn take_over_pump(script: &mut Script<'_>, hospital: &Hospital) {
+    let first = |role| hospital.devices.iter().find(|device| device.role == role);
+    let Some(pump) = first(Role::Unit(Fleet::Pumps)).or_else(|| first(Role::Pump)) else { return };
+    administration::ssh(script, (&hospital.server(Role::Research).host, &pump.host), 9_000);
+    script.wait(2_000_000, 4_000_000);
+    internet::fetch(script, hospital, pump, tls::Client::Embedded, (46, "files.drop-zone.example"));
 }
 
 /// Tries SMB on the bedside subnet, where the monitors answer.

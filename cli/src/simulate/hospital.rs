@@ -3,12 +3,14 @@
 //! Every site numbers its hosts from the same 10.20.0.0/16, so that an address alone identifies
 //! nothing across sites. MAC addresses differ from site to site, except those of `visitors`.
 
+use std::collections::HashMap;
 use std::net::Ipv4Addr;
 
 use wardmesh_common::net::MacAddress;
 
+use super::fleets::Fleet;
 use super::rng::{Rng, text_key};
-use super::role::{PHILIPS_MONITORING, Profile, ROLES, Role};
+use super::role::{PHILIPS_MONITORING, Profile, Role};
 use super::subnets::{Allocator, Subnet};
 use super::visitors::{Visitor, visitors};
 
@@ -144,6 +146,8 @@ pub(super) struct Hospital {
     pub(super) seed: u64,
     /// All devices, the servers first.
     pub(super) devices: Vec<Device>,
+    /// The index in `devices` of the first fleet's server, which the other fleets' follow.
+    fleet_servers: usize,
 }
 
 impl Hospital {
@@ -156,18 +160,39 @@ impl Hospital {
             site: site.to_owned(),
             seed,
             devices: Vec::new(),
+            fleet_servers: 0,
         };
-        let mut numbers = [0; ROLES];
+        let mut numbers = HashMap::new();
         let viewer = (layout != Layout::Basic).then_some(Role::Viewer);
         let grown = viewer.into_iter().chain(GROWTH.into_iter().cycle());
         for role in CORE.into_iter().chain(grown).take(count as usize) {
-            numbers[role as usize] += 1;
-            hospital.add(role, numbers[role as usize]);
+            let number = numbers.entry(role).or_insert(0);
+            *number += 1;
+            hospital.add(role, *number);
         }
         for visitor in visitors(site) {
             hospital.welcome(visitor);
         }
         hospital
+    }
+
+    /// Adds the fleets after all other devices, which keep their addresses and their traffic.
+    pub(super) fn add_fleets(&mut self) {
+        let named_pumps = self.devices.iter().filter(|device| device.role == Role::Pump).count();
+        self.fleet_servers = self.devices.len();
+        for fleet in Fleet::ALL {
+            self.add(Role::FleetServer(fleet), 1);
+        }
+        for fleet in Fleet::ALL {
+            for number in 1..=fleet.units(named_pumps) {
+                self.add(Role::Unit(fleet), number);
+            }
+        }
+    }
+
+    /// A fleet's server, after [`Self::add_fleets`].
+    pub(super) fn fleet_server(&self, fleet: Fleet) -> &Device {
+        &self.devices[self.fleet_servers + fleet as usize]
     }
 
     /// The first device of a role of [`CORE`].

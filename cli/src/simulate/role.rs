@@ -3,6 +3,8 @@
 //! OUIs are registered ones (IEEE) of makers of such devices; product names, models and versions
 //! are invented and claim nothing about a maker's products.
 
+use super::fleets::Fleet;
+
 /// What a device does in the hospital.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Role {
@@ -48,10 +50,11 @@ pub(super) enum Role {
     Printer,
     /// An IP camera.
     Camera,
+    /// A unit that never names itself.
+    Unit(Fleet),
+    /// The server of such units.
+    FleetServer(Fleet),
 }
-
-/// How many roles there are.
-pub(super) const ROLES: usize = Role::Camera as usize + 1;
 
 /// What every device of a role has in common.
 pub(super) struct Profile {
@@ -80,6 +83,7 @@ const WINDOWS: &[u8] = &[1, 3, 6, 15, 31, 33, 43, 44, 46, 47, 119, 121, 249, 252
 /// What a real-time system asks of DHCP.
 const RTOS: &[u8] = &[1, 3, 6, 15];
 
+const ADVANTECH: [u8; 3] = [0x00, 0xd0, 0xc9];
 const AGFA: [u8; 3] = [0x08, 0x00, 0x66];
 const AXIS: [u8; 3] = [0x00, 0x40, 0x8c];
 const B_BRAUN: [u8; 3] = [0x00, 0x12, 0x21];
@@ -88,13 +92,16 @@ const DELL: [u8; 3] = [0x00, 0x14, 0x22];
 const FRESENIUS_VIAL: [u8; 3] = [0x00, 0x13, 0x38];
 const GE_HEALTHCARE: [u8; 3] = [0x44, 0x4b, 0x5d];
 const HEWLETT_PACKARD: [u8; 3] = [0x00, 0x60, 0xb0];
+const LAIRD: [u8; 3] = [0x00, 0x25, 0xca];
 const LANTRONIX: [u8; 3] = [0x00, 0x80, 0xa3];
 const MINDRAY: [u8; 3] = [0x00, 0x0f, 0x14];
+const MURATA: [u8; 3] = [0x00, 0x0e, 0x6d];
 const PHILIPS_CARDIAC: [u8; 3] = [0x00, 0x09, 0x5c];
 /// Of monitors that a central station reads.
 pub(super) const PHILIPS_MONITORING: [u8; 3] = [0x00, 0x09, 0xfb];
 const PHILIPS_PCCI: [u8; 3] = [0x7c, 0x94, 0xb2];
 const ROCHE: [u8; 3] = [0x00, 0x60, 0x19];
+const SILEX: [u8; 3] = [0x00, 0x80, 0x92];
 const SYSMEX: [u8; 3] = [0x00, 0x06, 0x6b];
 
 const NETWORK: Profile = Profile {
@@ -142,7 +149,15 @@ const GADGET: Profile = Profile {
     ..NETWORK
 };
 
+/// A radio module with the DHCP client of BusyBox.
+const MODULE: Profile = Profile { maker: "", version: "", ..GADGET };
+
 impl Role {
+    /// Whether only a hospital with fleets has the role.
+    pub(super) const fn is_of_a_fleet(self) -> bool {
+        matches!(self, Self::Unit(_) | Self::FleetServer(_))
+    }
+
     /// The row of the table.
     pub(super) const fn profile(self) -> Profile {
         match self {
@@ -175,6 +190,19 @@ impl Role {
             Self::Viewer => Profile { label: "reading", ..OFFICE },
             Self::Printer => PRINTER,
             Self::Camera => CAMERA,
+            // A third of the pumps have the module that is also in the beds.
+            Self::Unit(Fleet::Pumps) => {
+                Profile { label: "anonymous-pump", ouis: &[LAIRD, LAIRD, SILEX], ..MODULE }
+            }
+            Self::Unit(Fleet::Beds) => Profile { label: "bed", ouis: &[SILEX], ..MODULE },
+            Self::Unit(Fleet::Cabinets) => {
+                Profile { label: "cabinet", ouis: &[ADVANTECH], ..OFFICE }
+            }
+            Self::Unit(Fleet::Badges) => Profile { label: "badge", ouis: &[MURATA], ..MODULE },
+            Self::FleetServer(Fleet::Pumps) => Profile { label: "doses", ..SERVER },
+            Self::FleetServer(Fleet::Beds) => Profile { label: "beds", ..SERVER },
+            Self::FleetServer(Fleet::Cabinets) => Profile { label: "cabinets", ..SERVER },
+            Self::FleetServer(Fleet::Badges) => Profile { label: "badges", ..SERVER },
         }
     }
 }

@@ -3,6 +3,7 @@
 //! An activity is one short conversation; its chance is keyed by device, activity and occurrence,
 //! so that no conversation depends on another.
 
+use super::fleets::Fleet;
 use super::hospital::{Device, Hospital, Layout};
 use super::role::Role;
 use super::tls::HTTPS;
@@ -62,6 +63,8 @@ pub(super) enum Activity {
     WebPage,
     /// A scanner or server calls its vendor's remote service.
     RemoteService,
+    /// A unit reports to its fleet's server.
+    Call(Fleet),
 }
 
 /// A row of the table: what is done; seconds from the device's arrival to the first time; seconds
@@ -97,7 +100,14 @@ const fn basic_plans(role: Role) -> &'static [Plan] {
         | Role::Pacs
         | Role::Engine
         | Role::PumpServer
-        | Role::Central => &[Plan(A::Announce, 0, 0)],
+        | Role::Central
+        | Role::FleetServer(_) => &[Plan(A::Announce, 0, 0)],
+        Role::Unit(Fleet::Pumps) => &[Plan(A::Join, 1, 0), Plan(A::Call(Fleet::Pumps), 10, 60)],
+        Role::Unit(Fleet::Beds) => &[Plan(A::Join, 1, 0), Plan(A::Call(Fleet::Beds), 12, 120)],
+        Role::Unit(Fleet::Cabinets) => {
+            &[Plan(A::Join, 1, 0), Plan(A::Call(Fleet::Cabinets), 14, 90)]
+        }
+        Role::Unit(Fleet::Badges) => &[Plan(A::Join, 1, 0), Plan(A::Call(Fleet::Badges), 9, 30)],
         Role::Ct | Role::Mr => {
             &[Plan(A::Join, 1, 0), Plan(A::Verify, 11, 300), Plan(A::Store, 14, 75)]
         }
@@ -165,6 +175,7 @@ pub(super) fn play(
         Activity::Infusion => hl7::infusion(script, hospital, device),
         Activity::WebPage => internet::web_page(script, hospital, device),
         Activity::RemoteService => internet::remote_service(script, hospital, device),
+        Activity::Call(fleet) => fleet.call(script, hospital, device),
     }
 }
 
@@ -184,11 +195,16 @@ fn join(script: &mut Script<'_>, hospital: &Hospital, device: &Device) {
     dhcp::lease_from(script, hospital, device, &dhcp::Server::usual(hospital, device));
     arp::announce(script, &device.host);
     arp::resolve(script, &device.host, &hospital.gateway(&device.host));
-    let server = hospital.server(partner(device.role));
+    let (server, name) = if let Role::Unit(fleet) = device.role {
+        (hospital.fleet_server(fleet), fleet.server_name().to_owned())
+    } else {
+        let server = hospital.server(partner(device.role));
+        (server, hospital.fqdn(server))
+    };
     if hospital.layout != Layout::Routed {
         arp::resolve(script, &device.host, &server.host);
     }
-    dns::look_up(script, hospital, device, &hospital.fqdn(server), server.host.ip);
+    dns::look_up(script, hospital, device, &name, server.host.ip);
 }
 
 fn pump_report(script: &mut Script<'_>, hospital: &Hospital, pump: &Device) {

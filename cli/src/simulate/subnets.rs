@@ -51,8 +51,9 @@ impl Subnet {
             | Role::Engine
             | Role::Ehr
             | Role::PumpServer
-            | Role::Central => Self::SERVERS,
-            Role::Pump | Role::Monitor | Role::Ventilator => Self::BEDSIDE,
+            | Role::Central
+            | Role::FleetServer(_) => Self::SERVERS,
+            Role::Pump | Role::Monitor | Role::Ventilator | Role::Unit(_) => Self::BEDSIDE,
             Role::Ct | Role::Mr | Role::Ultrasound | Role::Viewer => Self::IMAGING,
             Role::Pc | Role::Research | Role::Printer | Role::Camera => Self::OFFICE,
             Role::Analyser | Role::Meter => Self::LABORATORY,

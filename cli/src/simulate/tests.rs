@@ -8,6 +8,7 @@ use std::process::Command;
 
 use super::*;
 
+mod fleets;
 mod views;
 
 fn scenario(site: &str, seed: u64) -> Scenario {

@@ -7,7 +7,7 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
 use super::Scenario;
-use super::hospital::{Hospital, Layout};
+use super::hospital::{Device, Hospital, Layout};
 use super::rng::fnv;
 use super::router::{Leg, Router};
 use super::subnets::Subnet;
@@ -48,6 +48,12 @@ pub struct SimulatedDevice {
     pub ip: Ipv4Addr,
 }
 
+impl SimulatedDevice {
+    pub(super) fn of(device: Device) -> Self {
+        Self { name: device.name, mac: device.host.mac, ip: device.host.ip }
+    }
+}
+
 impl Scenario {
     /// The frames of a view. Beyond [`traffic`](Self::traffic), the PACS sends studies, the
     /// interface engine forwards device reports, and more hosts use the internet.
@@ -59,10 +65,7 @@ impl Scenario {
     /// The devices of the views, visitors included: the ground truth for an inventory.
     #[must_use]
     pub fn roster(&self) -> Vec<SimulatedDevice> {
-        let devices = self.hospital(Layout::Routed).devices.into_iter();
-        devices
-            .map(|one| SimulatedDevice { name: one.name, mac: one.host.mac, ip: one.host.ip })
-            .collect()
+        self.hospital(Layout::Routed).devices.into_iter().map(SimulatedDevice::of).collect()
     }
 }
 
