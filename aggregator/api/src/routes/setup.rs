@@ -6,12 +6,13 @@ use wardmesh_domain::state::documents::Change;
 use super::prelude::*;
 use crate::backend::machine::{MachineChange, MachineStatus};
 
-const STEPS: [&str; 13] = [
+const STEPS: [&str; 14] = [
     "site",
     "traffic",
     "networks",
     "feeds",
     "equipment",
+    "look-alikes",
     "scanners",
     "mail",
     "network",
@@ -55,8 +56,8 @@ async fn show(api: Api, asked: Asked) -> Reply {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SetupSkips {
-    /// Any of `site`, `traffic`, `networks`, `feeds`, `equipment`, `scanners`, `mail`, `network`, `certificate`, `people`,
-    /// `backups`, `recovery` and `access`.
+    /// Any of `site`, `traffic`, `networks`, `feeds`, `equipment`, `look-alikes`, `scanners`, `mail`, `network`, `certificate`,
+    /// `people`, `backups`, `recovery` and `access`.
     skipped: Vec<String>,
 }
 
