@@ -24,6 +24,7 @@ pub(crate) const STYLES: &str = concat!(
     include_str!("../assets/manual.css"),
     include_str!("../assets/phone.css"),
     include_str!("../assets/lists.css"),
+    include_str!("../assets/look-alikes.css"),
 );
 
 /// Runs before the body is parsed, so that the theme applies to the first paint.
@@ -34,6 +35,7 @@ const SCRIPT: &str = concat!(
     include_str!("../assets/forms.js"),
     include_str!("../assets/findings.js"),
     include_str!("../assets/suggestions.js"),
+    include_str!("../assets/look-alikes.js"),
 );
 
 /// The downloaded report has [`STYLES`] alone, because it may load no font.

@@ -27,13 +27,14 @@ pub(crate) const MENU: [Entry; 10] = [
 
 /// Pages beside the menu's, each with the API route that it reads.
 #[rustfmt::skip]
-const PAGES: [(&str, &str, &str); 23] = [
+const PAGES: [(&str, &str, &str); 24] = [
     ("Connections", "/segmentation/hosts", "/lists"), ("Exposures", "/lists/exposures", "/lists"), ("Work units", "/lists/work-units", "/lists"),
     ("Detection rules", "/lists/detection-rules", "/lists"), ("Policy rules", "/lists/policy-rules", "/lists"),
     ("Manual", "/help", "/guides"),
     ("Exceptions and maintenance windows", "/findings/exceptions", "/exceptions"), ("Hunts", "/hunts", "/hunts"),
     ("Response guides", "/guides", "/guides"), ("Drills", "/drills", "/guides"), ("Models", "/models", "/devices"),
     ("Utilisation", "/devices/utilisation", "/devices"), ("CMMS comparison", "/devices/cmms", "/devices"),
+    ("Look-alikes", "/devices/look-alikes", "/look-alikes"),
     ("Switches", "/devices/switches", "/devices"), ("Recalls", "/vulnerabilities/recalls", "/recalls"),
     ("Accepted risks", "/work-items/acceptances", "/acceptances"), ("Activity", "/work-items/changes", "/activity"),
     ("Saved views", "/work-items/views", "/views"), ("Remote access", "/segmentation/remote-access", "/remote-access"),
@@ -57,14 +58,14 @@ pub(crate) const ADMIN: [(&str, &str, &str); 10] = [
 
 /// Paths under `/console`, each with the file under `docs/` that explains it and the pages below it.
 #[rustfmt::skip]
-pub(crate) const HELP: [(&str, &str); 42] = [
+pub(crate) const HELP: [(&str, &str); 43] = [
     ("", "reference/console.md#overview"), ("/account", "administer/access.md#local-accounts"), ("/addresses", "reference/traffic.md"),
     ("/admin", "reference/networks.md"), ("/admin/audit", "administer/access.md#audit-log"), ("/admin/cluster", "administer/cluster.md"),
     ("/admin/connectors", "administer/connectors.md"), ("/admin/feeds", "reference/vulnerabilities.md"),
     ("/admin/health", "guides/troubleshooting.md"), ("/admin/people", "administer/access.md#people"),
     ("/admin/sensors", "administer/sensors.md"), ("/admin/sinks", "administer/notifications.md"), ("/admin/tokens", "administer/access.md"),
     ("/coverage", "reference/console.md#coverage"), ("/coverage/questions", "reference/questions.md"), ("/devices", "reference/inventory.md"), ("/devices/cmms", "reference/imports.md"),
-    ("/devices/impact", "reference/utilisation.md"), ("/devices/import", "reference/imports.md"),
+    ("/devices/impact", "reference/utilisation.md"), ("/devices/import", "reference/imports.md"), ("/devices/look-alikes", "guides/fleets.md"),
     ("/devices/switches", "reference/switch-ports.md"), ("/devices/utilisation", "reference/utilisation.md"),
     ("/drills", "reference/training.md"), ("/findings", "guides/analyst.md"), ("/findings/exceptions", "reference/tuning.md"),
     ("/findings/suppressions", "reference/tuning.md"), ("/guides", "reference/training.md"), ("/help", "README.md"),

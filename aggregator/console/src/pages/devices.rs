@@ -9,6 +9,7 @@ mod fields;
 mod import;
 mod labels;
 mod list;
+pub(super) mod look_alikes;
 mod service;
 mod switches;
 #[cfg(test)]
@@ -30,6 +31,8 @@ pub(super) fn routes() -> Router {
         .route("/console/devices/switches/ports", post(switches::import))
         .route("/console/devices/{id}/annotations", post(context::annotate))
         .route("/console/devices/{id}/service-state", post(service::save))
+        .route("/console/devices/look-alikes", get(look_alikes::show).post(look_alikes::answer))
+        .route("/console/devices/look-alikes/{id}/undo", post(look_alikes::undo))
         .route("/console/devices/utilisation", get(utilisation::fleets))
         .route("/console/devices/impact", get(utilisation::impact))
         .route("/console/devices/cmms", get(cmms::show))
@@ -62,6 +65,7 @@ fn section_with(page: &Page, actions: &Markup, body: Markup) -> Reply {
     let tabs = [
         ("Inventory", "/devices"),
         ("Models", "/models"),
+        ("Look-alikes", "/devices/look-alikes"),
         ("Utilisation", "/devices/utilisation"),
         ("CMMS comparison", "/devices/cmms"),
     ]

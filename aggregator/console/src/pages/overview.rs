@@ -88,6 +88,9 @@ fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Markup {
                 0 => html! { "of " a href=(figures.link("devices", page.site())) { (ui::plural(figures.value("devices"), "device")) } },
                 count => ui::gap(figures.link("blind_spots", page.site()), &ui::plural(count, "blind spot")),
             }))
+            @if figures.value("unidentified") > 0 {
+                (stat("unidentified", Tone::Medium, html! { a href=(page.link("/devices/look-alikes")) { "Name look-alikes" } }))
+            }
         }
     }
 }

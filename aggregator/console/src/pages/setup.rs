@@ -9,11 +9,12 @@ use crate::prelude::*;
 
 /// Each step's key in the API, its title and its purpose.
 #[rustfmt::skip]
-const STEPS: [(&str, &str, &str); 13] = [
+const STEPS: [(&str, &str, &str); 14] = [
     ("site", "Name your site", "Findings, mail and reports use this name."),
     ("traffic", "Receive traffic", "Wardmesh finds devices in mirrored traffic. It never scans them."),
     ("networks", "List your networks", "With the subnets listed, one that no sensor sees shows as a blind spot."),
     ("equipment", "Import the equipment list", "Your CMMS export adds models, versions, owners and units that are offline."),
+    ("look-alikes", "Name your fleets", "Most pumps, beds and cabinets never name themselves. After a day of traffic, one answer names each fleet."),
     ("feeds", "Load the vulnerability feeds", "Advisories, CVE records and known exploits, now and daily."),
     ("scanners", "Name your own scanners", "Their scans then raise no alarm."),
     ("mail", "Connect mail", "For findings, assigned work and the scheduled report."),
@@ -66,6 +67,7 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
             return Ok(server::check(page, step, machine));
         }
         "traffic" => return Ok(Some(traffic(page))),
+        "look-alikes" => return look_alikes(page).await,
         "networks" => "/networks",
         "feeds" => "/feeds",
         "equipment" => "/devices/lists",
@@ -133,6 +135,25 @@ fn traffic(page: &Page) -> Check {
         false => "No traffic has arrived",
     };
     Check::new(live > 0, format!("Traffic arrives from {}", ui::plural(live, "site")), otherwise)
+}
+
+async fn look_alikes(page: &Page) -> Result<Option<Check>, Failure> {
+    if !page.may("GET", "/questions") {
+        return Ok(None);
+    }
+    if page.sites.items().iter().all(|site| site["devices"].number() == 0) {
+        return Ok(Some(Check {
+            is_done: false,
+            says: "Groups form once traffic arrives".to_owned(),
+        }));
+    }
+    let source = super::devices::look_alikes::source(page).without("site").with("max_age", "1h");
+    let is_done = page.take(source, 1).await?.items().is_empty();
+    Ok(Some(Check::new(
+        is_done,
+        "No group is waiting for a name",
+        "Groups of look-alikes wait for a name",
+    )))
 }
 
 fn feeds(feeds: &Value, machine: &Value) -> Check {

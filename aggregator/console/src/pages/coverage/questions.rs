@@ -4,13 +4,14 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
 use crate::answers;
+use crate::pages::devices::look_alikes;
 use crate::pages::parts;
 use crate::prelude::*;
 
 /// The questions on the Coverage page itself.
 const FIRST: usize = 5;
 
-const LEAD: &str = "Only the hospital knows these. Wardmesh proposes an answer, and stays cautious until you give one.";
+const LEAD: &str = "Only the hospital knows these. Wardmesh proposes an answer where it can, and stays cautious until you give one.";
 
 fn source(page: &Page) -> Link {
     Link::api("/questions").with("site", page.site()).with("max_age", "1h")
@@ -20,6 +21,10 @@ fn source(page: &Page) -> Link {
 fn topic(question: &Value) -> String {
     let parts = ["site", "question", "proposed"].map(|member| question[member].text());
     HEXLOWER.encode(&Sha256::digest(parts.join("\n"))[..6])
+}
+
+fn proposal(question: &Value) -> Option<&str> {
+    Some(question["proposed"].text()).filter(|answer| !answer.is_empty())
 }
 
 fn has_subject(question: &Value, key: &str) -> bool {
@@ -36,14 +41,15 @@ fn form_link(page: &Page, question: &Value) -> Link {
         .with("near", middle["key"].text())
 }
 
-/// A model's products are chosen on a page of their own, which shows their flaws and has a search.
+/// A model's products are chosen on a page of their own, which shows their flaws and has a search. Look-alikes have one too.
 fn link(page: &Page, question: &Value) -> Link {
-    match question["kind"] == "product" {
-        true => {
+    match question["kind"].text() {
+        "look-alikes" => look_alikes::link(page, question),
+        "product" => {
             let model = json!({"vendor": question["write"]["body"]["vendor"], "model": question["subjects"][0]["key"]});
             crate::pages::models::products::link(page, &model)
         }
-        false => form_link(page, question),
+        _ => form_link(page, question),
     }
 }
 
@@ -57,7 +63,7 @@ fn rows(page: &Page, table: Table, questions: &[Value]) -> Markup {
                 small { (question["site"].as_str().map_or("All sites", |site| page.site_title(site))) ": " (question["subject"].text()) }
             }
             td { (ui::plural(question["devices"].number(), "device")) small { (question["medical_devices"].number()) " medical" } }
-            td { (question["proposed"].text()) small { "Proposed" } }
+            td { @if let Some(answer) = proposal(question) { (answer) small { "Proposed" } } @else { span.muted { "No proposal" } } }
         })
 }
 
@@ -98,6 +104,9 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let Some(question) = same.or(nearest).or(found.first()) else {
         return page.done(page.link("/coverage/questions"), "That question is no longer open.");
     };
+    if question["kind"] == "look-alikes" {
+        return page.done(look_alikes::link(&page, question), "");
+    }
     let may_answer = page.may("POST", question["write"]["path"].text());
     let subjects = Table::new("Subjects").columns(&["Subject", "Evidence"]).rows(question["subjects"].items(), |subject| html! {
         td {
@@ -109,14 +118,23 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             @if let Some(device) = subject["device"].as_str() { small { a href=(Link::console("/devices").join(device)) { "Open the device" } } }
         }
     });
-    let choices = [&question["proposed"]].into_iter().chain(question["alternatives"].items());
+    let proposed = proposal(question);
+    let choices =
+        proposed.into_iter().chain(question["alternatives"].items().iter().map(Json::text));
+    let field = Field::new("answer", "Answer for the ticked subjects").required();
+    let field = if proposed.is_some() { field } else { field.placeholder("Choose an answer") };
     let body = match may_answer {
-        true => page.form(form_link(&page, question), html! {
-            (subjects)
-            (Field::new("answer", "Answer for the ticked subjects").select(choices.map(|one| (one.text(), one.text()))))
-            button.primary { "Confirm" }
-        }),
-        false => html! { (subjects) p.muted { "Proposed: " (question["proposed"].text()) ". Your role cannot answer this." } },
+        true => page.form(
+            form_link(&page, question),
+            html! {
+                (subjects)
+                (field.select(choices.map(|one| (one, one))))
+                button.primary { "Confirm" }
+            },
+        ),
+        false => {
+            html! { (subjects) p.muted { @if let Some(answer) = proposed { "Proposed: " (answer) ". " } "Your role cannot answer this." } }
+        }
     };
     let heading = Heading::new(question["question"].text())
         .parent("Questions", page.link("/coverage/questions"))
@@ -201,6 +219,21 @@ mod tests {
             .map(|key| json!({ "site": "north", "prefix": key, "zone": "office" }));
         assert_eq!(bodies, wanted);
         api.get(&done.location).await.assert_has("no longer in question: 1.");
+    }
+
+    #[tokio::test]
+    async fn a_question_without_a_proposal_has_no_preselected_answer() {
+        let mut open = question("q_1", "north", &["net-a"]);
+        open["proposed"] = "".into();
+        open["alternatives"] = json!(["clinical", "office"]);
+        let api = FakeApi::new().on("GET /questions", json!({ "data": [open] }));
+        api.get("/console/coverage/questions").await.assert_has("No proposal");
+        let form = api.get("/console/coverage/questions/q_1").await;
+        form.assert_has(
+            r#"required><option value="">Choose an answer</option><option value="clinical">"#,
+        );
+        let refused = api.post("/console/coverage/questions/q_1", &[("subject", "net-a")]).await;
+        refused.assert_has("The answer is empty");
     }
 
     #[tokio::test]

@@ -54,7 +54,7 @@ pub(super) async fn choose(page: Page) -> Reply {
     }
     let form = page.upload_form(page.link("/devices/import"), html! {
         (Field::new("file", "File").hint("CSV or Excel (.xlsx) with a header row, up to 50 MiB.").required().input("file"))
-        div.fields { (destination(&page, page.site(), "")) }
+        div.fields { (destination(&page, page.site(), page.query("list"))) }
         button.primary { "Preview" }
     });
     let help = html! {

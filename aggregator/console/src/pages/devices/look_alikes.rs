@@ -1,0 +1,153 @@
+//! The questions about look-alikes beside the one that is being answered, on one screen.
+
+mod choices;
+mod evidence;
+mod queue;
+#[cfg(test)]
+mod tests;
+
+use crate::figures::Figures;
+use crate::prelude::*;
+use evidence::Evidence;
+use queue::Queue;
+
+const PATH: &str = "/devices/look-alikes";
+
+/// The open questions at the chosen site, the largest first.
+pub(in crate::pages) fn source(page: &Page) -> Link {
+    Link::api("/questions").with("kind", "look-alikes").with("site", page.site())
+}
+
+/// A question's address. Its ID changes with its registrants, so the link has its service and one of them.
+pub(in crate::pages) fn link(page: &Page, question: &Value) -> Link {
+    page.link(PATH)
+        .with("service", question["group"]["service"].text())
+        .with("maker", question["subjects"][0]["key"].text())
+}
+
+pub(super) async fn show(page: Page) -> Reply {
+    let (questions, answers, figures) = futures::try_join!(
+        page.all(source(&page)),
+        page.all(Link::api("/look-alikes")),
+        Figures::today(&page),
+    )?;
+    let queue = Queue::new(&page, &questions, &answers);
+    let panel = match queue.current() {
+        Some(question) => panel(&page, question, queue.next()).await?,
+        None => html! { div.card { (ui::empty("No group is waiting for a name", html! {
+            "Three or more unidentified devices that depend on one service become a question here. "
+            a href=(page.link("/devices").with("filter", "no:class has:seen")) { "List the unidentified devices" }
+        })) } },
+    };
+    super::section(
+        &page,
+        html! {
+            (queue.progress(&figures))
+            div.look-alikes { (queue.list()) (panel) }
+        },
+    )
+}
+
+/// The question as a heading, with its devices as a link.
+fn title(page: &Page, question: &Value) -> Markup {
+    let devices = page.link("/devices").with("filter", question["group"]["filter"].text());
+    let count = html! { a href=(devices) { (ui::plural(question["devices"].number(), "device")) } };
+    html! { h2 {
+        @if let Some((before, after)) = question["question"].text().split_once("devices") { (before) (count) (after) }
+        @else { (question["question"].text()) " " (count) }
+    } }
+}
+
+async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Markup, Failure> {
+    let may_answer = page.may("POST", "/look-alikes");
+    let evidence = Evidence::read(page, question).await?;
+    let facts = html! {
+        section { (title(page, question)) (evidence.summary()) }
+        section { (evidence.units(may_answer)) }
+    };
+    if !may_answer {
+        return Ok(
+            html! { div.card.asked { (facts) section.muted { "Your role cannot answer this." } } },
+        );
+    }
+    let next = next.map(|question| link(page, question));
+    let service = question["group"]["service"].text();
+    Ok(html! {
+        form.card.asked method="post" action=(page.link(PATH)) {
+            (page.form_state())
+            (ui::hidden("service", service))
+            (ui::hidden("next", next.clone().unwrap_or_else(|| page.link(PATH))))
+            @for site in question["write"]["body"]["sites"].items() { (ui::hidden("sites", site.text())) }
+            (facts)
+            section { (choices::fields(page, question).await?) }
+            section.outcome { (outcome(page, question)) }
+            section.row {
+                button.primary aria-keyshortcuts="Enter" { span { "Name " span data-ticked { "the ticked devices" } } (key("Enter")) }
+                button name="instead" value="mixed" formnovalidate aria-keyshortcuts="M" title="Ask about each maker alone, or drop the question of a single maker" { "The units differ" (key("M")) }
+                button name="instead" value="ignore" formnovalidate aria-keyshortcuts="N" title="Name nothing, and stop asking" { "Not equipment" (key("N")) }
+                @if let Some(next) = next { a.button href=(next) { "Later" (key("↓")) } }
+            }
+        }
+        form #find-class method="get" action=(page.link(PATH).path()) hidden {
+            @for (name, value) in link(page, question).pairs() { (ui::hidden(name, value)) }
+        }
+    })
+}
+
+/// The hint for a control's `aria-keyshortcuts`, which `look-alikes.js` binds.
+fn key(name: impl maud::Render) -> Markup {
+    html! { kbd aria-hidden="true" { (name) } }
+}
+
+fn outcome(page: &Page, question: &Value) -> Markup {
+    // Without a name of its own, the server's export would replace the CMMS's or another server's.
+    let plain =
+        |letter: char| if letter.is_ascii_alphanumeric() || letter == '.' { letter } else { '-' };
+    let service = String::from_iter(question["group"]["service"].text().chars().map(plain));
+    let import = page.link("/devices/import").with("list", format!("server-{service:.56}"));
+    let sites = &question["write"]["body"]["sites"];
+    html! {
+        h3 { "With this answer " @if !sites.items().is_empty() { small { "Only at " (page.site_titles(sites)) } } }
+        dl.trio {
+            div { dt { "Count" } dd { "Later arrivals are named too. A fleet that is also in the CMMS counts once, by the larger number." } }
+            div { dt { "Protection" } dd { "Risk and detection follow the class. Exported rules change only after an approval." } }
+            div { dt { "Firmware" } dd {
+                "Unknown. To join each unit to its CMMS row, "
+                @if super::import::may_import(page) { a href=(import) { "import their server's list" } } @else { "import their server's list" }
+                " of serial numbers and addresses."
+            } }
+        }
+    }
+}
+
+/// Answers for the ticked registrants, and none that joined the question since it was shown.
+pub(super) async fn answer(page: Page, form: Form) -> Reply {
+    let registrants = form.all("registrant");
+    if registrants.is_empty() {
+        return Err(Failure::invalid("Tick at least one maker."));
+    }
+    let mut body = match form.optional("instead") {
+        Some(answer) => json!({ "answer": answer }),
+        None => choices::chosen(&form)?,
+    };
+    body["service"] = form.get("service").into();
+    body["registrants"] = json!(registrants);
+    body["sites"] = json!(form.all("sites"));
+    let stored = page.send("POST", Link::api("/look-alikes"), &body).await?;
+    let is_split = body["answer"] == "mixed" && registrants.len() > 1;
+    let to = match is_split {
+        true => page.link(PATH).with("service", form.get("service")),
+        false => Link::named(form.get("next")),
+    };
+    let devices = ui::plural(stored["devices"].number(), "device");
+    let message = format!("Answered for {devices}: {}.", queue::answer_name(&stored));
+    page.done(to.with("answered", stored["id"].text()), &message)
+}
+
+/// Removes an answer, and returns to its question.
+pub(super) async fn undo(page: Page, Path(id): Path<String>, form: Form) -> Reply {
+    page.send("DELETE", Link::api("/look-alikes").join(id), &Value::Null).await?;
+    let question =
+        page.link(PATH).with("service", form.get("service")).with("maker", form.get("maker"));
+    page.done(question, "The answer is undone.")
+}
