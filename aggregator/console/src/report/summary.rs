@@ -155,6 +155,7 @@ pub(super) fn trend(evidence: &Evidence) -> Markup {
         "vulnerable_life_support",
         "high_risk",
         "medical_devices",
+        "unidentified",
         "vulnerable",
         "exploited",
         "unchecked",
