@@ -18,6 +18,7 @@ use crate::simulate;
 
 mod contacts;
 mod feeds;
+mod fleets;
 mod people;
 mod protection;
 mod records;
@@ -46,6 +47,9 @@ const SEED: u64 = 1;
 
 /// The history of the demo that stays.
 const HISTORY_DAYS: u32 = 30;
+
+/// The demo that stays has anonymous fleets. Nobody would name them under `--once`.
+const FLEETS: &[simulate::Episode] = &[simulate::Episode::Fleets];
 
 /// The end of that history, which comes after the learning period and has the intrusion.
 const AFTER_LEARNING: Duration = Duration::from_hours(4);
@@ -172,12 +176,13 @@ fn new_folder(folder: &Path) -> anyhow::Result<PathBuf> {
 /// The captures of each site: its history, and the hours until about now, so that the inventory looks as a live one does.
 fn captures(folder: &Path, days: u32, stopped: &AtomicBool) -> anyhow::Result<[Vec<PathBuf>; 2]> {
     let (now, mut all) = (clock::now(), [Vec::new(), Vec::new()]);
+    let episodes = if days > 0 { FLEETS } else { &[] };
     for (name, _, site, comes) in SITES {
         let usual = simulate::Scenario::of_site(site, SEED);
         let start = now.minus(Duration::from_secs(60 * u64::from(usual.minutes)));
         let scenario = simulate::Scenario { start, ..usual };
-        let history = scenario.history(simulate::View::Routed, days, name == SITES[0].0);
-        let recent = scenario.view_with_intruder(simulate::View::Routed, comes);
+        let history = scenario.history(simulate::View::Routed, episodes, days, name == SITES[0].0);
+        let recent = scenario.hospital_with_intruder(simulate::View::Routed, episodes, comes);
         let mut frames = history.chain(recent).map(with_own_monitor_version).peekable();
         if days > 0 {
             let (path, end) =
@@ -332,7 +337,7 @@ fn go_live(
         &path,
         scenario
             .pump_reports(simulate::View::Routed)
-            .chain(scenario.view(simulate::View::Routed))
+            .chain(scenario.view_with(simulate::View::Routed, FLEETS))
             .filter(stays)
             .map(updated)
             .map(with_own_monitor_version),

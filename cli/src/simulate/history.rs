@@ -10,7 +10,7 @@ use super::intrusion;
 use super::rng::Rng;
 use super::role::Role;
 use super::wire::Script;
-use super::{Scenario, View, administration, hl7};
+use super::{Episode, Scenario, View, administration, hl7};
 
 const HOUR: Duration = Duration::from_hours(1);
 
@@ -61,6 +61,7 @@ impl Scenario {
     pub(crate) fn history(
         &self,
         view: View,
+        episodes: &'static [Episode],
         days: u32,
         has_intrusion: bool,
     ) -> impl Iterator<Item = (Timestamp, Vec<u8>)> {
@@ -104,7 +105,7 @@ impl Scenario {
                     ..scenario.clone()
                 };
                 let is_weekly = (days - age).is_multiple_of(7);
-                day.view(view).filter(move |(_, frame)| {
+                day.view_with(view, episodes).filter(move |(_, frame)| {
                     is_weekly
                         || analyser.is_some_and(|ip| {
                             frame.windows(4).take(ADDRESSES_END).any(|part| part == ip)
@@ -122,7 +123,8 @@ mod tests {
     #[test]
     fn weeks_and_reports_are_in_time_order() {
         let scenario = Scenario { minutes: 1, ..Scenario::of_site("a", 1) };
-        let times: Vec<_> = scenario.history(View::Routed, 8, true).map(|(at, _)| at).collect();
+        let times: Vec<_> =
+            scenario.history(View::Routed, &[], 8, true).map(|(at, _)| at).collect();
         assert!(times.is_sorted() && times[0] < scenario.start.minus(HOUR * 24 * 8));
     }
 

@@ -12,7 +12,7 @@ use super::role::Role;
 use super::subnets::Subnet;
 use super::tcp::syn;
 use super::wire::Script;
-use super::{Frames, Scenario, Traffic, View};
+use super::{Episode, Frames, Scenario, Traffic, View};
 
 /// SMB, which worms have gone from host to host by.
 const PORT: u16 = 445;
@@ -29,7 +29,17 @@ impl Scenario {
     /// As [`with_intruder`](Self::with_intruder), for a view. The intruder is on the office VLAN.
     #[must_use]
     pub fn view_with_intruder(&self, view: View, comes: u32) -> Frames {
-        let hospital = self.hospital(view.layout());
+        self.hospital_with_intruder(view, &[], comes)
+    }
+
+    /// As [`view_with_intruder`](Self::view_with_intruder), in the hospital of some episodes.
+    pub(crate) fn hospital_with_intruder(
+        &self,
+        view: View,
+        episodes: &[Episode],
+        comes: u32,
+    ) -> Frames {
+        let hospital = self.hospital_for(view, episodes);
         view.capture(&hospital, self.scanned(&hospital, Subnet::OFFICE.host(254), comes))
     }
 
@@ -55,7 +65,7 @@ impl Scenario {
         }
         let frames = std::mem::take(&mut script.frames).into_iter();
         let frames = frames.map(|(at, bytes)| (Timestamp::from_nanos(at), bytes));
-        let traffic = Traffic::new(&self.clamped(), hospital.layout);
+        let traffic = Traffic::of(&self.clamped(), hospital.clone());
         merged(traffic, frames)
     }
 }

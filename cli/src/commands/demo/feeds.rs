@@ -50,7 +50,12 @@ fn record(
 }
 
 fn fixed_advisory(pumps: &Value) -> Value {
-    let models = || UPDATED_MODELS.into_iter().chain(SERVERS.map(|(_, product)| product));
+    let models = || {
+        UPDATED_MODELS
+            .into_iter()
+            .chain(SERVERS.map(|(_, product)| product))
+            .chain(super::fleets::PRODUCTS)
+    };
     let branches = models().map(|(vendor, model)| json!({"category": "vendor", "name": vendor, "branches": [
         {"category": "product_name", "name": model, "branches": [
             {"category": "product_version_range", "name": "vers:generic/<1.0", "product": {"name": format!("{vendor} {model} before 1.0"), "product_id": model}}]}]}));

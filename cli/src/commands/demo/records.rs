@@ -6,6 +6,7 @@ use std::net::IpAddr;
 
 use super::SITES;
 use super::feeds::SERVERS;
+use super::fleets;
 use super::people::Staff;
 use crate::commands::prelude::*;
 
@@ -81,8 +82,11 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
     let mut list = format!(
         "Asset tag,Serial number,Manufacturer,Model\n{prefix}-099,SN-{prefix}-STORE,Fluxline,FluxPump 4\n"
     );
-    for (number, device) in (1..).zip(devices.iter().filter(|device| device["first_site"] == site))
-    {
+    let fleets = fleets::at_site(site);
+    let in_fleet =
+        |device: &Value| fleets.iter().find(|one| device["macs"][0] == one.mac.to_string());
+    let own = || devices.iter().filter(|device| device["first_site"] == site);
+    for (number, device) in (1..).zip(own().filter(|device| in_fleet(device).is_none())) {
         let (ip, class) = (at(device, "/ips/0"), at(device, "/class"));
         let (ward, owner) = place(&ip);
         let name = host_name(site, device, ward, &mut counts);
@@ -122,13 +126,23 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
             )?;
         }
     }
+    // The fleets' servers are known. Their units get no label, which would name them.
+    for (device, simulated) in own().filter_map(|device| Some((device, in_fleet(device)?))) {
+        let (ward, owner) = place(&at(device, "/ips/0"));
+        if ward == "Data centre" {
+            let name =
+                format!("{}-DC-{}", code(site), simulated.name.replace('-', "-0").to_uppercase());
+            let labels = json!({"name": name, "class": "server", "care_area": ward, "owner": owner, "lifecycle": "approved"});
+            client.patch(&format!("/api/v1/devices/{}", at(device, "/id")), "*", &labels)?;
+        }
+    }
     client.post_csv(&format!("/api/v1/networks/ports/import?site={site}"), ports)?;
     client.post(
         "/api/v1/networks/switches",
         &json!({"site": site, "name": format!("sw-{prefix}"), "location": "Main building"}),
     )?;
     client.post_csv(&format!("/api/v1/devices/import?site={site}"), list)?;
-    Ok(())
+    fleets::import_lists(client, site, &prefix)
 }
 
 pub(super) fn enter(staff: &Staff) -> anyhow::Result<()> {
@@ -145,6 +159,7 @@ pub(super) fn enter(staff: &Staff) -> anyhow::Result<()> {
     let post = |path: &str, body: Value| {
         client.post(&format!("/api/v1/{path}"), &body).with_context(|| format!("the demo's {path}"))
     };
+    fleets::answer(&staff.biomed)?;
     super::feeds::import(client)?;
     let in_days = |days: u64| {
         wardmesh_common::clock::now()
