@@ -8,6 +8,7 @@ import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { connectors } from "./connectors.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
 import { figures } from "./figures.js";
+import { fleets } from "./fleets.js";
 import { listLooks, listTasks } from "./lists.js";
 import { missingMembers, undefinedMembers } from "./members.js";
 import { Deployment, eventually } from "./servers.js";
@@ -100,6 +101,7 @@ scenario("single sign-on returns to the requested page", async () => {
 
 figures({ scenario, demo, shows, faults, tab: () => page });
 listLooks({ scenario, shows, tab: () => page });
+fleets({ scenario, demo, shows, inspect, tab: () => page });
 
 test("every device gets a name with markup", async () => {
   for (const [index, { id }] of devices.entries()) {

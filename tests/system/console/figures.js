@@ -39,7 +39,7 @@ export function figures({ scenario, demo, faults, tab }) {
         const report = await page.getByRole("group", { name: "Figures over time" }).innerText();
         await page.goto(`/console?site=${site}`);
         const tiles = await page.locator(".stat > a").evaluateAll((all) => all.map((one) => [one.href, ...one.innerText.split("\n")]));
-        assert.equal(tiles.length, 6);
+        assert.equal(tiles.length, 7);
         for (const [href, title, count] of tiles) {
           await page.goto(href);
           const listed = href.includes("/devices") ? parseInt(await page.locator(".list-tools h2").innerText()) : await page.locator("main tbody tr").count();
