@@ -32,8 +32,10 @@ const GROUPS_MAX: usize = 3;
 /// Fewer hosts are no fleet.
 const HOSTS_MIN: u32 = 3;
 
-/// A service is one of people's computers if one in so many of its users is talkative.
-const TALKATIVE_ONE_IN: u32 = 5;
+/// The quiet users of a service are probably people's computers too, if one in so many of all its users is talkative,
+/// or of those with their registrant.
+const TALKATIVE_ONE_IN: u32 = 2;
+const TALKATIVE_OF_REGISTRANT_ONE_IN: u32 = 5;
 
 /// One or two hosts of another maker are strangers beside a group that is so many times larger.
 const STRANGER_RATIO: u32 = 10;
@@ -265,6 +267,11 @@ fn groups<'a>(service: &str, users: &[&'a Hosts<'a>], answers: &Answers<'_>) -> 
     for one in users.iter().filter(|one| one.part == Part::Open && !is_settled(one)) {
         by_registrant.entry(one.alike.registrant).or_default().push(*one);
     }
+    by_registrant.retain(|registrant, _| {
+        let own =
+            Vec::from_iter(users.iter().copied().filter(|one| one.alike.registrant == *registrant));
+        TALKATIVE_OF_REGISTRANT_ONE_IN * talkative(&own) < count(&own)
+    });
     // Hosts that are no equipment would be asked about again for each of their services.
     by_registrant.retain(|_, hosts| {
         let ignored = hosts.iter().filter(|one| one.is_ignored).map(|one| one.alike.count);

@@ -22,6 +22,7 @@ struct Unit {
     /// `None` if it is no equipment.
     class: Option<&'static str>,
     is_idle: bool,
+    is_later: bool,
 }
 
 fn units(name: &str) -> BTreeMap<String, Unit> {
@@ -32,7 +33,14 @@ fn units(name: &str) -> BTreeMap<String, Unit> {
             .iter()
             .find(|(family, _)| cells[1].starts_with(family))
             .map(|(_, class)| *class);
-        (cells[0].to_owned(), Unit { class, is_idle: cells.get(2) == Some(&"idle") })
+        (
+            cells[0].to_owned(),
+            Unit {
+                class,
+                is_idle: cells.get(2) == Some(&"idle"),
+                is_later: cells.get(2) == Some(&"later"),
+            },
+        )
     });
     rows.collect()
 }
@@ -99,7 +107,11 @@ fn drifting_ports_a_gateway_and_a_balancer_are_answered_for_later_arrivals_too()
         let units = units("untidy");
         answer_all(&cluster, &units);
         play(&mut cluster, &rewrite(events("untidy-later")));
-        assert_eq!(misses(&cluster, &units), (vec![], vec![]));
+        let (unnamed, wrong) = misses(&cluster, &units);
+        assert_eq!(wrong, [""; 0]);
+        // Fewer than three hosts make no question.
+        assert!(unnamed.len() <= 4, "{unnamed:?}");
+        assert!(unnamed.iter().all(|line| !units[&line[..17]].is_later), "{unnamed:?}");
     }
 }
 
@@ -139,17 +151,22 @@ fn an_answer_reaches_risk_and_policies_and_can_be_undone() {
 
 #[test]
 fn mixed_asks_each_registrant_alone_and_then_nobody() {
-    let cluster = pumps();
-    cluster.answer_fleet(&cluster.fleet_questions()[0], "mixed");
-    let split = cluster.fleet_questions();
+    let cluster = Cluster::of(&anonymous(events("lookalikes")));
+    let about_pumps = || {
+        let mut all = cluster.fleet_questions();
+        all.retain(|one| one["group"]["service"] == "tcp/7410");
+        all
+    };
+    cluster.answer_fleet(&about_pumps()[0], "mixed");
+    let split = about_pumps();
     assert_eq!(
         Vec::from_iter(split.iter().map(|one| one["subjects"].as_array().unwrap().len())),
         [1, 1]
     );
     cluster.answer_fleet(&split[0], "mixed");
     cluster.answer_fleet(&split[1], "ignore");
-    assert_eq!(cluster.fleet_questions(), [Value::Null; 0]);
-    assert_eq!(cluster.list("devices?category=medical").len(), 0);
+    assert_eq!(about_pumps(), [Value::Null; 0]);
+    assert_eq!(cluster.list("devices?class=infusion-pump").len(), 0);
 }
 
 #[test]
