@@ -197,7 +197,10 @@ impl Watched {
             let is_act = one.answered
                 || !cuts.contains(&one.flow())
                     && (one.is_outbound() || attempts.contains(&one.flow()));
+            // The policy did not select a host before an answer named it.
+            let is_after_naming = site.named_at(one.device).is_none_or(|at| one.totals.last > at);
             is_act
+                && is_after_naming
                 && (one.protocol != Protocol::ICMP || one.peer.external)
                 && own.blocks(one)
                 && lists.all(|other| other.blocks(one))

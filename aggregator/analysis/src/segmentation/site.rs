@@ -12,6 +12,7 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 pub(super) use wardmesh_common::net::is_link_local;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::documents::{self, LookAlike};
 use wardmesh_domain::profiling::explain;
 use wardmesh_domain::state::devices::{Address, Device};
 use wardmesh_domain::state::evidence::Field;
@@ -49,6 +50,15 @@ pub(crate) struct Host {
     pub(crate) via: Vec<DeviceId>,
 }
 
+fn answer_times(state: &State, tenant: &TenantId) -> BTreeMap<String, Timestamp> {
+    let mut times = BTreeMap::new();
+    for answer in documents::all::<LookAlike>(state, tenant).flatten().map(|typed| typed.value) {
+        let latest = times.entry(answer.service).or_insert(answer.at);
+        *latest = answer.at.max(*latest);
+    }
+    times
+}
+
 pub struct Site {
     pub id: SiteId,
     pub(crate) hosts: BTreeMap<DeviceId, Host>,
@@ -66,6 +76,8 @@ pub struct Site {
     pub(super) uses: Uses,
     /// The devices whose medical class, or claim to one, is provisional.
     pub(crate) provisional: Devices,
+    /// The time of the latest answer about each service's look-alikes.
+    answered_at: BTreeMap<String, Timestamp>,
     pub(super) silent_sensors: Vec<String>,
     wholes: BTreeMap<DeviceId, DeviceId>,
     last_event: Timestamp,
@@ -138,6 +150,7 @@ impl Site {
             central_stations: BTreeSet::new(),
             exempt: AddressSet::default(),
             provisional: Devices::new(),
+            answered_at: answer_times(state, tenant),
             uses: Uses::read(state, tenant),
             suspicions: Suspicions::at(state, tenant, id),
             silent_sensors: silent.map(|sensor| sensor.name.clone()).collect(),
@@ -271,6 +284,12 @@ impl Site {
     /// Whether a device is the source of an open attack finding.
     pub(crate) fn is_attacker(&self, device: DeviceId) -> bool {
         self.suspicions.attacks.contains_key(&device)
+    }
+
+    /// The time at which an answer about look-alikes gave a device its class, if one did.
+    pub(super) fn named_at(&self, device: DeviceId) -> Option<Timestamp> {
+        let service = self.hosts.get(&device)?.device.class()?.source.look_alike_service()?;
+        self.answered_at.get(service).copied()
     }
 
     /// Whether a device's class is provisional, or it is the source of an open attack finding.
