@@ -1,7 +1,9 @@
 //! A simulated hospital that lives from day to day, with one sensor.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use serde_json::json;
 use wardmesh_cli::simulate::Episode::{self, *};
 use wardmesh_cli::simulate::{Scenario, View};
 use wardmesh_common::id::SensorId;
@@ -73,6 +75,19 @@ impl Hospital {
         let frames = self.today.view_with(self.view, &[episodes, &ROUTINE].concat());
         self.today.start = self.today.start.plus(DAY);
         self.live(cluster, frames, self.today.start);
+    }
+
+    /// Gives the networks of the anonymous units the zone `clinical`.
+    pub(super) fn zone_wards(&self, cluster: &Cluster) {
+        let units = self.today.fleets().into_iter().filter(|one| one.name.starts_with("bed-"));
+        let wards = BTreeSet::from_iter(units.map(|unit| unit.ip.octets()[..3].to_vec()));
+        for ward in wards {
+            let prefix = format!("{}.{}.{}.0/24", ward[0], ward[1], ward[2]);
+            cluster.post(
+                "networks",
+                &json!({"site": self.today.site, "prefix": prefix, "zone": "clinical"}),
+            );
+        }
     }
 
     pub(super) fn address_of(&self, name: &str) -> String {

@@ -3,14 +3,24 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::Episode::{Intrusion, IntrusionSpreads, OrdinaryIt};
+use wardmesh_cli::simulate::Episode::{
+    self, Fleets, Intrusion, IntrusionSpreads, OrdinaryIt, PumpTakeover,
+};
 use wardmesh_cli::simulate::{Scenario, View};
 
 use super::cluster::Cluster;
 use super::hospital::Hospital;
 
-/// Lives through days from a Monday. Nothing is high, and a site has at most one medium finding a week.
-fn ordinary(sites: &[&str], (seed, devices): (u64, u32), days: usize) -> (Cluster, Vec<Hospital>) {
+/// Some days of hospitals, from a Monday.
+struct Lived {
+    cluster: Cluster,
+    hospitals: Vec<Hospital>,
+    /// The findings above low, each with its day.
+    raised: Vec<(usize, Value)>,
+}
+
+/// Anonymous fleets are presumed to be equipment.
+fn live(episodes: &[Episode], sites: &[&str], (seed, devices): (u64, u32), days: usize) -> Lived {
     let mut cluster = Cluster::at(Scenario::of_site("north", seed).start);
     let views = [View::Routed, View::MirroredTwice].into_iter().cycle();
     let new = |(site, view): (&&str, View)| {
@@ -18,9 +28,12 @@ fn ordinary(sites: &[&str], (seed, devices): (u64, u32), days: usize) -> (Cluste
     };
     let mut hospitals: Vec<_> = sites.iter().zip(views).map(new).collect();
     cluster.post("detection/hosts", &json!({"address": "10.20.0.252", "role": "scanner"}));
+    if episodes.contains(&Fleets) {
+        hospitals.iter().for_each(|hospital| hospital.zone_wards(&cluster));
+    }
     let mut raised = Vec::<(usize, Value)>::new();
     for day in 0..days {
-        hospitals.iter_mut().for_each(|hospital| hospital.live_a_day(&mut cluster, &[OrdinaryIt]));
+        hospitals.iter_mut().for_each(|hospital| hospital.live_a_day(&mut cluster, episodes));
         cluster.offline.follow_behaviours().unwrap();
         cluster.offline.settle();
         for finding in
@@ -31,6 +44,12 @@ fn ordinary(sites: &[&str], (seed, devices): (u64, u32), days: usize) -> (Cluste
             }
         }
     }
+    Lived { cluster, hospitals, raised }
+}
+
+/// Nothing is high, and a site has at most one medium finding a week.
+fn ordinary(sites: &[&str], (seed, devices): (u64, u32), days: usize) -> (Cluster, Vec<Hospital>) {
+    let Lived { cluster, hospitals, raised } = live(&[OrdinaryIt], sites, (seed, devices), days);
     let list: String = raised
         .iter()
         .map(|(day, one)| {
@@ -50,6 +69,58 @@ fn ordinary(sites: &[&str], (seed, devices): (u64, u32), days: usize) -> (Cluste
 #[ignore = "takes minutes; .ci/full runs it"]
 fn thirty_days_of_three_hospitals_are_quiet() {
     ordinary(&["north", "south", "west"], (130_363, 300), 30);
+}
+
+fn presumed(cluster: &Cluster) -> usize {
+    cluster
+        .offline
+        .state()
+        .devices_of_all(None)
+        .filter(|device| device.is_presumed_equipment())
+        .count()
+}
+
+#[test]
+#[ignore = "takes minutes; .ci/full runs it"]
+fn thirty_days_of_presumed_equipment_add_no_finding_above_low() {
+    let month = |episodes| live(episodes, &["north", "south"], (130_363, 150), 30);
+    let lines = |lived: &Lived| {
+        let line = |(day, one): &(usize, Value)| {
+            format!("day {day}: {} {} {}", one["severity"], one["rule"], one["sites"])
+        };
+        let mut all = Vec::from_iter(lived.raised.iter().map(line));
+        all.sort();
+        all
+    };
+    let with_fleets = month(&[OrdinaryIt, Fleets]);
+    assert!(presumed(&with_fleets.cluster) >= 100, "{}", presumed(&with_fleets.cluster));
+    assert_eq!(lines(&with_fleets), lines(&month(&[OrdinaryIt])));
+}
+
+#[test]
+#[ignore = "takes minutes; .ci/full runs it"]
+fn an_attack_on_presumed_equipment_is_as_severe_as_one_on_a_named_pump() {
+    let [unnamed, named] = [false, true].map(|is_answered| {
+        let Lived { mut cluster, mut hospitals, .. } =
+            live(&[OrdinaryIt, Fleets], &["north"], (1, 60), 11);
+        let before = presumed(&cluster);
+        if is_answered {
+            let question = cluster.list("questions?kind=look-alikes").remove(0);
+            let body =
+                wardmesh_console::answers::bodies(&question, &["infusion-pump"], &[]).unwrap();
+            cluster.post("look-alikes", &body[0]);
+            assert!(
+                question["group"]["service"] == "tcp/7410" && presumed(&cluster) < before,
+                "{question}"
+            );
+        }
+        hospitals[0].live_a_day(&mut cluster, &[OrdinaryIt, Fleets, PumpTakeover]);
+        cluster.offline.follow_behaviours().unwrap();
+        cluster.offline.settle();
+        cluster.alarms()
+    });
+    assert_eq!(unnamed, named);
+    assert!(named.iter().any(|line| line.starts_with("high remote-administration")), "{named:#?}");
 }
 
 #[test]
