@@ -2,6 +2,7 @@
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
+use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::segmentation::Direction;
 use wardmesh_store::rollups::{HOUR, Row};
 
@@ -127,9 +128,12 @@ impl Case<'_> {
             return false;
         };
         let is_own_server = self.is_own_server(target);
+        // Any host can lack a class, so presumed equipment gains none of care's exemptions.
         let counterpart = |host: &Host, device| Counterpart {
             device,
-            is_care: host.role.is_medical() && self.is_established(host, deed.used.first),
+            is_care: host.role.is_medical()
+                && !Device::is_presumed_equipment(device)
+                && self.is_established(host, deed.used.first),
             is_own_server,
         };
         is_common(row.port) && self.is_offered(target.host.id, Service::of(row))
