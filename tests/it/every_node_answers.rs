@@ -139,15 +139,17 @@ fn every_node_answers_every_route() {
 
     let left = (world.leader() + 1) % NODES;
     (0..NODES).filter(|node| *node != left).for_each(|node| world.kill(node));
-    // All at once: each waits as long as an election takes.
-    std::thread::scope(|scope| {
-        for path in &routes {
-            for consistency in ["leader", "linearizable"] {
-                let world = &world;
-                scope.spawn(move || refuses_without_leader(world, left, path, consistency));
+    // Many at once, as each waits for an election. A node accepts 256 connections from one address.
+    for some in routes.chunks(100) {
+        std::thread::scope(|scope| {
+            for path in some {
+                for consistency in ["leader", "linearizable"] {
+                    let world = &world;
+                    scope.spawn(move || refuses_without_leader(world, left, path, consistency));
+                }
             }
-        }
-    });
+        });
+    }
     for path in &routes {
         // Like the rules themselves, probes and reviews are never derived from stale state.
         if path.contains("/probes") || path.contains("/review?site=") {
