@@ -12,8 +12,12 @@ impl Cluster {
     }
 
     fn confirm_proposal(&mut self, question: &Value, chosen: &[&str]) {
+        self.answer_question(question, question["proposed"].as_str().unwrap(), chosen);
+    }
+
+    fn answer_question(&mut self, question: &Value, answer: &str, chosen: &[&str]) {
         let path = question["write"]["path"].as_str().unwrap().trim_start_matches('/');
-        for body in bodies(question, &[question["proposed"].as_str().unwrap()], chosen).unwrap() {
+        for body in bodies(question, &[answer], chosen).unwrap() {
             self.ok(&format!("POST {path}"), body);
         }
         self.offline.settle();
@@ -31,6 +35,7 @@ fn about<'a>(questions: &'a [Value], key: &str) -> &'a Value {
 fn the_lab_has_a_few_questions_and_none_after_its_answers() {
     const SCANNER: &str = "172.22.16.20";
     const PC: &str = "172.22.32.101";
+    const OFFICE: &str = "172.22.32.0/24";
     let mut traffic = lab_events("balancer-failover");
     // The balancers are established. One sign alone leaves an address suspected.
     for ip in [SCANNER, PC] {
@@ -44,9 +49,8 @@ fn the_lab_has_a_few_questions_and_none_after_its_answers() {
     let all = lab.list("questions");
     assert!(all.len() <= 10, "{}", json!(all));
     assert!(all.iter().rev().is_sorted_by_key(|one| one["medical_devices"].as_u64()));
-    for (key, proposed) in
-        [("172.22.16.0/23", "clinical"), ("172.22.32.0/24", "office"), (SCANNER, "relay")]
-    {
+    // The office's containers show no class, so no zone is proposed for them.
+    for (key, proposed) in [("172.22.16.0/23", "clinical"), (OFFICE, ""), (SCANNER, "relay")] {
         assert_eq!(about(&all, key)["proposed"], proposed, "{key}");
     }
     assert_eq!(about(&all, "10.8.0.0/24")["subject"], "10.8.0.0/24", "the VPN is no ward");
@@ -57,6 +61,7 @@ fn the_lab_has_a_few_questions_and_none_after_its_answers() {
     lab.confirm_proposal(suspects, &[SCANNER]);
     assert_ne!(about(&lab.list("questions"), PC)["id"], suspects["id"]);
 
+    lab.answer_question(about(&all, OFFICE), "office", &[]);
     for _ in 0..10 {
         lab.list("questions").iter().take(1).for_each(|first| lab.confirm_proposal(first, &[]));
     }
