@@ -102,17 +102,28 @@ fn encoded(text: &str) -> String {
 
 #[test]
 fn drifting_ports_a_gateway_and_a_balancer_are_answered_for_later_arrivals_too() {
-    for rewrite in [anonymous, |events| events] {
-        let mut cluster = Cluster::of(&rewrite(events("untidy")));
-        let units = units("untidy");
-        answer_all(&cluster, &units);
-        play(&mut cluster, &rewrite(events("untidy-later")));
-        let (unnamed, wrong) = misses(&cluster, &units);
-        assert_eq!(wrong, [""; 0]);
-        // Fewer than three hosts make no question.
-        assert!(unnamed.len() <= 4, "{unnamed:?}");
-        assert!(unnamed.iter().all(|line| !units[&line[..17]].is_later), "{unnamed:?}");
-    }
+    let mut cluster = Cluster::of(&anonymous(events("untidy")));
+    let units = units("untidy");
+    answer_all(&cluster, &units);
+    play(&mut cluster, &anonymous(events("untidy-later")));
+    let (unnamed, wrong) = misses(&cluster, &units);
+    assert_eq!(wrong, [""; 0]);
+    // Fewer than three hosts make no question.
+    assert!(unnamed.len() <= 4, "{unnamed:?}");
+    assert!(unnamed.iter().all(|line| !units[&line[..17]].is_later), "{unnamed:?}");
+}
+
+/// A rule names most pumps by their port. Two others call only a web server.
+#[test]
+fn a_later_arrival_that_makes_a_group_of_three_brings_a_question() {
+    let mut cluster = Cluster::of(&events("untidy"));
+    let units = units("untidy");
+    answer_all(&cluster, &units);
+    play(&mut cluster, &events("untidy-later"));
+    assert_eq!(answer_all(&cluster, &units), 1);
+    let (unnamed, wrong) = misses(&cluster, &units);
+    assert_eq!(wrong, [""; 0]);
+    assert!(unnamed.iter().all(|line| !line.ends_with("infusion-pump")), "{unnamed:?}");
 }
 
 fn pumps() -> Cluster {
