@@ -11,6 +11,7 @@ use std::borrow::Cow;
 use wardmesh_common::calls::{MANY, PORT, WEB, is_web, telling_port};
 
 use crate::classify::Knowledge;
+use crate::classify::look_alikes::CONFIDENCE;
 use crate::state::devices::Device;
 use crate::state::evidence::Field;
 
@@ -44,7 +45,7 @@ impl Part {
         match device.best(Field::Class) {
             Some(class) if class.source.look_alike_service().is_some() => Self::Named,
             _ if device.believed_facts().any(|fact| fact.key() == MANY) => Self::Talkative,
-            Some(class) if class.source.is_given() => Self::Given,
+            Some(class) if class.source.is_given() && class.weight >= CONFIDENCE => Self::Given,
             Some(class) if !knowledge.yields_to_answer(&class.value, class.weight) => Self::Known,
             _ => Self::Open,
         }

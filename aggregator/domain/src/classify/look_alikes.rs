@@ -116,7 +116,9 @@ impl Naming {
         own: Option<&Answer>,
     ) -> Option<Answer> {
         let Some(own) = own else { return Some(self.class()) };
-        let is_label = own.evidence.first().is_some_and(|basis| basis.key.starts_with("people."));
+        // A class that is only inferred from a given operating system is no label.
+        let is_label = own.confidence >= CONFIDENCE
+            && own.evidence.first().is_some_and(|basis| basis.key.starts_with("people."));
         if knowledge.is_a(&own.value, &self.class) {
             return Some(own.clone());
         }

@@ -200,6 +200,21 @@ fn three_labelled_members_make_a_proposal_unless_one_differs() {
 }
 
 #[test]
+fn a_given_operating_system_leaves_a_unit_in_its_fleet() {
+    let cluster = pumps();
+    let before = cluster.fleet_questions().remove(0);
+    let id = text(&before["samples"][0]);
+    let class = || cluster.get(&format!("devices/{id}"))["class"].clone();
+    let labels = json!({"os": "Windows 10 Enterprise LTSC 2021 10.0.19044.5011"});
+    cluster.post("devices/labels", &json!({"ids": [id], "labels": labels}));
+    assert_eq!(class(), "computer");
+    let question = cluster.fleet_questions().remove(0);
+    assert_eq!(question["devices"], before["devices"]);
+    assert_eq!(cluster.answer_fleet(&question, "infusion-pump").0, 200);
+    assert_eq!(class(), "infusion-pump");
+}
+
+#[test]
 fn a_listed_model_of_a_similar_number_is_offered_and_not_proposed() {
     let cluster = pumps();
     let rows = (0..13).fold(String::new(), |all, row| all + &format!("BME-{row},BD,Alaris 8015\n"));
