@@ -33,8 +33,8 @@ crate::fields! { for<'a> |device: At<'a>|
     "asset_tag" "Asset tag" Text => device.values(Attribute::AssetTag);
     "ip" "IP" Address => device.values(Attribute::Ip);
     "mac" "MAC" Mac => device.values(Attribute::Mac);
-    "mac_vendor" "Maker of the network interface" Keyword => device.values(Attribute::MacVendor);
-    "looks_like" "Service of its look-alikes" Keyword => device.looks_like();
+    "mac_vendor" "Maker of the network interface" Text => device.values(Attribute::MacVendor);
+    "looks_like" "Service of its look-alikes" Text => device.looks_like();
     "hostname" "Hostname" Host => device.values(Attribute::Hostname);
     "subnet" "Subnet" Address => device.values(Attribute::Subnet).also(device.lines(Attribute::Ip));
     "vlan" "VLAN" Number => Cell::from_iter(device.lines(Attribute::Vlan).flat_map(str::parse::<u16>));
