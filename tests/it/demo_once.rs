@@ -13,6 +13,9 @@ use crate::harness::{PROGRAM, wait_until};
 /// Three sites with 26 devices and an intruder each, the portable ultrasound and the cloned pump.
 const DEVICES: usize = 3 * 27 + 2;
 
+/// The running demo adds 28 pumps, 17 beds, 9 cabinets, 9 badges and their 12 servers.
+const FLEETS: usize = 75;
+
 #[test]
 fn once_prints_one_object_and_leaves_nothing() {
     let temporary = tempfile::tempdir().unwrap();
@@ -83,9 +86,11 @@ fn the_running_demo_classifies_every_medical_device_and_can_enrol_sensors() {
     };
     let listed: Value = serde_json::from_slice(&listed.stdout).unwrap();
     // Its intrusion adds a domain controller.
-    assert_eq!(listed.as_array().unwrap().len(), DEVICES + 1, "{counts}");
+    assert_eq!(listed.as_array().unwrap().len(), DEVICES + FLEETS + 1, "{counts}");
     for (class, expected) in [
         ("ct-scanner", [1, 1, 1]),
+        ("dispensing-cabinet", [3, 3, 3]),
+        ("hospital-bed", [1, 1, 1]),
         ("infusion-pump", [4, 5, 5]),
         ("interface-engine", [1, 1, 1]),
         ("lab-analyser", [1, 1, 1]),

@@ -89,10 +89,10 @@ const AXIS: [u8; 3] = [0x00, 0x40, 0x8c];
 const B_BRAUN: [u8; 3] = [0x00, 0x12, 0x21];
 const CISCO: [u8; 3] = [0x00, 0x00, 0x0c];
 const DELL: [u8; 3] = [0x00, 0x14, 0x22];
+const EZURIO: [u8; 3] = [0x00, 0x25, 0xca];
 const FRESENIUS_VIAL: [u8; 3] = [0x00, 0x13, 0x38];
 const GE_HEALTHCARE: [u8; 3] = [0x44, 0x4b, 0x5d];
 const HEWLETT_PACKARD: [u8; 3] = [0x00, 0x60, 0xb0];
-const LAIRD: [u8; 3] = [0x00, 0x25, 0xca];
 const LANTRONIX: [u8; 3] = [0x00, 0x80, 0xa3];
 const MINDRAY: [u8; 3] = [0x00, 0x0f, 0x14];
 const MURATA: [u8; 3] = [0x00, 0x0e, 0x6d];
@@ -192,7 +192,7 @@ impl Role {
             Self::Camera => CAMERA,
             // A third of the pumps have the module that is also in the beds.
             Self::Unit(Fleet::Pumps) => {
-                Profile { label: "anonymous-pump", ouis: &[LAIRD, LAIRD, SILEX], ..MODULE }
+                Profile { label: "anonymous-pump", ouis: &[EZURIO, EZURIO, SILEX], ..MODULE }
             }
             Self::Unit(Fleet::Beds) => Profile { label: "bed", ouis: &[SILEX], ..MODULE },
             Self::Unit(Fleet::Cabinets) => {

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use super::records::{LINUX, WINDOWS};
 use super::{POLL, SEED, SITES};
 use crate::commands::policies::show;
 use crate::commands::prelude::*;
@@ -25,22 +26,24 @@ pub(super) fn at_site(site: &str) -> Vec<SimulatedDevice> {
 /// Imports a site's CMMS rows of the fleets, and the export of its cabinets' server.
 pub(super) fn import_lists(client: &Client, site: &str, prefix: &str) -> anyhow::Result<()> {
     let mut cmms =
-        "Asset tag,Serial number,MAC address,Class,Manufacturer,Model,Firmware\n".to_owned();
-    let mut export = "Serial number,MAC address,Firmware\n".to_owned();
+        "Asset tag,Serial number,MAC address,Class,Manufacturer,Model,Firmware,OS\n".to_owned();
+    let mut export = "Name,Serial number,MAC address,Manufacturer,Model,Firmware,OS\n".to_owned();
     for (number, unit) in (100..).zip(at_site(site)) {
         let serial = format!("SN-{prefix}-{number}");
         let (class, (vendor, model)) = match unit.name.rsplit_once('-') {
             Some(("anonymous-pump", _)) => ("infusion-pump", PUMP),
             Some(("bed", _)) => ("hospital-bed", BED),
-            Some(("cabinet", _)) => {
-                writeln!(export, "{serial},{},7.3.0", unit.mac)?;
+            Some(("cabinet", own)) => {
+                let name = format!("{}-W4-CAB-{own:0>2}", prefix.to_uppercase());
+                let (vendor, model) = CABINET;
+                writeln!(export, "{name},{serial},{},{vendor},{model},7.3.0,{WINDOWS}", unit.mac)?;
                 continue;
             }
             _ => continue,
         };
         // One bed of each site has its address in the CMMS. The three make a proposal for the others.
         let mac = if unit.name == "bed-1" { unit.mac.to_string() } else { String::new() };
-        writeln!(cmms, "{prefix}-{number},{serial},{mac},{class},{vendor},{model},7.3.0")?;
+        writeln!(cmms, "{prefix}-{number},{serial},{mac},{class},{vendor},{model},7.3.0,{LINUX}")?;
     }
     for (list, rows) in [("fleets", cmms), ("cabinet-server", export)] {
         client.post_csv(&format!("/api/v1/devices/import?site={site}&list={list}"), rows)?;

@@ -19,6 +19,10 @@ const SUBNETS: [(u8, &str, &str); 5] = [
     (4, "Laboratory", "Clinical"),
 ];
 
+/// The current releases of the two systems.
+pub(super) const LINUX: &str = "Linux 5.15.160";
+pub(super) const WINDOWS: &str = "Windows 10 Enterprise LTSC 2021 10.0.19044.5011";
+
 /// The ward and the owner of the devices in a subnet.
 fn place(ip: &str) -> (&'static str, &'static str) {
     match ip.split('.').skip(2).map(|part| part.parse().unwrap_or(0)).collect::<Vec<u8>>()[..] {
@@ -62,10 +66,8 @@ fn host_name(site: &str, device: &Value, ward: &str, counts: &mut BTreeMap<Strin
 /// The exact system of a device whose traffic shows only the family, as a manufacturer's MDS2 form would state it.
 fn system(device: &Value) -> Option<&'static str> {
     match at(device, "/os").as_str() {
-        "Linux" => Some("Linux 5.15.160"),
-        family if family.starts_with("Windows") => {
-            Some("Windows 10 Enterprise LTSC 2021 10.0.19044.5011")
-        }
+        "Linux" => Some(LINUX),
+        family if family.starts_with("Windows") => Some(WINDOWS),
         _ => None,
     }
 }
@@ -101,6 +103,9 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
             (labels["vendor"], labels["model"]) = ((*vendor).into(), (*model).into());
         } else if class == "ventilator" {
             labels["vendor"] = "Aerolung".into();
+        } else if class == "clinical-server" {
+            // Unless their class is confirmed, the three record systems are look-alikes too.
+            labels["class"] = "clinical-server".into();
         }
         if device["firmware"].is_null()
             && (server.is_some() || device["model"].is_string() && device["category"] == "medical")
