@@ -250,6 +250,7 @@ fn suggested_zone(
         count(&|host| host.device.services.iter().any(|one| one.serves) && !host.device.router);
     let endpoints = count(&|host| !host.device.router);
     let unidentified = count(&|host| host.device.value(Field::Class).is_none());
+    let devices = parts.iter().filter(|part| **part == Part::Device).count();
     Some(match () {
         () if !has_care && office == 0 && hosts.iter().any(|host| is_public(&host.device)) => "dmz",
         () if is_care_subnet(parts) && parts.contains(&Part::Device) => "clinical",
@@ -257,6 +258,8 @@ fn suggested_zone(
         () if 2 * remote > hosts.len() => "vpn",
         () if parts.iter().all(|part| *part == Part::Infrastructure) => return None,
         () if 2 * unidentified > endpoints => "",
+        // A ward's unidentified hosts must not outvote its medical devices.
+        () if 2 * devices + unidentified > endpoints => "clinical",
         () if 2 * building > endpoints => "building",
         () if office == 0 && 2 * serving > endpoints => "server",
         () => "office",
