@@ -107,7 +107,7 @@ test("every device gets a name with markup", async () => {
   for (const [index, { id }] of devices.entries()) {
     await demo.api("PATCH", `/devices/${id}`, { name: `${MARKUP}${index}.`, location: null }, { "if-match": "*" });
   }
-  assert.equal((await demo.list("/devices?q=data-markup")).length, devices.length);
+  assert.equal((await demo.list("/devices?q=data-markup&limit=500")).length, devices.length);
 });
 
 scenario("an account without a mapped group is refused", async () => {

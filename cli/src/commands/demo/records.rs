@@ -121,7 +121,9 @@ fn describe_site(client: &Client, site: &str, devices: &[Value]) -> anyhow::Resu
         if let Some(mac) = device["macs"][0].as_str() {
             writeln!(ports, " 10 {mac} DYNAMIC Gi1/0/{number}")?;
         }
-        if device["category"] == "medical" && device["serial"].is_string() && number % 12 != 0 {
+        // The list misses a few devices, but no pump: that would count as the spare in the store.
+        let is_missed = number % 12 == 0 && class != "infusion-pump";
+        if device["category"] == "medical" && device["serial"].is_string() && !is_missed {
             writeln!(
                 list,
                 "{prefix}-{number:03},{},{},{}",
