@@ -100,7 +100,8 @@ async function checkOutput(command, shown, place) {
 async function checkFlags(command) {
   const args = words(command);
   let help = (await run([args[0], "--help"])).output;
-  if (/^Usage: .*<COMMAND>/m.test(help)) help = (await run([...args.slice(0, 2), "--help"])).output;
+  const hasVerb = /^Usage: .*<COMMAND>/m.test(help) || (/^Usage: .*\[COMMAND\]/m.test(help) && /^[a-z]/.test(args[1] ?? ""));
+  if (hasVerb) help = (await run([...args.slice(0, 2), "--help"])).output;
   assert.doesNotMatch(help, /^error:/, `wardmesh ${command}`);
   for (const flag of args.filter((word) => word.startsWith("-"))) {
     assert.match(help, new RegExp(`^ +(-\\w, )?${flag.split("=")[0]}(?![\\w-])`, "m"), `wardmesh ${command}: ${flag} is unknown`);
