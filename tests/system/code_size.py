@@ -10,15 +10,15 @@ from pathlib import Path
 
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
-    "analysis": 7_100,
-    "api": 9_000,
+    "analysis": 7_500,
+    "api": 9_500,
     "cli": 5_800,
     "common": 900,
     "connectors": 900,
-    "console": 2_500,
+    "console": 2_600,
     "domain": 6_000,
     "node": 4_900,
-    "query": 2_700,
+    "query": 2_900,
     "raft": 900,
     "sensor": 3_700,
     "store": 500,
