@@ -76,12 +76,15 @@ pub struct Registrant {
 struct Hosts<'a> {
     number: usize,
     alike: &'a Alike<'a>,
+    /// These two repeat the fields of `alike` that every pass over a service's users reads.
+    count: u32,
+    registrant: &'a str,
     part: Part,
     is_ignored: bool,
 }
 
 fn count(hosts: &[&Hosts<'_>]) -> u32 {
-    hosts.iter().map(|one| one.alike.count).sum()
+    hosts.iter().map(|one| one.count).sum()
 }
 
 fn is_within(alike: &Alike<'_>, sites: &[SiteId]) -> bool {
@@ -130,7 +133,8 @@ impl<'a> Answers<'a> {
             Part::Named => Part::Open,
             other => other,
         };
-        Hosts { number, alike, part, is_ignored: has(Ruling::Ignored) }
+        let Alike { count, registrant, .. } = *alike;
+        Hosts { number, alike, count, registrant, part, is_ignored: has(Ruling::Ignored) }
     }
 }
 
@@ -161,9 +165,8 @@ impl<'a> Draft<'a> {
 
     /// The service's users that have one of the question's registrants and a class.
     fn classified(&self) -> impl Iterator<Item = &'a Hosts<'a>> {
-        let has_registrant = |one: &&Hosts<'_>| {
-            self.groups.iter().any(|group| group.registrant == one.alike.registrant)
-        };
+        let has_registrant =
+            |one: &&Hosts<'_>| self.groups.iter().any(|group| group.registrant == one.registrant);
         self.users
             .iter()
             .copied()
@@ -179,9 +182,8 @@ impl<'a> Draft<'a> {
             let named = self
                 .users
                 .iter()
-                .filter(|one| one.part == Part::Named && one.alike.registrant == group.registrant);
-            let named =
-                named.max_by_key(|one| one.alike.count).and_then(|one| one.alike.samples.first());
+                .filter(|one| one.part == Part::Named && one.registrant == group.registrant);
+            let named = named.max_by_key(|one| one.count).and_then(|one| one.alike.samples.first());
             let named = named.filter(|_| wanted > 1);
             let mut samples =
                 samples::choose(&open, self.service, wanted - usize::from(named.is_some()));
@@ -219,7 +221,8 @@ impl<'a> Draft<'a> {
         let offers = offers::of(self.classified().map(|one| one.alike), rows, self.size());
         let proposed =
             offers.iter().find(|offer| offer.is_proposed).map(|offer| offer.class.clone());
-        let sites = BTreeSet::from_iter(self.hosts().flat_map(|one| one.alike.sites.lines()));
+        let mut sites = BTreeSet::new();
+        sites.extend(self.hosts().flat_map(|one| one.alike.sites.lines()));
         let group = Group {
             service: self.service.to_owned(),
             title: wording.title(),
@@ -244,7 +247,7 @@ impl<'a> Draft<'a> {
         let medical = self
             .hosts()
             .filter(|one| offers::is_medical(one.alike.kind.class))
-            .map(|one| one.alike.count);
+            .map(|one| one.count);
         let dependents = Dependents {
             exploited: 0,
             is_revealing: true,
@@ -256,7 +259,7 @@ impl<'a> Draft<'a> {
 }
 
 fn talkative(users: &[&Hosts<'_>]) -> u32 {
-    users.iter().filter(|one| one.part == Part::Talkative).map(|one| one.alike.count).sum()
+    users.iter().filter(|one| one.part == Part::Talkative).map(|one| one.count).sum()
 }
 
 /// The groups of a service that no answer has settled, the largest first.
@@ -265,16 +268,15 @@ fn groups<'a>(service: &str, users: &[&'a Hosts<'a>], answers: &Answers<'_>) -> 
         |one: &Hosts<'_>| answers.has(service, one.alike, |ruling| ruling != Ruling::Split);
     let mut by_registrant = BTreeMap::<_, Vec<_>>::new();
     for one in users.iter().filter(|one| one.part == Part::Open && !is_settled(one)) {
-        by_registrant.entry(one.alike.registrant).or_default().push(*one);
+        by_registrant.entry(one.registrant).or_default().push(*one);
     }
     by_registrant.retain(|registrant, _| {
-        let own =
-            Vec::from_iter(users.iter().copied().filter(|one| one.alike.registrant == *registrant));
+        let own = Vec::from_iter(users.iter().copied().filter(|one| one.registrant == *registrant));
         TALKATIVE_OF_REGISTRANT_ONE_IN * talkative(&own) < count(&own)
     });
     // Hosts that are no equipment would be asked about again for each of their services.
     by_registrant.retain(|_, hosts| {
-        let ignored = hosts.iter().filter(|one| one.is_ignored).map(|one| one.alike.count);
+        let ignored = hosts.iter().filter(|one| one.is_ignored).map(|one| one.count);
         2 * ignored.sum::<u32>() <= count(hosts)
     });
     let each = by_registrant.into_iter().map(|(registrant, hosts)| Members {
@@ -338,11 +340,15 @@ pub fn open(
         )
     });
     let mut asked = HashSet::new();
-    drafts.retain(|draft| asked.insert(BTreeSet::from_iter(draft.hosts().map(|one| one.number))));
-    let mut counted = HashSet::new();
+    drafts.retain(|draft| {
+        let mut numbers = Vec::from_iter(draft.hosts().map(|one| one.number));
+        numbers.sort();
+        asked.insert(numbers)
+    });
+    let mut is_counted = vec![false; all.len()];
     let questions = drafts.iter().filter_map(|draft| {
-        let new = draft.hosts().filter(|one| counted.insert(one.number));
-        draft.question(scope, rows, new.map(|one| one.alike.count).sum())
+        let new = draft.hosts().filter(|one| !std::mem::replace(&mut is_counted[one.number], true));
+        draft.question(scope, rows, new.map(|one| one.count).sum())
     });
     questions.collect()
 }

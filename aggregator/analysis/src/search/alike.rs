@@ -1,6 +1,6 @@
 //! Counts the hosts that no question about look-alikes can tell apart.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::look_alikes::Part;
@@ -24,15 +24,22 @@ pub struct Alike<'a> {
     /// One a line.
     pub services: &'a str,
     pub registrant: &'a str,
+    pub os: &'a str,
     /// One a line.
     pub sites: &'a str,
-    pub os: &'a str,
     pub part: Part,
     pub kind: Kind<'a>,
     pub is_listed: bool,
     pub count: u32,
     /// The earliest of them.
     pub samples: Vec<DeviceId>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Host<T> {
+    traits: T,
+    id: DeviceId,
+    slot: Slot,
 }
 
 impl<'a> Search<'a> {
@@ -49,31 +56,32 @@ impl<'a> Search<'a> {
     pub fn alike(&self) -> Vec<Alike<'a>> {
         use Attribute::{Calls, Class, MacVendor, Model, Os, Site, Vendor};
         let columns = [Calls, MacVendor, Site, Os, Class, Vendor, Model].map(|one| self.codes(one));
-        let mut all = HashMap::new();
-        let hosts =
+        let seen =
             self.slots_where(|one| !one.is_stand_in && !one.is_external && !one.is_at_retired_site);
-        for slot in hosts
-            .filter(|slot| self.code(*slot, Calls) != 0 && !self.index.retired.contains_key(slot))
-        {
+        let hosts = seen
+            .filter(|slot| self.code(*slot, Calls) != 0 && !self.index.retired.contains_key(slot));
+        let mut hosts = Vec::from_iter(hosts.map(|slot| {
             let entry = self.entry(slot);
-            let key = (columns.each_ref().map(|code| code(slot)), entry.part, entry.is_listed);
-            let alike = all.entry(key).or_insert_with(|| Alike {
+            let traits = (columns.each_ref().map(|code| code(slot)), entry.part, entry.is_listed);
+            Host { traits, id: self.id(slot), slot }
+        }));
+        hosts.sort_unstable();
+        let each = hosts.chunk_by(|one, next| one.traits == next.traits).map(|equal| {
+            let slot = equal[0].slot;
+            Alike {
                 services: self.cell(slot, Calls),
                 registrant: self.cell(slot, MacVendor),
-                sites: self.cell(slot, Site),
                 os: self.cell(slot, Os),
-                part: entry.part,
+                sites: self.cell(slot, Site),
+                part: self.entry(slot).part,
                 kind: self.kind(slot),
-                is_listed: entry.is_listed,
-                count: 0,
-                samples: Vec::new(),
-            });
-            alike.count += 1;
-            let id = self.id(slot);
-            alike.samples.insert(alike.samples.partition_point(|earlier| *earlier < id), id);
-            alike.samples.truncate(SAMPLES_MAX);
-        }
-        let mut all = Vec::from_iter(all.into_values());
+                is_listed: self.entry(slot).is_listed,
+                count: equal.len() as u32,
+                samples: equal.iter().take(SAMPLES_MAX).map(|host| host.id).collect(),
+            }
+        });
+        // The codes differ between nodes, so their order must not reach the questions.
+        let mut all = Vec::from_iter(each);
         all.sort_unstable();
         all
     }

@@ -1,7 +1,6 @@
 //! Chooses the units that a person checks. They should differ if the group holds two families, and include no rare stranger.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::DeviceId;
 
@@ -13,9 +12,9 @@ const NOTABLE_ONE_IN: u32 = 12;
 /// The hosts of a group that have the same services and operating system.
 struct Variant<'a> {
     os: &'a str,
-    /// Without the group's own service.
-    services: BTreeSet<&'a str>,
-    hosts: Vec<&'a Alike<'a>>,
+    /// Sorted, and without the group's own service.
+    services: Vec<&'a str>,
+    hosts: &'a [&'a Alike<'a>],
     count: u32,
 }
 
@@ -24,21 +23,20 @@ impl Variant<'_> {
     fn distance(&self, other: &Self) -> u8 {
         let have_others = !self.services.is_empty() && !other.services.is_empty();
         let have_systems = !self.os.is_empty() && !other.os.is_empty();
-        2 * u8::from(have_others && self.services.is_disjoint(&other.services))
+        let share_one = self.services.iter().any(|own| other.services.contains(own));
+        2 * u8::from(have_others && !share_one)
             + 2 * u8::from(have_systems && self.os != other.os)
             + u8::from(self.services != other.services)
     }
 }
 
-/// The largest first.
-fn variants<'a>(hosts: &[&'a Alike<'a>], service: &str) -> Vec<Variant<'a>> {
-    let mut by_traits = BTreeMap::<_, Vec<_>>::new();
-    hosts.iter().for_each(|one| by_traits.entry((one.services, one.os)).or_default().push(*one));
-    let each = by_traits.into_iter().map(|((services, os), hosts)| Variant {
-        os,
-        services: services.lines().filter(|own| *own != service).collect(),
-        count: hosts.iter().map(|one| one.count).sum(),
-        hosts,
+/// The largest first. `hosts` have one registrant, and are in the order of their traits.
+fn variants<'a>(hosts: &'a [&'a Alike<'a>], service: &str) -> Vec<Variant<'a>> {
+    let equal = hosts.chunk_by(|one, next| one.services == next.services && one.os == next.os);
+    let each = equal.map(|hosts| {
+        let mut services = Vec::from_iter(hosts[0].services.lines().filter(|own| *own != service));
+        services.sort_unstable();
+        Variant { os: hosts[0].os, services, hosts, count: hosts.iter().map(|one| one.count).sum() }
     });
     let mut all: Vec<_> = each.collect();
     all.sort_by_key(|variant| Reverse(variant.count));
