@@ -9,12 +9,10 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{FleetAnswer, LOOK_ALIKES_MAX, LookAlike, Ruling};
 use wardmesh_domain::look_alikes::Wording;
-use wardmesh_domain::state::documents::{ABSENT, Batch, Change};
-use wardmesh_domain::state::intents::{Intent, Note};
+use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::intents::Note;
 
 use crate::access::hash;
-use crate::consistency::WAIT_DEFAULT;
-use crate::propose::decided;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
 
@@ -177,6 +175,9 @@ async fn check_registrants(
     let service = new.service.clone();
     let mut missing = new.registrants.clone();
     missing.retain(|name| !earlier.iter().any(|one| one.value.registrants.contains(name)));
+    if missing.is_empty() {
+        return Ok(());
+    }
     let missing = api.look_up(asked, move |index| {
         let mut users = index.alike();
         users.retain(|one| one.services.lines().any(|own| own == service));
@@ -228,7 +229,8 @@ pub async fn answer(
     let changes =
         replaced.filter_map(|one| without_registrants(one, &document)).chain([put]).collect();
     let detail = [word(&document), &document.vendor, &document.model].join(" ").trim().to_owned();
-    let index = write(api, asked, changes, note(&document, detail), reason).await?;
+    let index =
+        api.write_documents(asked, "answer", changes, note(&document, detail), reason).await?;
     Ok((id, index))
 }
 
@@ -237,25 +239,11 @@ pub async fn undo(api: &QueryApi, asked: &Requester, id: &str) -> Result<u64, Er
     let known = own_answers(api, asked)?.into_iter().find(|one| one.id == id);
     let known = known.ok_or_else(|| Error::no_such("answer", format!("{id:.80}")))?;
     let changes = vec![Change::delete::<LookAlike>(id)];
-    write(api, asked, changes, note(&known.value, "undone".to_owned()), String::new()).await
+    let entry = note(&known.value, "undone".to_owned());
+    api.write_documents(asked, "answer", changes, entry, String::new()).await
 }
 
 fn note(answer: &LookAlike, detail: String) -> Note {
     let about = format!("{} ({})", answer.service, answer.registrants.join("; "));
     Note { what: "look-alike".to_owned(), about, detail }
-}
-
-async fn write(
-    api: &QueryApi,
-    asked: &Requester,
-    changes: Vec<Change>,
-    entry: Note,
-    reason: String,
-) -> Result<u64, Error> {
-    let about = entry.about.clone();
-    let batch = Batch { scope: asked.principal.sites.clone(), changes, entry: Some(entry) };
-    let (receipt, index) = api.decide(asked, reason, Intent::WriteDocuments(batch)).await?;
-    decided(receipt, "answer", about)?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
-    Ok(index)
 }

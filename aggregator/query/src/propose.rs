@@ -78,6 +78,23 @@ impl QueryApi {
         self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
     }
 
+    /// Changes documents for a caller, and waits until this node has applied that. Errors call their subject a `thing`.
+    /// Returns the log index.
+    pub(crate) async fn write_documents(
+        &self,
+        asked: &Requester,
+        thing: &str,
+        changes: Vec<Change>,
+        entry: Note,
+        reason: String,
+    ) -> Result<u64, Error> {
+        let about = entry.about.clone();
+        let batch = Batch { scope: asked.principal.sites.clone(), changes, entry: Some(entry) };
+        let (receipt, index) = self.decide(asked, reason, Intent::WriteDocuments(batch)).await?;
+        decided(receipt, thing, about)?;
+        self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
+    }
+
     /// Has it remembered what somebody is about to do that is not agreed on in the state; without that it is not done.
     pub async fn note(&self, asked: &Requester, what: &str, about: String) -> Result<(), Error> {
         let detail = String::new();

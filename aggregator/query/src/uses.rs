@@ -3,12 +3,10 @@
 use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::AddressUse;
-use wardmesh_domain::state::documents::{Batch, Change};
-use wardmesh_domain::state::intents::{Intent, Note};
+use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::uses::{Addresses, Sign, Standing, Use, site_of};
 
-use crate::consistency::WAIT_DEFAULT;
-use crate::propose::decided;
 use crate::requester::Requester;
 use crate::view::Pinned;
 use crate::{Error, QueryApi};
@@ -81,10 +79,5 @@ pub async fn declare(
         about: format!("{addresses} at {site}"),
         detail: kind.map_or("withdrawn", Use::as_str).to_owned(),
     };
-    let batch =
-        Batch { scope: asked.principal.sites.clone(), changes: vec![change], entry: Some(entry) };
-    let (receipt, index) = api.decide(asked, reason, Intent::WriteDocuments(batch)).await?;
-    decided(receipt, "declared use", addresses)?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
-    Ok(index)
+    api.write_documents(asked, "declared use", vec![change], entry, reason).await
 }

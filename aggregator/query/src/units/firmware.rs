@@ -8,12 +8,10 @@ use wardmesh_analysis::questions::{Question, firmware};
 use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::documents::FirmwareLists;
-use wardmesh_domain::state::documents::{ABSENT, Batch, Change};
-use wardmesh_domain::state::intents::{Intent, Note};
+use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::intents::Note;
 
 use crate::access::principal::Principal;
-use crate::consistency::WAIT_DEFAULT;
-use crate::propose::decided;
 use crate::requester::Requester;
 use crate::{Error, QueryApi, aside};
 
@@ -91,19 +89,8 @@ impl QueryApi {
             answers.confirmed.insert(list.to_owned(), view.at().max(after.unwrap_or_default()));
             Change::put(&key, Vec::new(), &answers).expecting(revision)
         };
-        let entry = Note {
-            what: "firmware-list".to_owned(),
-            about: about.clone(),
-            detail: list.to_owned(),
-        };
-        let batch = Batch {
-            scope: asked.principal.sites.clone(),
-            changes: vec![change],
-            entry: Some(entry),
-        };
-        let (receipt, index) = self.decide(asked, reason, Intent::WriteDocuments(batch)).await?;
-        decided(receipt, "model", about)?;
-        self.applied_here(index, WAIT_DEFAULT).await?;
+        let entry = Note { what: "firmware-list".to_owned(), about, detail: list.to_owned() };
+        self.write_documents(asked, "model", vec![change], entry, reason).await?;
         self.correct_firmware(&asked.principal.tenant).await?;
         Ok(self.view(asked).applied())
     }

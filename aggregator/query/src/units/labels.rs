@@ -94,10 +94,7 @@ impl QueryApi {
             false => Change::put(&key, Vec::from_iter(unit.site.clone()), entered),
         };
         let changes = vec![change.expecting(revision)];
-        let batch = Batch { scope: asked.principal.sites.clone(), changes, entry: Some(entry) };
-        let (receipt, index) = self.decide(asked, reason, Intent::WriteDocuments(batch)).await?;
-        decided(receipt, "device", unit.reference())?;
-        self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
+        self.write_documents(asked, "device", changes, entry, reason).await
     }
 
     /// Turns the documents that have followed their units to a device into that device's own labels and notes.

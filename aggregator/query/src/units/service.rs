@@ -4,13 +4,12 @@ use serde::{Deserialize, Serialize};
 use wardmesh_analysis::cmms::service::{self, Absence, Author, IN_SERVICE, OUT_OF_SERVICE};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::ServiceStatement;
-use wardmesh_domain::state::documents::{Batch, Change};
-use wardmesh_domain::state::intents::{Intent, Note};
+use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::intents::Note;
 
 use super::AnyDevice;
-use crate::consistency::WAIT_DEFAULT;
 use crate::format::{deadline, time, time_of};
-use crate::propose::{decided, label};
+use crate::propose::label;
 use crate::requester::Requester;
 use crate::{Error, QueryApi, ToSchema};
 
@@ -118,10 +117,9 @@ impl QueryApi {
         statement.at = self.units(asked).await?.service.next_time(statement.at);
         let dates = [("from", statement.from), ("until", statement.until)]
             .map(|(name, at)| at.map(|at| format!(" {name} {}", time(at))).unwrap_or_default());
-        let about = subject.equipment().reference();
         let entry = Note {
             what: "service-state".to_owned(),
-            about: about.clone(),
+            about: subject.equipment().reference(),
             detail: new.state.clone() + &dates.concat(),
         };
         let site =
@@ -131,13 +129,6 @@ impl QueryApi {
             Vec::from_iter(site.cloned()),
             &statement,
         );
-        let batch = Batch {
-            scope: asked.principal.sites.clone(),
-            changes: vec![change],
-            entry: Some(entry),
-        };
-        let (receipt, index) = self.decide(asked, reason, Intent::WriteDocuments(batch)).await?;
-        decided(receipt, "device", about)?;
-        self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
+        self.write_documents(asked, "device", vec![change], entry, reason).await
     }
 }
