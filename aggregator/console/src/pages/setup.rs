@@ -5,6 +5,7 @@ mod server;
 
 use std::time::Duration;
 
+use super::devices::look_alikes;
 use crate::prelude::*;
 
 /// Each step's key in the API, its title and its purpose.
@@ -67,7 +68,7 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
             return Ok(server::check(page, step, machine));
         }
         "traffic" => return Ok(Some(traffic(page))),
-        "look-alikes" => return look_alikes(page).await,
+        "look-alikes" => return fleets(page).await,
         "networks" => "/networks",
         "feeds" => "/feeds",
         "equipment" => "/devices/lists",
@@ -137,23 +138,16 @@ fn traffic(page: &Page) -> Check {
     Check::new(live > 0, format!("Traffic arrives from {}", ui::plural(live, "site")), otherwise)
 }
 
-async fn look_alikes(page: &Page) -> Result<Option<Check>, Failure> {
+async fn fleets(page: &Page) -> Result<Option<Check>, Failure> {
     if !page.may("GET", "/questions") {
         return Ok(None);
     }
-    if page.sites.items().iter().all(|site| site["devices"].number() == 0) {
-        return Ok(Some(Check {
-            is_done: false,
-            says: "Groups form once traffic arrives".to_owned(),
-        }));
-    }
-    let source = super::devices::look_alikes::source(page).without("site").with("max_age", "1h");
-    let is_done = page.take(source, 1).await?.items().is_empty();
-    Ok(Some(Check::new(
-        is_done,
-        "No group is waiting for a name",
-        "Groups of look-alikes wait for a name",
-    )))
+    let source = look_alikes::source(page).without("site").with("max_age", "1h");
+    let open = match page.take(source, 1).await?.items() {
+        [] => look_alikes::obstacle(page).await?,
+        _ => Some("Groups of look-alikes wait for a name"),
+    };
+    Ok(Some(Check::new(open.is_none(), look_alikes::NONE_WAITING, open.unwrap_or_default())))
 }
 
 fn feeds(feeds: &Value, machine: &Value) -> Check {

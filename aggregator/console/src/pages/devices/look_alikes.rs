@@ -13,6 +13,25 @@ use queue::Queue;
 
 const PATH: &str = "/devices/look-alikes";
 
+pub(in crate::pages) const NONE_WAITING: &str = "No group is waiting for a name";
+
+const UNIDENTIFIED: &str = "no:class has:seen";
+
+/// The reason that fleets may exist although no question is open.
+pub(in crate::pages) async fn obstacle(page: &Page) -> Result<Option<&'static str>, Failure> {
+    let has_any = async |filter: &str| {
+        let list = Link::api("/lists/devices").with("filter", filter).with("limit", 1);
+        Ok::<_, Failure>(!page.get(list).await?.items().is_empty())
+    };
+    if !has_any("first_seen:>1d").await? {
+        return Ok(Some("Groups form after a day of traffic"));
+    }
+    let lacks_calls = has_any(UNIDENTIFIED).await? && !has_any("looks_like:tcp/*,udp/*").await?;
+    Ok(lacks_calls.then_some(
+        "No sensor reports the services that unidentified devices call: update the sensors, and mirror both directions",
+    ))
+}
+
 /// The open questions at the chosen site, the largest first.
 pub(in crate::pages) fn source(page: &Page) -> Link {
     Link::api("/questions").with("kind", "look-alikes").with("site", page.site())
@@ -34,10 +53,13 @@ pub(super) async fn show(page: Page) -> Reply {
     let queue = Queue::new(&page, &questions, &answers);
     let panel = match queue.current() {
         Some(question) => panel(&page, question, queue.next()).await?,
-        None => html! { div.card { (ui::empty("No group is waiting for a name", html! {
-            "Three or more unidentified devices that depend on one service become a question here. "
-            a href=(page.link("/devices").with("filter", "no:class has:seen")) { "List the unidentified devices" }
-        })) } },
+        None => {
+            let obstacle = obstacle(&page).await?;
+            html! { div.card { (ui::empty(obstacle.unwrap_or(NONE_WAITING), html! {
+                "Three or more unidentified devices that depend on one service become a question here. "
+                a href=(page.link("/devices").with("filter", UNIDENTIFIED)) { "List the unidentified devices" }
+            })) } }
+        }
     };
     super::section(
         &page,

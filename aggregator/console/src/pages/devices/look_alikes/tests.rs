@@ -29,6 +29,7 @@ fn stored(id: &str, answer: &str) -> Value {
 fn asking(questions: &[Value]) -> FakeApi {
     FakeApi::new()
         .on("GET /questions", json!({ "data": questions }))
+        .on("GET /lists/devices?limit=1", json!({ "data": [{ "id": "dev_1" }] }))
         .on("POST /look-alikes", stored("la_1", "infusion-pump"))
 }
 
@@ -262,5 +263,20 @@ async fn the_overview_and_the_checklist_lead_here_only_while_devices_wait() {
         checklist.assert_has(step);
         checklist.assert_has(PAGE);
     }
-    FakeApi::new().get("/console/setup").await.assert_has("Groups form once traffic arrives");
+}
+
+#[tokio::test]
+async fn no_question_means_no_fleet_only_after_a_day_of_reported_calls() {
+    for (filter, reason) in [
+        ("first_seen%3A%3E1d", "Groups form after a day of traffic"),
+        ("looks_like%3Atcp%2F*%2Cudp%2F*", "No sensor reports the services"),
+    ] {
+        let api =
+            asking(&[]).on(&format!("GET /lists/devices?filter={filter}"), json!({ "data": [] }));
+        for path in [PAGE, "/console/setup"] {
+            let shown = api.get(path).await;
+            shown.assert_has(reason);
+            assert!(!shown.body.contains("No group is waiting"), "{path}");
+        }
+    }
 }
