@@ -27,6 +27,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(277);
 /// A conversation is reported in full until it has lasted this long.
 const STEADY_AFTER: Duration = Duration::from_secs(157);
 
+/// The same for TCP without any reply, so that the aggregator can tell an outage from a restart without waiting for a summary.
+const UNANSWERED_STEADY_AFTER: Duration = Duration::from_secs(337);
+
 /// A report of this many bytes is never held back, because the volume rules need it.
 const BULK_BYTES: u64 = 1_000_000;
 
@@ -110,7 +113,11 @@ impl Conversation {
             self.end(out);
             self.began = at;
         }
-        if at.since(self.began) < STEADY_AFTER || period(at) < period(before) {
+        let [_, _, peer_packets, _] = totals.counts;
+        let is_tcp = report.service.as_ref().is_some_and(|one| one.transport == Transport::Tcp);
+        let steady_after =
+            if is_tcp && peer_packets == 0 { UNANSWERED_STEADY_AFTER } else { STEADY_AFTER };
+        if at.since(self.began) < steady_after || period(at) < period(before) {
             return out.push(report);
         }
         if let Some(held) = self.held.take_if(|_| period(at) > period(before)) {
