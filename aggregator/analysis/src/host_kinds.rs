@@ -34,3 +34,27 @@ pub(crate) fn is_proxy(device: &Device) -> bool {
     is_a(device, "web-proxy")
         || !is_care_host(device) && device.believed_facts().any(|fact| fact.key() == "http.role")
 }
+
+pub(crate) fn is_dhcp_client(device: &Device) -> bool {
+    !device.router
+        && (device.believed_facts().any(|fact| fact.key() == "dhcp.parameter_list")
+            || device.services.iter().any(|one| !one.serves && one.port == Some(67)))
+}
+
+/// A host's kind in a ward's words. Its plural ends in s.
+pub(crate) fn noun(device: &Device) -> &'static str {
+    match () {
+        () if is_a(device, "central-station") => "central station",
+        () if is_a(device, "clinical-server") => "clinical server",
+        () if is_care_host(device) => "medical device",
+        () if is_a(device, "printer") => "printer",
+        () if is_a(device, "workstation") => "office computer",
+        () if is_office_host(device) => "phone",
+        () if is_a(device, "server") || is_a(device, "storage") => "server",
+        () if is_a(device, "computer") => "computer",
+        () if device.router || device.category() == Some(Category::Network) => "network device",
+        () if device.category() == Some(Category::Building) => "building device",
+        () if device.value(Field::Class).is_none() => "unidentified host",
+        () => "host",
+    }
+}

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use wardmesh_analysis::search::{Filter, Overlap, Selection};
-use wardmesh_analysis::segmentation::level::Level;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::networks::SiteNetwork;
@@ -155,32 +154,25 @@ fn blind_spots(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
 }
 
 fn segmented(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
-    Measured::of(protected(view, |level| level != Level::Contain).into_values(), chosen)
+    Measured::of(protected(view, true).into_values(), chosen)
 }
 
 /// The devices that have only the level `contain`.
 fn contained(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
-    let segmented = protected(view, |level| level != Level::Contain);
-    let mut contained = protected(view, |level| level == Level::Contain);
+    let segmented = protected(view, true);
+    let mut contained = protected(view, false);
     contained.retain(|id, _| !segmented.contains_key(id));
     Measured::of(contained.into_values(), chosen)
 }
 
-/// Medical devices under the current revision of a deployed policy that has not drifted, each with its sites.
-fn protected(view: &Pinned<'_>, is_wanted: fn(Level) -> bool) -> BTreeMap<DeviceId, Vec<SiteId>> {
+/// The medical devices that deployed allow-lists protect, or else the level `contain`, each with its sites.
+fn protected(view: &Pinned<'_>, is_allow_list: bool) -> BTreeMap<DeviceId, Vec<SiteId>> {
     let mut protected = BTreeMap::<_, Vec<_>>::new();
-    let mut policies = view.latest_policies();
-    policies.retain(|one| {
-        one.content.target.is_policy() && is_wanted(Level::of(&one.content.definition))
-    });
-    for policy in policies {
-        for rollout in view.rollouts(&policy.name).iter() {
-            let deployed = rollout
-                .deployment
-                .iter()
-                .filter(|one| !one.drifted && one.revision == policy.number);
-            for id in deployed.flat_map(|one| &one.protected) {
-                protected.entry(view.whole_of(*id)).or_default().push(rollout.site.clone());
+    for one in view.protections().iter().filter(|one| one.is_allow_list == is_allow_list) {
+        for id in &one.devices {
+            let sites = protected.entry(view.whole_of(*id)).or_default();
+            if !sites.contains(&one.site) {
+                sites.push(one.site.clone());
             }
         }
     }

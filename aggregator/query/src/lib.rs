@@ -33,6 +33,7 @@ pub mod backend;
 pub mod budget;
 mod catalogue;
 mod change_digest;
+pub mod confirmations;
 pub mod connections;
 pub mod connectors;
 pub mod consistency;

@@ -103,7 +103,7 @@ impl QueryApi {
             let resolution = resolve(definition, history).0;
             let review =
                 Review::of(&packs.knowledge, definition, &resolution, history, Cover::default());
-            answers::revise(&base.content, &review, &changes, &history.site.id, &sites)
+            answers::revise(&base.content, &review, &changes, history.site, &sites)
         };
         let extent = self.extent(asked, Some(site.as_str()), [None, None])?.surveyed();
         let draft = self.study_site(asked, extent, Arc::clone(&policy), work).await?;
@@ -141,29 +141,9 @@ impl QueryApi {
         all.answers
             .extend(new.iter().map(|(id, answer)| (id.clone(), (answer.clone(), by.clone()))));
         let change = Change::put(&NeedAnswers::key(&policy.name, site), vec![site.clone()], &all);
-        self.change_answers(asked, &policy.name, vec![change]).await
-    }
-
-    pub async fn forget_answers(&self, asked: &Requester, name: &str) -> Result<(), Error> {
-        let changes: Vec<_> = {
-            let view = self.view(asked);
-            let keys = view.sites().map(|site| NeedAnswers::key(name, &site.id));
-            keys.filter(|key| !matches!(view.document::<NeedAnswers>(key), Ok(None)))
-                .map(|key| Change::delete::<NeedAnswers>(&key))
-                .collect()
-        };
-        if changes.is_empty() { Ok(()) } else { self.change_answers(asked, name, changes).await }
-    }
-
-    async fn change_answers(
-        &self,
-        asked: &Requester,
-        name: &str,
-        changes: Vec<Change>,
-    ) -> Result<(), Error> {
-        let (receipt, index) =
-            self.decide(asked, String::new(), asked.principal.write_documents(changes)).await?;
-        decided(receipt, "policy", name)?;
+        let intent = asked.principal.write_documents(vec![change]);
+        let (receipt, index) = self.decide(asked, String::new(), intent).await?;
+        decided(receipt, "policy", &policy.name)?;
         self.applied_here(index, WAIT_DEFAULT).await.map(drop)
     }
 }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::risk::tally;
-use wardmesh_analysis::segmentation::level::Level;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::devices::Device;
@@ -76,21 +75,8 @@ async fn record(api: &QueryApi, tenant: TenantId) -> Result<(), Error> {
 
 /// Adds a site's deployed policies and overdue work.
 fn add_protection(view: &View<'_>, site: &SiteId, counts: &mut SiteCounts) {
-    let mut policies = view.latest_policies();
-    policies.retain(|one| {
-        one.content.target.is_policy() && Level::of(&one.content.definition) != Level::Contain
-    });
-    for policy in policies {
-        let rollouts = view.rollouts(&policy.name);
-        let deployed = rollouts
-            .iter()
-            .filter(|one| one.site == *site)
-            .filter_map(|one| one.deployment.as_ref());
-        counts.segmented += deployed
-            .filter(|one| !one.drifted && one.revision == policy.number)
-            .map(|one| one.protected.len() as u64)
-            .sum::<u64>();
-    }
+    let own = view.protections().into_iter().filter(|one| one.is_allow_list && one.site == *site);
+    counts.segmented += BTreeSet::from_iter(own.flat_map(|one| one.devices)).len() as u64;
     let is_open_here =
         |unit: &Unit| unit.progress == Progress::Open && unit.site.as_ref() == Some(site);
     counts.overdue_work = view

@@ -1,21 +1,20 @@
-//! Takes a simulated revision to enforcement: its approval at each site, and the record that its rules were loaded.
+//! A revision's approval at each site: recording it, finding the one that may be enforced, and withdrawing it.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::rulesets::Format;
-use wardmesh_analysis::segmentation::mitigation::open_ways;
-use wardmesh_analysis::segmentation::resolve::{protected, refreshed, unbound};
+use wardmesh_analysis::segmentation::networks::covers_nothing;
+use wardmesh_analysis::segmentation::resolve::{refreshed, unbound};
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_common::id::SiteId;
+use wardmesh_domain::documents::{EarlierApproval, Kind, NeedAnswers, RuleCheck, RuleCoverage};
 use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::documents::{BODY_BYTES_MAX, Change};
 use wardmesh_domain::state::segmentation::{
-    Approval, Approve, Confirm, Enforcement, Prefix, Revision, Rollout, Step,
+    Approval, Approve, Resolution, Revision, Rollout, Step,
 };
 
-use crate::consistency::WAIT_DEFAULT;
-use crate::patches::flaws_of;
 use crate::propose::reason;
 use crate::requester::Requester;
 use crate::segmentation::refusal;
@@ -24,22 +23,15 @@ use crate::{Error, QueryApi};
 #[cfg(test)]
 mod tests;
 
-/// A person's statement that a revision's rules are in force.
-pub struct Loaded<'a> {
-    pub site: &'a str,
-    /// The prefixes in which they are loaded; empty for all.
-    pub networks: Vec<Prefix>,
-    /// `None` keeps the format of the previous confirmation.
-    pub format: Option<String>,
-    pub reason: &'a str,
-}
-
-/// A recorded confirmation.
-pub struct Confirmed {
-    /// The log index of its last change.
-    pub index: u64,
-    /// The reasons that a patch's exposures stay open.
-    pub not_mitigated: Vec<String>,
+/// An approval that lets a revision block traffic at a site.
+pub struct Enforceable {
+    pub policy: Arc<Revision>,
+    /// With the addresses that are still current.
+    pub approval: Approval,
+    /// The addresses as they were approved.
+    pub frozen: Resolution,
+    /// A later approval waits for its second person.
+    pub(crate) is_superseded: bool,
 }
 
 /// The sites of an approval: the wanted one, or all where the revision was simulated on traffic. Each has a device.
@@ -59,7 +51,7 @@ fn sites_to_approve(
         None => rollouts.iter().map(|one| one.site.clone()).collect(),
     };
     let is_empty = |site: &SiteId| {
-        rollouts.iter().any(|one| one.site == *site && one.simulation.resolution.devices.is_empty())
+        rollouts.iter().any(|one| one.site == *site && covers_nothing(&one.simulation.resolution))
     };
     sites.retain(|site| !is_empty(site));
     if sites.is_empty() {
@@ -85,24 +77,36 @@ fn after_approvals(error: Error, approved: &[&str]) -> Error {
 }
 
 impl QueryApi {
-    /// The approval that lets a revision block traffic at a site, with the addresses that are still current.
-    pub(crate) async fn enforceable(
+    /// The approval of a revision at a site, or by default the last complete one.
+    pub async fn enforceable(
         &self,
         asked: &Requester,
-        policy: &Revision,
+        name: &str,
+        revision: Option<u64>,
         site: &Site,
-    ) -> Result<Approval, Error> {
-        let number = policy.number;
+    ) -> Result<Enforceable, Error> {
         let id = &site.id;
         let packs = self.packs(asked).await?;
-        let rollouts = self.view(asked).rollouts(&policy.name);
+        let rollout = self.view(asked).rollout(name, id);
+        let latest = rollout.as_ref().and_then(|one| one.approval.as_ref());
+        let standing =
+            rollout.as_ref().and_then(|one| self.view(asked).standing_approval(name, one));
+        let mut approvals = standing.into_iter().chain(latest.map(Cow::Borrowed));
         let approval =
-            rollouts.iter().find(|one| one.site == *id).and_then(|one| one.approval_of(number));
-        let Some(mut approval) = approval.cloned() else {
+            approvals.find(|one| revision.is_none_or(|own| own == one.simulation.revision));
+        let policy = self.policy(
+            asked,
+            name,
+            approval.as_ref().map(|one| one.simulation.revision).or(revision),
+        )?;
+        let number = policy.number;
+        let is_superseded = matches!(approval, Some(Cow::Owned(_)));
+        let Some(mut approval) = approval.map(Cow::into_owned) else {
             return Err(refusal(format!(
                 "revision {number} is not approved at {id}: run 'wardmesh policies simulate', then 'wardmesh policies approve'"
             )));
         };
+        let frozen = approval.simulation.resolution.clone();
         let simulation = &mut approval.simulation;
         if let Some(missing) = unbound(&policy.content.definition, &simulation.resolution, site) {
             return Err(refusal(missing));
@@ -120,22 +124,7 @@ impl QueryApi {
                  and one approver needs the role clinical-engineer"
             )));
         }
-        Ok(approval)
-    }
-
-    /// The revision of a policy that is approved at a site, which need not be the latest.
-    pub async fn approved(
-        &self,
-        asked: &Requester,
-        name: &str,
-        site: &Site,
-    ) -> Result<(Arc<Revision>, Approval), Error> {
-        let rollouts = self.view(asked).rollouts(name);
-        let approval =
-            rollouts.iter().find(|one| one.site == site.id).and_then(|one| one.approval.as_ref());
-        let policy = self.policy(asked, name, approval.map(|one| one.simulation.revision))?;
-        let approval = self.enforceable(asked, &policy, site).await?;
-        Ok((policy, approval))
+        Ok(Enforceable { policy, approval, frozen, is_superseded })
     }
 
     /// Approves a revision at one site, or wherever it was simulated on traffic. Returns the last approval's log index.
@@ -163,6 +152,7 @@ impl QueryApi {
         let mut index = 0;
         let commits = async {
             for site in &sites {
+                self.keep_approval(asked, &policy.name, site).await?;
                 self.record_approver(caller, &policy.name, revision, site).await?;
                 let step = Step::Approve((site.clone(), Approve { revision, is_clinical }));
                 index = self.change_policy(asked, (&policy.name, None), step, why).await?;
@@ -175,69 +165,69 @@ impl QueryApi {
         Ok(index)
     }
 
-    /// Records that an approved revision's rules are in force at a site.
-    pub async fn confirm_policy(
+    /// Stores the complete approval that a first signature is about to replace, or removes one that was withdrawn.
+    async fn keep_approval(
         &self,
         asked: &Requester,
-        policy: &Revision,
-        loaded: Loaded<'_>,
-    ) -> Result<Confirmed, Error> {
-        let name = &policy.name;
-        let format_name = loaded.format.or_else(|| self.deployed_format(asked, name, loaded.site));
-        let format = format_name.as_deref().map(str::parse::<Format>).transpose();
-        let format = format.map_err(|cause| Error::field("/format", cause))?;
-        if policy.content.target.is_expired(self.view(asked).at()) {
-            return Err(refusal(format!("'{name}' has expired")));
-        }
-        let site = self.inventory_at(asked, loaded.site).await?;
-        let mut resolution = self.enforceable(asked, policy, &site).await?.simulation.resolution;
-        resolution.restrict(&loaded.networks);
-        if resolution.devices.is_empty() {
-            return Err(refusal(
-                "the approved rules cover no current device address: check --network, or simulate and approve again",
-            ));
-        }
-        let mut not_mitigated = Vec::new();
-        if let Some(advisory) = &policy.content.target.advisory {
-            let flaws = flaws_of(&*self.catalogue(asked).await?, advisory).unwrap_or_default();
-            let filters_udp = format.is_none_or(Format::filters_udp);
-            not_mitigated =
-                open_ways(&flaws, &policy.content.definition, filters_udp, (&resolution, &site));
-        }
-        let protected =
-            protected(&resolution, &site).into_iter().filter(|_| not_mitigated.is_empty());
-        let confirm = Confirm {
-            revision: policy.number,
-            networks: loaded.networks,
-            protected: protected.collect(),
+        name: &str,
+        site: &SiteId,
+    ) -> Result<(), Error> {
+        let Some(rollout) = self.view(asked).rollout(name, site) else { return Ok(()) };
+        let key = NeedAnswers::key(name, site);
+        let copy = match &rollout.approval {
+            Some(approval) if !approval.is_complete() || !rollout.simulation.life_support => {
+                return Ok(());
+            }
+            Some(approval) => Some(Change::put(
+                &key,
+                vec![site.clone()],
+                &EarlierApproval::from(approval.clone()),
+            )),
+            None => None,
         };
-        let step = Step::Confirm((site.id.clone(), confirm));
-        let mut index = self.change_policy(asked, (name, None), step, loaded.reason).await?;
-
-        let confirmed_at = {
-            let view = self.view(asked);
-            let rollout = view.rollouts(name).into_iter().find(|one| one.site == site.id);
-            let confirmed_at = rollout.and_then(|one| Some(one.deployment.as_ref()?.at));
-            confirmed_at.filter(|_| view.apply_version() >= 3)
+        let fits = |change: &Change| {
+            change.content.as_ref().is_some_and(|one| one.body.len() <= BODY_BYTES_MAX)
         };
-        let has_description = format.is_some() || !not_mitigated.is_empty();
-        if let Some(confirmed_at) = confirmed_at.filter(|_| has_description) {
-            let intent = Intent::DescribeDeployment(Enforcement {
-                name: name.clone(),
-                site: site.id.clone(),
-                confirmed_at,
-                format: format_name,
-                not_mitigated: not_mitigated.clone(),
-            });
-            index = self.decide(asked, String::new(), intent).await?.1;
-            self.applied_here(index, WAIT_DEFAULT).await?;
+        match copy.filter(|change| self.has_people() && fits(change)) {
+            Some(change) => self.record_document(&asked.principal.tenant, change).await.map(drop),
+            None => self.forget::<EarlierApproval>(asked, &key).await,
         }
-        Ok(Confirmed { index, not_mitigated })
     }
 
-    fn deployed_format(&self, asked: &Requester, name: &str, site: &str) -> Option<String> {
-        let view = self.view(asked);
-        let rollout = view.rollouts(name).into_iter().find(|one| one.site.as_str() == site)?;
-        view.enforcement(&rollout)?.format.clone()
+    async fn forget<K: Kind>(&self, asked: &Requester, key: &str) -> Result<(), Error> {
+        if self.backend.state().document(&asked.principal.tenant, K::NAME, key).is_none() {
+            return Ok(());
+        }
+        self.record_document(&asked.principal.tenant, Change::delete::<K>(key)).await.map(drop)
+    }
+
+    /// Ends a site's approvals and its deployment. Returns the log index.
+    pub async fn withdraw_policy(
+        &self,
+        asked: &Requester,
+        name: &str,
+        site: SiteId,
+        why: &str,
+    ) -> Result<u64, Error> {
+        let index =
+            self.change_policy(asked, (name, None), Step::Withdraw(site.clone()), why).await?;
+        self.forget_rollout(asked, &NeedAnswers::key(name, &site)).await.map(|()| index)
+    }
+
+    async fn forget_rollout(&self, asked: &Requester, key: &str) -> Result<(), Error> {
+        self.forget::<EarlierApproval>(asked, key).await?;
+        self.forget::<RuleCheck>(asked, key).await?;
+        self.forget::<RuleCoverage>(asked, key).await
+    }
+
+    /// Removes the documents of a deleted policy.
+    pub async fn forget_policy(&self, asked: &Requester, name: &str) -> Result<(), Error> {
+        let keys =
+            Vec::from_iter(self.view(asked).sites().map(|site| NeedAnswers::key(name, &site.id)));
+        for key in keys {
+            self.forget::<NeedAnswers>(asked, &key).await?;
+            self.forget_rollout(asked, &key).await?;
+        }
+        Ok(())
     }
 }

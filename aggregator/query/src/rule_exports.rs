@@ -11,9 +11,11 @@ use wardmesh_analysis::segmentation::resolve::{
     left_out, new_central_stations, refreshed, resolve,
 };
 use wardmesh_analysis::segmentation::ruleset::Ruleset;
+use wardmesh_analysis::segmentation::selection::Selection;
 use wardmesh_analysis::segmentation::simulate::simulated_igmp;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
+use wardmesh_analysis::segmentation::{networks, stamp};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::segmentation::{Approval, Draft, Prefix, Resolution, Revision};
@@ -21,6 +23,7 @@ use wardmesh_domain::state::segmentation::{Approval, Draft, Prefix, Resolution, 
 use crate::format::time;
 use crate::patches::flaws_of;
 use crate::requester::Requester;
+use crate::rollouts::Enforceable;
 use crate::segmentation::refusal;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
@@ -42,10 +45,19 @@ struct Prepared {
     notes: Vec<String>,
     /// False for an approval that predates the rule for IGMP.
     allows_igmp: bool,
+    stamp: Option<String>,
 }
 
 impl Prepared {
-    fn approved(policy: Arc<Revision>, Approval { simulation, approvers, .. }: Approval) -> Self {
+    fn monitoring(policy: Arc<Revision>, resolution: Resolution, notes: Vec<String>) -> Self {
+        Self { policy, resolution, notes, allows_igmp: true, stamp: None }
+    }
+
+    /// `limits` are the networks to which the export is limited.
+    fn approved(approved: Enforceable, site: &Site, limits: &[Prefix]) -> Self {
+        let Enforceable { policy, approval, frozen, .. } = approved;
+        let Approval { simulation, approvers, .. } = approval;
+        let stamp = stamp::of(&policy, &site.id, &frozen, limits);
         let mut notes = vec![
             format!("Approved by: {}", Vec::from_iter(approvers.into_keys()).join(", ")),
             format!("Simulation: {} of {} flows blocked", simulation.blocked, simulation.flows),
@@ -55,7 +67,19 @@ impl Prepared {
         if !allows_igmp {
             notes.push("Warning: these rules were approved without IGMP, which multicast needs. Simulate and approve again to allow it.".to_owned());
         }
-        Self { policy, resolution: simulation.resolution, notes, allows_igmp }
+        Self { policy, resolution: simulation.resolution, notes, allows_igmp, stamp }
+    }
+
+    /// Keeps the rules of some devices; for a network policy, those of their subnets.
+    fn select(&mut self, site: &Site, devices: &BTreeSet<DeviceId>) {
+        let whole = self.resolution.clone();
+        self.resolution.devices.retain(|_, id| devices.contains(&site.whole_of(*id)));
+        let addresses = devices.iter().flat_map(|id| site.addresses(*id)).copied();
+        networks::restrict_to_subnets(&mut self.resolution, site, addresses);
+        // The stamp would vouch for the rules that are left out.
+        if self.resolution != whole && self.stamp.take().is_some() {
+            self.notes.push("No stamp, because this is a part of the rules. To check a part, export it with --network.".to_owned());
+        }
     }
 }
 
@@ -72,7 +96,10 @@ impl Request {
         notes.extend(self.token_end.map(|end| {
             format!("Warning: the token that fetched this list expires at {}.", time(end))
         }));
-        notes.extend(new_central_stations(resolution, site).map(|text| format!("Warning: {text}")));
+        // Hosts come and go in a covered network, and its export must not change with them.
+        let is_by_device = !networks::is_network_policy(definition);
+        let stations = new_central_stations(resolution, site).filter(|_| is_by_device);
+        notes.extend(stations.map(|text| format!("Warning: {text}")));
         let flaws =
             target.advisory.as_deref().and_then(|id| flaws_of(catalogue, id)).unwrap_or_default();
         let rules = Ruleset::new(definition, resolution);
@@ -92,15 +119,20 @@ impl Request {
         notes.extend(
             gaps.iter().chain(&target.not_covered).map(|text| format!("Not covered: {text}")),
         );
-        notes.extend(
-            left_out(&site.subjects(&policy.content), resolution, site)
-                .iter()
-                .map(|text| format!("Left out: {text}")),
-        );
+        if is_by_device {
+            let missing =
+                left_out(&Selection::of(site, &policy.content).subjects, resolution, site);
+            notes.extend(missing.iter().map(|text| format!("Left out: {text}")));
+        }
         notes
             .extend(self.networks.iter().map(|network| format!("Limited to devices in {network}")));
-        resolution.restrict(&self.networks);
-        if target.finding.is_none() && !uncovered(resolution, site, self.format.ipv6).is_empty() {
+        networks::restrict(resolution, &self.networks);
+        if networks::lacks_ipv6(resolution) {
+            notes.push("Not covered: IPv6, because no IPv6 network is named.".to_owned());
+        } else if is_by_device
+            && target.finding.is_none()
+            && !uncovered(resolution, site, self.format.ipv6).is_empty()
+        {
             notes.push(
                 "Not covered: IPv6 stays open at any address of a device that these rules lack."
                     .to_owned(),
@@ -113,7 +145,8 @@ impl Request {
     fn export<'a>(&self, part: &'a Prepared, site: &'a Site) -> Result<Export<'a>, String> {
         let rules =
             Ruleset::with_igmp(&part.policy.content.definition, &part.resolution, part.allows_igmp);
-        let unseen = if self.enforce && self.format.is_port_acl() {
+        let is_by_device = !networks::is_network_policy(&part.policy.content.definition);
+        let unseen = if self.enforce && self.format.is_port_acl() && is_by_device {
             site.unseen_subnets(&rules)
         } else {
             BTreeSet::new()
@@ -133,6 +166,7 @@ impl Request {
             enforce: self.enforce,
             now: self.now,
             notes: part.notes.clone(),
+            stamps: Vec::from_iter(part.stamp.clone()),
             options: self.options.clone(),
         })
     }
@@ -164,15 +198,18 @@ impl QueryApi {
         self.study_site(asked, extent, policy, move |history| work(&revision, history)).await
     }
 
-    /// A revision's rules at a site. Blocking rules come from its approval, and monitoring rules from the recorded traffic.
+    /// A policy's rules at a site. Blocking rules come from an approval, by default the last complete one.
+    /// Monitoring rules come from the recorded traffic, by default for the latest revision.
     pub async fn export_policy(
         &self,
         asked: &Requester,
-        policy: Arc<Revision>,
+        name: &str,
+        revision: Option<u64>,
         site: &str,
         request: Request,
     ) -> Result<String, Error> {
-        let enforce = request.enforce;
+        let policy = self.policy(asked, name, revision)?;
+        let (enforce, limits) = (request.enforce, request.networks.clone());
         let catalogue = self.catalogue(asked).await?;
         let render = move |mut part: Prepared, site: &Site| {
             request.complete(&mut part, site, &catalogue)?;
@@ -180,14 +217,13 @@ impl QueryApi {
         };
         if enforce {
             let site = self.inventory_at(asked, site).await?;
-            let approval = self.enforceable(asked, &policy, &site).await?;
-            let text = aside(move || render(Prepared::approved(policy, approval), &site)).await?;
-            return text.map_err(refusal);
+            let approved = self.enforceable(asked, name, revision, &site).await?;
+            let text = aside(move || render(Prepared::approved(approved, &site, &limits), &site));
+            return text.await?.map_err(refusal);
         }
         let work = move |policy: &Arc<Revision>, history: &History<'_>| {
             let (resolution, notes) = resolve(&policy.content.definition, history);
-            let policy = Arc::clone(policy);
-            render(Prepared { policy, resolution, notes, allows_igmp: true }, history.site)
+            render(Prepared::monitoring(Arc::clone(policy), resolution, notes), history.site)
         };
         self.study_policy(asked, policy, site, work).await
     }
@@ -203,27 +239,32 @@ impl QueryApi {
         let catalogue = self.catalogue(asked).await?;
         let is_selected =
             |id: DeviceId| selected.as_ref().is_none_or(|all| all.contains(&site.whole_of(id)));
-        // An approval still covers a device that has since changed class.
+        // An approval still covers a device that has since changed class, and a network that a draft has dropped.
         let is_approved_for = |name: &str| {
-            let rollouts = self.view(asked).rollouts(name);
-            let mut approvals =
-                rollouts.iter().filter(|one| one.site == site.id).flat_map(|one| &one.approval);
-            approvals
-                .any(|one| one.simulation.resolution.devices.values().copied().any(is_selected))
+            let view = self.view(asked);
+            let Some(rollout) = view.rollout(name, &site.id) else { return false };
+            let standing = view.standing_approval(name, &rollout);
+            standing.as_deref().into_iter().chain(&rollout.approval).any(|one| {
+                let resolution = &one.simulation.resolution;
+                let is_by_network =
+                    resolution.devices.is_empty() && !networks::covers_nothing(resolution);
+                is_by_network || resolution.devices.values().copied().any(is_selected)
+            })
         };
         let mut policies = self.view(asked).latest_policies();
         policies.retain(|one| {
-            site.subjects(&one.content).into_iter().any(is_selected) || is_approved_for(&one.name)
+            Selection::of(&site, &one.content).subjects.into_iter().any(is_selected)
+                || is_approved_for(&one.name)
         });
         let mut parts = Vec::new();
         let mut left_out = Vec::new();
         for latest in policies {
-            match self.share_of(asked, &latest, &site, request.enforce).await? {
+            match self.share_of(asked, &latest, &site, &request).await? {
                 Share::Rules(mut part) => {
                     drop_prefixes(&mut part.resolution);
                     request.complete(&mut part, &site, &catalogue).map_err(refusal)?;
-                    part.resolution.devices.retain(|_, id| is_selected(*id));
-                    parts.extend((!part.resolution.devices.is_empty()).then_some(*part));
+                    selected.iter().for_each(|devices| part.select(&site, devices));
+                    parts.extend((!networks::covers_nothing(&part.resolution)).then_some(*part));
                 }
                 Share::LeftOut(reason) => {
                     left_out.push(format!("Left out: {}, because {reason}", latest.name));
@@ -251,30 +292,31 @@ impl QueryApi {
         asked: &Requester,
         latest: &Revision,
         site: &Site,
-        enforce: bool,
+        request: &Request,
     ) -> Result<Share, Error> {
         if latest.content.target.finding.is_some() {
             return Ok(Share::LeftOut("it is a block with an end of its own".to_owned()));
         }
-        let rollouts = self.view(asked).rollouts(&latest.name);
-        let Some(rollout) = rollouts.iter().find(|one| one.site == site.id) else {
+        if networks::is_network_policy(&latest.content.definition)
+            && !request.format.names_addresses()
+        {
+            return Ok(Share::LeftOut(format!("{} cannot cover networks", request.format.name)));
+        }
+        let Some(rollout) = self.view(asked).rollout(&latest.name, &site.id) else {
             return Ok(Share::LeftOut("it was not simulated here".to_owned()));
         };
-        let part = if enforce {
-            match self.approved(asked, &latest.name, site).await {
-                Ok((policy, approval)) => Prepared::approved(policy, approval),
+        let part = if request.enforce {
+            match self.enforceable(asked, &latest.name, None, site).await {
+                Ok(approved) => Prepared::approved(approved, site, &request.networks),
                 Err(error) if error.kind == ErrorKind::Refused => {
                     return Ok(Share::LeftOut(error.detail));
                 }
                 Err(error) => return Err(error),
             }
         } else {
-            Prepared {
-                policy: self.policy(asked, &latest.name, Some(rollout.simulation.revision))?,
-                resolution: refreshed(rollout.simulation.resolution.clone(), site),
-                notes: Vec::new(),
-                allows_igmp: true,
-            }
+            let policy = self.policy(asked, &latest.name, Some(rollout.simulation.revision))?;
+            let resolution = refreshed(rollout.simulation.resolution.clone(), site);
+            Prepared::monitoring(policy, resolution, Vec::new())
         };
         Ok(Share::Rules(Box::new(part)))
     }

@@ -6,7 +6,8 @@ use wardmesh_analysis::questions::{self, Question};
 use wardmesh_analysis::segmentation::block::Block;
 use wardmesh_analysis::segmentation::resolve::resolve;
 use wardmesh_analysis::segmentation::review::last_uses;
-use wardmesh_analysis::segmentation::site::{Devices, Site};
+use wardmesh_analysis::segmentation::selection::Selection;
+use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::{History, Traffic};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
@@ -158,11 +159,11 @@ impl QueryApi {
     }
 
     /// Runs `work` on the traffic of the selected devices. Sites without any are left out, unless one site is read.
-    pub async fn study<T: Send + 'static>(
+    pub async fn study<T: Send + 'static, S: Into<Selection>>(
         &self,
         asked: &Requester,
         Extent { sites, since, until, is_surveyed }: Extent,
-        select: impl Fn(&Site) -> Devices + Send + 'static,
+        select: impl Fn(&Site) -> S + Send + 'static,
         work: impl FnOnce(&[History<'_>]) -> Result<T, String> + Send + 'static,
     ) -> Result<T, Error> {
         let (api, principal) = (self.clone(), asked.principal.clone());
@@ -175,13 +176,13 @@ impl QueryApi {
         aside(move || {
             let (all, mut read) = (Site::read(api.pins(), &principal.tenant, &known), Vec::new());
             for site in all.iter().filter(|site| sites.contains(&site.id)) {
-                let (subjects, mut traffic) = (select(site), Traffic::default());
-                if !subjects.is_empty() {
-                    let (sites, devices) =
-                        (Some(vec![site.id.clone()]), Some(subjects.iter().copied().collect()));
+                let selection: Selection = select(site).into();
+                let hosts = selection.hosts();
+                let mut traffic = Traffic::default();
+                if !hosts.is_empty() {
                     let query = Query {
-                        sites,
-                        devices,
+                        sites: Some(vec![site.id.clone()]),
+                        devices: Some(hosts.iter().copied().collect()),
                         since,
                         until,
                         ..Query::all(principal.tenant.clone())
@@ -199,13 +200,13 @@ impl QueryApi {
                     traffic.finish(site, &scanned);
                 }
                 read.extend(
-                    (sites.len() == 1 || !subjects.is_empty()).then_some((site, traffic, subjects)),
+                    (sites.len() == 1 || !hosts.is_empty()).then_some((site, traffic, selection)),
                 );
             }
             let histories: Vec<_> = read
                 .iter()
-                .map(|(site, traffic, subjects)| {
-                    traffic.history(site, subjects.clone()).among(&all)
+                .map(|(site, traffic, selection)| {
+                    traffic.history(site, selection.clone()).among(&all)
                 })
                 .collect();
             work(&histories).map_err(refusal)
@@ -222,7 +223,7 @@ impl QueryApi {
         work: impl FnOnce(&History<'_>) -> Result<T, String> + Send + 'static,
     ) -> Result<T, Error> {
         let work = |all: &[History<'_>]| work(all.first().ok_or("the site no longer exists")?);
-        self.study(asked, extent, move |site| site.subjects(&policy.content), work).await
+        self.study(asked, extent, move |site| Selection::of(site, &policy.content), work).await
     }
 
     /// The time of the last recorded packet that each rule of a policy decides on.
@@ -250,7 +251,7 @@ impl QueryApi {
             Ok(latest)
         };
 
-        self.study(asked, extent, move |site| site.subjects(&selecting.content), work).await
+        self.study(asked, extent, move |site| Selection::of(site, &selecting.content), work).await
     }
 
     /// Drafts a block from its offenders' traffic, which shows the devices that depend on them.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use wardmesh_analysis::segmentation::ipv6::Cover;
 use wardmesh_analysis::segmentation::review::{Comparison, compare};
+use wardmesh_analysis::segmentation::selection::Selection;
 use wardmesh_analysis::segmentation::simulate::{Simulated, simulate};
 use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::classify::Knowledge;
@@ -80,7 +81,12 @@ impl QueryApi {
             Ok((shown, Vec::from_iter(recorded.map(Outcome::into_step))))
         };
         let (shown, steps) = self
-            .study(asked, extent.surveyed(), move |site| site.subjects(&selecting.content), work)
+            .study(
+                asked,
+                extent.surveyed(),
+                move |site| Selection::of(site, &selecting.content),
+                work,
+            )
             .await?;
         let mut index = self.view(asked).applied();
         for step in steps {

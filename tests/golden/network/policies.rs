@@ -20,12 +20,15 @@ mod groups;
 mod learning;
 mod levels;
 mod lifecycle;
+mod networks;
+mod outages;
 mod patches;
 mod provisional;
 mod questions;
 mod reach;
 mod shared;
 mod situations;
+mod standing;
 
 /// The last bytes of a host's MAC address and of its address in 10.0.0.0/24.
 type Host = (u8, u8);

@@ -130,6 +130,8 @@ pub(super) fn fields(
                 .expires()
                 .map(|end| format!("expiration: {}", date(end.plus(Duration::from_hours(24))))),
         );
+        let stamps = export.stamps.join(" ");
+        fields.extend((!stamps.is_empty()).then(|| format!("comment: {stamps}")));
         fields.push("action: deny".to_owned());
     } else {
         fields.extend(term.denies.then(|| "logging: true".to_owned()));

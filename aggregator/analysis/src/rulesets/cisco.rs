@@ -6,7 +6,9 @@ use std::time::Duration;
 use ipnet::IpNet;
 use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Prefix, Protocol};
 
-use super::stateless::{Packets, Term, WIDENING, closing, open_ports_first, terms, trimmed};
+use super::stateless::{
+    Packets, Term, WIDENING, closed_ports_first, closing, open_ports_first, terms, trimmed,
+};
 use super::{Export, join};
 use crate::segmentation::level::Level;
 
@@ -95,13 +97,16 @@ fn named_list(
         .unwrap_or_default();
     // A permit for any host would also decide for other devices, and before the site's own entries.
     let is_scoped = export.options.precedes || export.rules.len() > 1;
-    let mut list = Vec::new();
+    let mut list = Vec::from_iter(export.stamps.iter().map(|stamp| format!("remark {stamp}")));
     for rules in &export.rules {
-        let own = export.devices(family).into_iter();
-        let hosts: Vec<_> =
-            own.filter(|one| rules.devices.contains(one.0.addr())).map(address).collect();
         let prefixes: Vec<_> =
             rules.devices.only(family).prefixes().into_iter().map(address).collect();
+        let hosts = if export.is_by_network() {
+            prefixes.clone()
+        } else {
+            let own = export.devices(family).into_iter();
+            own.filter(|one| rules.devices.contains(one.0.addr())).map(address).collect()
+        };
         for term in terms(rules, direction, family).into_iter().filter(|_| !hosts.is_empty()) {
             let any = ["any".to_owned()];
             let (devices, suffix): (&[String], _) = match (term.denies, is_scoped) {
@@ -216,12 +221,29 @@ fn is_contain(export: &Export<'_>) -> bool {
     Level::of(&export.policy.content.definition) == Level::Contain
 }
 
+/// The forms of a downloadable list. The second is harder to read, so it serves only where the first does not fit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    Plain,
+    Short,
+}
+
+/// The plain form of a list if it fits, or else the one with fewer entries.
+fn fitting(list: impl Fn(Form) -> Vec<String>, fits: impl Fn(&[String]) -> bool) -> Vec<String> {
+    let plain = list(Form::Plain);
+    if fits(&plain) { plain } else { std::cmp::min_by_key(plain, list(Form::Short), Vec::len) }
+}
+
 /// The entries of a downloadable list, whose source the switch fills in.
-fn downloadable(export: &Export<'_>, family: Family) -> Vec<String> {
+fn downloadable(export: &Export<'_>, family: Family, form: Form) -> Vec<String> {
     let mut all = if family == Family::V4 { refused_handshakes(export) } else { Vec::new() };
     all.extend(closed_administration(export, family));
     let outbound = terms(export.ruleset(), Direction::Outbound, family);
-    all.extend(if is_contain(export) { open_ports_first(outbound, family) } else { outbound });
+    all.extend(match form {
+        _ if is_contain(export) => open_ports_first(outbound, family),
+        Form::Plain => outbound,
+        Form::Short => closed_ports_first(outbound, family),
+    });
     let is_closed =
         all.last().is_some_and(|last| last.protocol.is_none() && last.peers.has_all(family));
     let list =
@@ -267,17 +289,22 @@ fn advice(export: &Export<'_>) -> String {
 }
 
 pub(super) fn render_dacl(export: &Export<'_>) -> Result<String, String> {
-    let mut pairs = Vec::new();
-    for family in
-        [Family::V4].into_iter().chain(export.families().filter(|family| *family == Family::V6))
-    {
-        let list = downloadable(export, family).into_iter().zip(1..);
-        pairs.extend(list.map(|(entry, number)| {
-            format!("{}:inacl#{number}={entry}", family.choose("ip", "ipv6"))
-        }));
-    }
-    let (count, most) = (pairs.len(), export.options.max_entries.unwrap_or(DACL_ENTRIES_MAX));
-    let bytes: usize = pairs.iter().map(|pair| pair.len() + ATTRIBUTE_OVERHEAD).sum();
+    let pairs = |form| {
+        let mut pairs = Vec::new();
+        let ipv6 = export.families().filter(|family| *family == Family::V6);
+        for family in [Family::V4].into_iter().chain(ipv6) {
+            let list = downloadable(export, family, form).into_iter().zip(1..);
+            pairs.extend(list.map(|(entry, number)| {
+                format!("{}:inacl#{number}={entry}", family.choose("ip", "ipv6"))
+            }));
+        }
+        pairs
+    };
+    let most = export.options.max_entries.unwrap_or(DACL_ENTRIES_MAX);
+    let size =
+        |pairs: &[String]| pairs.iter().map(|pair| pair.len() + ATTRIBUTE_OVERHEAD).sum::<usize>();
+    let pairs = fitting(pairs, |pairs| pairs.len() <= most && size(pairs) <= DACL_BYTES_MAX);
+    let (count, bytes) = (pairs.len(), size(&pairs));
     if count > most || bytes > DACL_BYTES_MAX {
         return Err(format!(
             "the downloadable ACL needs {count} entries and {bytes} bytes, and the limits are {most} (--max-entries) \
@@ -298,8 +325,8 @@ pub(super) fn render_dacl(export: &Export<'_>) -> Result<String, String> {
 /// The text of one of ISE's downloadable ACLs, which has one address family.
 pub(super) fn render_ise(export: &Export<'_>) -> Result<String, String> {
     let family = export.options.family.unwrap_or(Family::V4);
-    let (list, most) =
-        (downloadable(export, family), export.options.max_entries.unwrap_or(DACL_ENTRIES_MAX));
+    let most = export.options.max_entries.unwrap_or(DACL_ENTRIES_MAX);
+    let list = fitting(|form| downloadable(export, family, form), |list| list.len() <= most);
     if list.len() > most {
         return Err(format!(
             "the downloadable ACL needs {} entries and the limit is {most} (--max-entries): {}",

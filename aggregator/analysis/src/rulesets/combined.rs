@@ -1,15 +1,32 @@
 //! One export of several policies and patches. A connection passes only if each one that covers the device allows it.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 
 use wardmesh_domain::state::segmentation::{Resolution, Revision};
 
 use super::{Export, Format, Merge, join};
+use crate::segmentation::addresses::AddressSet;
+use crate::segmentation::networks;
 use crate::segmentation::ruleset::Ruleset;
 
 /// The stand-in for a policy's name in the names of lists.
 const NAME: &str = "combined";
+
+/// Divides the covered addresses by the indices of the parts that cover them.
+fn groups(parts: &[Export<'_>]) -> BTreeMap<Vec<usize>, AddressSet> {
+    let mut groups = BTreeMap::from([(Vec::new(), AddressSet::all())]);
+    for (index, part) in parts.iter().enumerate() {
+        let devices = || part.resolution.devices.keys().copied().collect();
+        let covered = networks::frozen(part.resolution).unwrap_or_else(devices);
+        let halves = groups.into_iter().flat_map(|(own, addresses)| {
+            let inside = ([&own[..], &[index]].concat(), addresses.intersection(&covered));
+            [inside, (own, addresses.without(&covered))]
+        });
+        groups = halves.filter(|(_, addresses)| !addresses.is_empty()).collect();
+    }
+    groups.remove(&Vec::new());
+    groups
+}
 
 /// Renders exports of one site, mode and set of options as one.
 pub fn render(parts: &[Export<'_>], format: Format) -> Result<String, String> {
@@ -24,31 +41,38 @@ pub fn render(parts: &[Export<'_>], format: Format) -> Result<String, String> {
         Merge::SideBySide => return parts.iter().map(|part| part.render(format)).collect(),
         Merge::ByDevice | Merge::OneGroup => {}
     }
-    let mut covering = BTreeMap::<IpAddr, Vec<usize>>::new();
+    let groups = groups(parts);
     let mut resolution = Resolution::default();
-    for (at, part) in parts.iter().enumerate() {
-        part.resolution.devices.keys().for_each(|ip| covering.entry(*ip).or_default().push(at));
-        resolution.devices.extend(&part.resolution.devices);
+    if parts.iter().any(Export::is_by_network) {
+        let all = groups.values().fold(AddressSet::default(), |all, own| all.union(own));
+        networks::freeze(&mut resolution, &all);
     }
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
-    covering.into_iter().for_each(|(ip, own)| groups.entry(own).or_default().push(ip));
+    parts.iter().for_each(|part| resolution.devices.extend(&part.resolution.devices));
     let names = |own: &[usize]| join(own.iter().map(|at| &parts[*at].policy.name), " and ");
+    let hosts = |addresses: &AddressSet| {
+        Vec::from_iter(resolution.devices.keys().filter(|ip| addresses.contains(**ip)))
+    };
     if format.merge == Merge::OneGroup && groups.len() > 1 {
-        let kinds =
-            join(groups.iter().map(|(own, ips)| format!("{} has {}", ips[0], names(own))), "; ");
+        let kinds = groups.iter().filter_map(|(own, addresses)| {
+            Some(format!("{} has {}", hosts(addresses).first()?, names(own)))
+        });
         return Err(format!(
-            "a downloadable ACL serves devices with the same policies, but {kinds}: choose one with --device"
+            "a downloadable ACL serves devices with the same policies, but {}: choose one with --device",
+            join(kinds, "; ")
         ));
     }
-    let rules = groups.iter().filter_map(|(own, ips)| {
+    let rules = groups.iter().filter_map(|(own, addresses)| {
         let all =
             own.iter().map(|at| parts[*at].rules[0].clone()).reduce(|all, next| all.and(&next))?;
-        Some(all.for_devices(ips.iter().copied().collect()))
+        Some(all.for_devices(addresses.clone()))
     });
-    let overlaps = groups.iter().filter_map(|(own, ips)| {
-        let policies: Vec<_> = own.iter().copied().filter(|at| parts[*at].policy.content.target.is_policy()).collect();
+    // A class policy is meant to apply beside a network's.
+    let is_of_class =
+        |at: &usize| parts[*at].policy.content.target.is_policy() && !parts[*at].is_by_network();
+    let overlaps = groups.iter().filter_map(|(own, addresses)| {
+        let policies: Vec<_> = own.iter().copied().filter(is_of_class).collect();
         (policies.len() > 1).then(|| {
-            format!("WARNING: the policies {} all cover {}, which may use only what each of them allows. If a device changed class, simulate and approve its former policy again.", names(&policies), join(ips, ", "))
+            format!("WARNING: the policies {} all cover {}, which may use only what each of them allows. If a device changed class, simulate and approve its former policy again.", names(&policies), join(hosts(addresses), ", "))
         })
     });
     let mut notes = Vec::from_iter(overlaps);
@@ -71,6 +95,7 @@ pub fn render(parts: &[Export<'_>], format: Format) -> Result<String, String> {
         resolution: &resolution,
         rules,
         notes,
+        stamps: parts.iter().flat_map(|part| part.stamps.clone()).collect(),
         options: first.options.clone(),
         ..*first
     }

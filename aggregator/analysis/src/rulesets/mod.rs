@@ -28,6 +28,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::segmentation::{Family, Peer, Prefix, Resolution, Revision};
 
 use super::segmentation::ipv6::{self, Cover};
+use super::segmentation::networks;
 use super::segmentation::ruleset::Ruleset;
 
 /// The age at which a revision is due for review.
@@ -128,6 +129,11 @@ impl Format {
         self.point == Point::Stateful
     }
 
+    /// Whether its rules name the devices' addresses. Only such rules can cover a network, or carry a stamp.
+    pub const fn names_addresses(self) -> bool {
+        self.needs_addresses
+    }
+
     /// Whether it also filters the traffic within a device's subnet.
     pub fn is_port_acl(self) -> bool {
         self.point == Point::Port
@@ -191,6 +197,8 @@ pub struct Export<'a> {
     pub now: Timestamp,
     /// Header lines: approvers, warnings and devices left out.
     pub notes: Vec<String>,
+    /// The stamp of each approval in it.
+    pub stamps: Vec<String>,
     pub options: Options,
 }
 
@@ -203,7 +211,15 @@ impl Export<'_> {
                 self.policy.name
             ));
         }
-        if format.needs_addresses && self.resolution.devices.is_empty() {
+        if self.is_by_network() && !format.needs_addresses {
+            return Err(format!(
+                "'{}' covers networks, which the format {} cannot name: export {}",
+                self.policy.name,
+                format.name,
+                join(FORMATS.iter().filter(|one| one.needs_addresses).map(|one| one.name), ", ")
+            ));
+        }
+        if format.needs_addresses && networks::covers_nothing(self.resolution) {
             return Err(format!(
                 "no selected device of '{}' has a current, undisputed address at {}",
                 self.policy.name, self.site
@@ -220,8 +236,15 @@ impl Export<'_> {
         self.policy.content.target.is_expired(self.now)
     }
 
-    /// The devices' addresses of one family, with an exclusive prefix in place of those within it.
+    fn is_by_network(&self) -> bool {
+        networks::frozen(self.resolution).is_some()
+    }
+
+    /// The covered prefixes of one family, or the devices' addresses with an exclusive prefix in place of those within it.
     fn devices(&self, family: Family) -> Vec<Prefix> {
+        if let Some(covered) = networks::frozen(self.resolution) {
+            return covered.only(family).prefixes();
+        }
         let prefixes = ipv6::prefixes(self.resolution);
         let addresses = self.resolution.devices.keys();
         let outside = addresses.filter(|ip| !prefixes.iter().any(|prefix| prefix.0.contains(*ip)));
@@ -264,12 +287,19 @@ impl Export<'_> {
     ) -> String {
         let mut header = vec![self.title()];
         header.extend(preconditions.iter().map(|text| format!("Precondition: {text}")));
-        header.push("Precondition: Give the devices and their peers fixed or reserved addresses. Start with one ward.".to_owned());
+        let fixed = match self.is_by_network() {
+            true => "servers, central stations and exceptions",
+            false => "the devices and their peers",
+        };
+        header.push(format!(
+            "Precondition: Give {fixed} fixed or reserved addresses. Start with one ward."
+        ));
         header.push(format!("Rollback: {rollback}"));
         header.extend(
             self.expires()
                 .map(|end| format!("Expires: {}. Roll back then.", end.to_rfc3339_millis())),
         );
+        header.extend(self.stamps.iter().map(|stamp| format!("Stamp: {stamp}")));
         header.extend(self.notes.iter().map(|note| plain(&note.replace('?', "."))));
         let comments = header.iter().filter_map(|line| Some(format!("{} {line}", comment?)));
         let lines: Vec<_> =

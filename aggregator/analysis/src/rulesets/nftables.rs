@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use wardmesh_domain::state::segmentation::{Direction, Family, Protocol};
+use wardmesh_domain::state::segmentation::{Direction, Family, Prefix, Protocol};
 
 use super::{Export, join};
 use crate::segmentation::ipv6;
@@ -27,6 +27,8 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
     let mut lines = vec![table.clone(), format!("delete {table}"), format!("{table} {{")];
     let mut forward =
         vec!["type filter hook forward priority filter - 10; policy accept;".to_owned()];
+    // A comment of the table would outlast `nft flush table`.
+    forward.extend(export.stamps.iter().map(|stamp| format!("counter comment \"{stamp}\"")));
     forward.extend(
         export.expires().map(|end| format!("meta time >= {} accept", end.as_millis() / 1_000)),
     );
@@ -48,11 +50,15 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
         .map(String::from),
     );
     for family in Family::BOTH {
-        let devices = export.resolution.devices.keys().filter(|ip| Family::of(**ip) == family);
-        let devices: Vec<_> = devices.collect();
+        let (kind, devices) = if export.is_by_network() {
+            (format!("{family}_addr; flags interval"), export.devices(family))
+        } else {
+            let own = export.resolution.devices.keys().filter(|ip| Family::of(**ip) == family);
+            (format!("{family}_addr"), own.map(|ip| Prefix::from(*ip)).collect())
+        };
         let is_by_mac = family == Family::V6 && !macs.is_empty();
         if !devices.is_empty() {
-            lines.push(set(&format!("devices_{family}"), &format!("{family}_addr"), &devices));
+            lines.push(set(&format!("devices_{family}"), &kind, &devices));
         } else if !is_by_mac {
             continue;
         }

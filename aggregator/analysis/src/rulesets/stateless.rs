@@ -2,13 +2,13 @@
 //!
 //! A filter ends by permitting all other hosts, so only its denying terms need to name the devices.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
 
 use crate::segmentation::addresses::AddressSet;
 use crate::segmentation::administration;
-use crate::segmentation::ruleset::{Rule, Ruleset, port_ranges};
+use crate::segmentation::ruleset::{Rule, Ruleset, port_ranges, push_range};
 
 pub(super) const WIDENING: &str = "The filter is stateless, so it allows more than the policy: any packet that looks like a reply passes. \
     Where the devices may call a peer on every port, only its new TCP connections and pings are stopped.";
@@ -129,6 +129,47 @@ pub(super) fn open_ports_first(mut terms: Vec<Term>, family: Family) -> Vec<Term
         }
     }
     trimmed(terms, family)
+}
+
+/// Shortens a filter that opens many TCP ports to each of several hosts, such as domain controllers. It denies the ports
+/// between them to all, so that each host needs one term. The verdicts stay the same.
+pub(super) fn closed_ports_first(mut terms: Vec<Term>, family: Family) -> Vec<Term> {
+    let start =
+        terms.iter().rposition(|term| term.packets != Packets::All).map_or(0, |last| last + 1);
+    let tail = terms.split_off(start);
+    let all = AddressSet::all().only(family);
+    let tcp = |denies, peers: &AddressSet, ports| Term {
+        denies,
+        peers: peers.clone(),
+        protocol: Some(Protocol::TCP),
+        ports,
+        packets: Packets::All,
+    };
+    let mut by_peers = BTreeMap::<AddressSet, Vec<Ports>>::new();
+    for ports in port_ranges(tail.iter().filter_map(|term| term.ports)) {
+        let matching = tail.iter().rev().filter(|term| {
+            term.protocol.is_none_or(|own| own == Protocol::TCP)
+                && term.ports.is_none_or(|own| own.contains(ports.first))
+        });
+        let allowed = matching.fold(all.clone(), |allowed, term| match term.denies {
+            true => allowed.without(&term.peers),
+            false => allowed.union(&term.peers),
+        });
+        push_range(by_peers.entry(allowed).or_default(), ports);
+    }
+    by_peers.remove(&AddressSet::default());
+    let longest =
+        by_peers.iter().max_by_key(|(peers, ranges)| peers.prefixes().len() * ranges.len());
+    let Some((hosts, open)) = longest else { return [terms, tail].concat() };
+    for (peers, ranges) in by_peers.iter().filter(|(peers, _)| *peers != hosts) {
+        terms.extend(ranges.iter().map(|ports| tcp(false, peers, Some(*ports))));
+    }
+    let closed =
+        port_ranges(open.iter().copied()).into_iter().filter(|ports| !open.contains(ports));
+    terms.extend(closed.map(|ports| tcp(true, &all, Some(ports))));
+    terms.extend([tcp(false, hosts, None), tcp(true, &all, None)]);
+    terms.extend(tail.into_iter().filter(|term| term.protocol != Some(Protocol::TCP)));
+    terms
 }
 
 /// Keeps the terms of one protocol up to the last one that denies something to some peers.

@@ -7,7 +7,7 @@ use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
 
 use super::{Export, join, plain};
 use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::ruleset::{Ruleset, port_ranges};
+use crate::segmentation::ruleset::{Ruleset, port_ranges, push_range};
 
 const PRECONDITIONS: &[&str] = &[
     "Set exception-policy: ignore. With the default, starting inline cuts every open TCP connection.",
@@ -40,6 +40,8 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
     let action = if export.enforce { "drop" } else { "alert" };
     let (name, revision, identifier) =
         (plain(&export.policy.name), export.policy.number, export.identifier());
+    let stamps = export.stamps.iter().map(|stamp| format!("metadata:wardmesh_stamp {stamp}; "));
+    let stamps = String::from_iter(stamps);
     let (mut lines, mut sids) = (Vec::new(), BTreeSet::new());
     for (family, direction) in
         export.families().flat_map(|family| Direction::BOTH.map(|one| (family, one)))
@@ -60,7 +62,7 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
                     lines.push(format!(
                         "{action} {protocol} {source} any -> {destination} {ports} \
                         (msg:\"WARDMESH {name} forbidden {direction} {protocol}\"; {options} \
-                        threshold:type limit,track by_src,count 1,seconds 300; sid:{sid}; rev:{revision};)"
+                        threshold:type limit,track by_src,count 1,seconds 300; {stamps}sid:{sid}; rev:{revision};)"
                     ));
                 }
             }
@@ -152,13 +154,9 @@ fn ports_by_peers(
 ) -> BTreeMap<AddressSet, Vec<Ports>> {
     let ranges = rules.rules(direction).into_iter().filter_map(|rule| rule.entry.ports);
     let mut groups = BTreeMap::<_, Vec<Ports>>::new();
-    for Ports { first, last } in port_ranges(ranges) {
-        let group =
-            groups.entry(rules.blocked_peers(direction, protocol, first).only(family)).or_default();
-        match group.last_mut() {
-            Some(previous) if previous.last + 1 == first => previous.last = last,
-            _ => group.push(Ports { first, last }),
-        }
+    for ports in port_ranges(ranges) {
+        let peers = rules.blocked_peers(direction, protocol, ports.first).only(family);
+        push_range(groups.entry(peers).or_default(), ports);
     }
     groups
 }

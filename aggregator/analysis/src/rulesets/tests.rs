@@ -108,6 +108,7 @@ fn render_with(
         enforce,
         now: at(0),
         notes,
+        stamps: Vec::new(),
         options,
     }
     .render(format.parse()?)
@@ -195,7 +196,8 @@ fn a_long_downloadable_acl_is_refused() {
         Entry::new(Verdict::Allow, Direction::Outbound, Peer::Any)
             .on(Protocol::TCP, Some(Ports::one(port)))
     };
-    let definition = Definition { entries: (1..70).map(entry).collect(), ..Definition::default() };
+    let entries = (1..140).step_by(2).map(entry).collect();
+    let definition = Definition { entries, ..Definition::default() };
     assert!(render("p", definition, "radius-dacl", true).unwrap_err().contains("limits are 64"));
 }
 

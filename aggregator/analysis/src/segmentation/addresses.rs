@@ -55,6 +55,11 @@ impl AddressSet {
         self.0.get(index).is_some_and(|&(family, first, _)| (family, first) <= key)
     }
 
+    pub(crate) fn has_prefix(&self, prefix: Prefix) -> bool {
+        let own = Self::from_iter([prefix]);
+        own.intersection(self) == own
+    }
+
     pub(crate) fn only(&self, family: Family) -> Self {
         Self(self.0.iter().filter(|range| range.0 == family).copied().collect())
     }

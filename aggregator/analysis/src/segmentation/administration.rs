@@ -29,6 +29,9 @@ pub(super) struct Service {
     /// It is a web port, which the devices' own servers may use.
     #[serde(default)]
     pub(super) own_servers: bool,
+    /// A person or a script logs on through it. No care depends on that.
+    #[serde(default)]
+    logon: bool,
 }
 
 impl Service {
@@ -71,6 +74,10 @@ pub(super) fn find(
 
 pub(super) fn is_ransomware_path(protocol: Protocol, port: u16) -> bool {
     ransomware_paths().iter().any(|one| one.includes(protocol, port))
+}
+
+pub(super) fn is_logon(protocol: Protocol, port: u16) -> bool {
+    ransomware_paths().iter().any(|one| one.logon && one.includes(protocol, port))
 }
 
 /// Whether a call administers its target. A web port also serves the device's own server.

@@ -54,9 +54,15 @@ pub fn propose(
             "the rules at {site} block none of this traffic: check the server and the loaded rules"
         ));
     }
+    if calls.iter().all(|one| one.is_bystander) {
+        return Err(format!(
+            "these are a computer's calls, and a rule for them would hold for all equipment: at {site}, make the computer an exception, or give it another address"
+        ));
+    }
     let rules = Ruleset::new(&latest.definition, &resolve(&latest.definition, history).0);
     let is_blocked = |one: &&&Conversation| {
-        rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port).is_some()
+        !one.is_bystander
+            && rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port).is_some()
     };
     let mut amended = Amendment { definition: latest.definition.clone(), site, sites };
     let mut allowed = BTreeSet::new();
@@ -73,8 +79,14 @@ pub fn propose(
         allowed.insert(one.describe());
     }
     if allowed.is_empty() {
+        let name =
+            calls.iter().filter(|one| one.peer.external).find_map(|one| one.totals.names.first());
+        let lasting = name.map(|name| {
+            format!(". That lasts until {name} moves again; at the level boundary, the answer dns:{name}=internet opens its port for good")
+        });
         return Err(format!(
-            "the latest revision allows this traffic with today's addresses: simulate and approve it again at {site}, and load the rules"
+            "the latest revision allows this traffic with today's addresses: simulate and approve it again at {site}, and load the rules{}",
+            lasting.unwrap_or_default()
         ));
     }
     amended.definition.check()?;

@@ -5,18 +5,18 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::segmentation::{
-    Definition, Direction, Draft, Peer, Ports, Prefix, Resolution, Verdict,
+    Definition, Direction, Draft, Entry, Peer, Ports, Prefix, Resolution, Verdict,
 };
 
 use super::addresses::AddressSet;
-use super::grant::{self, ANSWER, Amendment};
+use super::grant::{self, ANSWER, ANSWER_NOTE, Amendment};
 use super::needs::{self, Assessed, Status};
 use super::reach::{Reach, Service};
 use super::review::Review;
 use super::roles::Derived;
 use super::sample_of;
 use super::site::Site;
-use super::traffic::History;
+use super::traffic::{Conversation, History};
 use super::warnings::{Kind, Warning};
 
 /// The hosts or services that a question names.
@@ -25,7 +25,7 @@ const NAMED_MAX: usize = 3;
 /// The answers about a need that change no rule.
 pub const NEED_ANSWERS: [&str; 3] = ["not-needed", "covered", "open"];
 
-/// The same about a network.
+/// The same about a network or a name.
 const NETWORK_ANSWERS: [&str; 2] = ["hosts", "open"];
 
 /// A network in which the rules pass some services only for the hosts that were seen.
@@ -83,12 +83,60 @@ pub(super) fn limited_networks(
     all
 }
 
+/// A name on the internet that the devices have reached at several addresses.
+#[derive(Debug, Default)]
+pub(super) struct Moving {
+    pub(super) addresses: BTreeSet<IpAddr>,
+    services: BTreeSet<Service>,
+}
+
+impl Moving {
+    /// Whether the rules would block it at some other address.
+    pub(super) fn is_limited(&self, reach: &Reach) -> bool {
+        let mut each = self.services.iter();
+        each.any(|one| !reach.blocked(Direction::Outbound, *one, &reach.external).is_empty())
+    }
+}
+
+/// The devices' calls to the internet, each with an allowing entry for its service.
+pub(super) fn internet_calls<'a>(
+    definition: &'a Definition,
+    history: &'a History<'_>,
+) -> impl Iterator<Item = (&'a Conversation, &'a Entry)> {
+    let calls = history.trusted().filter(|one| one.peer.external && one.is_outbound());
+    calls.flat_map(|one| {
+        let allowing = definition.entries.iter().filter(|entry| {
+            entry.action == Verdict::Allow && entry.covers(one.direction, one.protocol, one.port)
+        });
+        allowing.map(move |entry| (one, entry))
+    })
+}
+
+pub(super) fn moving_names(
+    definition: &Definition,
+    history: &History<'_>,
+) -> BTreeMap<String, Moving> {
+    let mut all = BTreeMap::<_, Moving>::new();
+    for (one, entry) in internet_calls(definition, history) {
+        if let Peer::Name(name) = &entry.peer
+            && one.totals.names.contains(name.as_str())
+        {
+            let moving = all.entry(name.clone()).or_default();
+            moving.addresses.insert(one.peer.ip);
+            moving.services.insert(one.service());
+        }
+    }
+    all.retain(|_, moving| moving.addresses.len() > 1);
+    all
+}
+
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Question {
-    /// A need's name, or a network's prefix.
+    /// A need's name, a network's prefix, or `dns:NAME`.
     pub id: String,
-    pub is_need: bool,
+    /// `need`, `network` or `name`.
+    pub kind: &'static str,
     pub text: String,
     /// The traffic that is blocked without an answer.
     pub detail: String,
@@ -96,9 +144,22 @@ pub struct Question {
     pub proposed: Vec<Prefix>,
 }
 
-fn names<'a>(site: &Site, hosts: impl IntoIterator<Item = &'a IpAddr>) -> String {
-    let names: BTreeSet<_> = hosts.into_iter().map(|ip| site.name_at(*ip)).collect();
+/// `the server PACS-1 and 2 more`.
+fn names(site: &Site, hosts: &BTreeSet<IpAddr>) -> String {
+    let names: BTreeSet<_> = hosts.iter().map(|ip| site.described_at(*ip)).collect();
     sample_of(names, NAMED_MAX)
+}
+
+/// A sentence about those of some hosts that use DHCP, after a space. Empty if none does.
+fn lease_note(site: &Site, hosts: impl IntoIterator<Item = IpAddr>) -> String {
+    let leased: Vec<_> = hosts.into_iter().filter(|ip| site.is_leased(*ip)).collect();
+    if leased.is_empty() {
+        return String::new();
+    }
+    let leased = sample_of(leased, NAMED_MAX);
+    format!(
+        " A rule for {leased} lasts only as long as the lease, so reserve each address in DHCP."
+    )
 }
 
 impl Review {
@@ -109,35 +170,56 @@ impl Review {
     pub fn questions(&self, site: &Site) -> Vec<Question> {
         let networks = self.limited.iter().map(|(network, limited)| Question {
             id: network.to_string(),
-            is_need: false,
+            kind: "network",
             text: format!(
                 "Only {}, or all of {}?",
                 names(site, &limited.hosts),
                 site.network_name(*network)
             ),
             detail: format!(
-                "Another host there would be blocked: {}.",
-                limited.describe(NAMED_MAX)
+                "Another host there would be blocked: {}.{}",
+                limited.describe(NAMED_MAX),
+                lease_note(site, limited.hosts.iter().copied())
+            ),
+            proposed: Vec::new(),
+        });
+        let vendors = self.moving.iter().map(|(name, moving)| Question {
+            id: Peer::Name(name.clone()).to_string(),
+            kind: "name",
+            text: format!(
+                "Only the addresses that {name} has had, or {} to the whole internet?",
+                sample_of(&moving.services, NAMED_MAX)
+            ),
+            detail: format!(
+                "It has had {} addresses, and its next one would be blocked. An open port also lets an intruder call out.",
+                moving.addresses.len()
             ),
             proposed: Vec::new(),
         });
         let needs = self.open_needs().map(|one| Question {
             id: one.need.name.clone(),
-            is_need: true,
+            kind: "need",
             text: one.need.question.clone(),
             detail: match one.hosts.is_empty() {
                 true => one.need.blocked.clone(),
-                false => format!("{} Others use {}.", one.need.blocked, names(site, &one.hosts)),
+                false => format!(
+                    "{} Other devices have this with {}.{}",
+                    one.need.blocked,
+                    names(site, &one.hosts),
+                    lease_note(site, one.hosts.iter().copied())
+                ),
             },
             proposed: one.proposed.clone(),
         });
-        networks.chain(needs).collect()
+        networks.chain(vendors).chain(needs).collect()
     }
 }
 
 /// An answer that changes the rules.
 enum Change {
     Network(Prefix),
+    /// Opens a name's services to the internet.
+    Internet(String),
     Need(&'static needs::Need, Vec<Prefix>),
 }
 
@@ -149,6 +231,15 @@ fn read(id: &str, answer: &str) -> Result<Option<Change>, String> {
             _ if NETWORK_ANSWERS.contains(&answer) => Ok(None),
             _ => Err(format!(
                 "the answer '{answer:.40}' for {id} is none of hosts, network and open"
+            )),
+        };
+    }
+    if let Ok(Peer::Name(name)) = id.parse() {
+        return match answer {
+            "internet" => Ok(Some(Change::Internet(name))),
+            _ if NETWORK_ANSWERS.contains(&answer) => Ok(None),
+            _ => Err(format!(
+                "the answer '{answer:.40}' for {id} is none of hosts, internet and open"
             )),
         };
     }
@@ -177,14 +268,15 @@ pub fn revise(
     latest: &Draft,
     review: &Review,
     answers: &BTreeMap<String, String>,
-    site: &SiteId,
+    inventory: &Site,
     sites: &[SiteId],
 ) -> Result<Draft, String> {
+    let site = &inventory.id;
     let mut amended = Amendment { definition: latest.definition.clone(), site, sites };
     let mut warnings = Vec::new();
     for (id, answer) in answers {
         let not_asked = || format!("'{id}' is not asked at {site}: see 'wardmesh policies review'");
-        let note = format!("the answer about {id}");
+        let note = format!("{ANSWER_NOTE}{id}");
         match read(id, answer)? {
             Some(Change::Network(network)) => {
                 let limited = review.limited.get(&network).ok_or_else(not_asked)?;
@@ -195,6 +287,16 @@ pub fn revise(
                 }
                 let services = limited.describe(usize::MAX);
                 warnings.push(format!("This revision opens {services} for {network} at {site}."));
+            }
+            Some(Change::Internet(name)) => {
+                let services = &review.moving.get(&name).ok_or_else(not_asked)?.services;
+                for service in services {
+                    amended.allow(Direction::Outbound, *service, Peer::External, &note);
+                }
+                warnings.push(format!(
+                    "This revision opens {} to the internet, at every site that approves it.",
+                    sample_of(services, usize::MAX)
+                ));
             }
             Some(Change::Need(need, named)) => {
                 let assessed = review.needs.iter().find(|one| one.need.name == *id);
@@ -212,7 +314,8 @@ pub fn revise(
                     }
                 }
                 let hosts = sample_of(addresses, usize::MAX);
-                warnings.push(format!("This revision opens {id} for {hosts} at {site}."));
+                let leases = lease_note(inventory, addresses.iter().filter_map(|one| one.host()));
+                warnings.push(format!("This revision opens {id} for {hosts} at {site}.{leases}"));
             }
             None => {}
         }

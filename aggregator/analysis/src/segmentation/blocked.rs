@@ -19,7 +19,7 @@ use super::traffic::{Conversation, History};
 pub enum Verdict {
     Interruption,
     Violation,
-    /// None: a stranger was stopped.
+    /// None: a stranger was stopped, or a computer at a covered address.
     Stopped,
 }
 
@@ -33,9 +33,10 @@ impl Verdict {
     }
 
     fn of(call: &Call<'_>) -> Self {
+        let one = call.conversation;
         match call.outcome {
             Outcome::Cut(_) => Self::Interruption,
-            Outcome::Stopped if !call.conversation.is_outbound() => Self::Stopped,
+            Outcome::Stopped if !one.is_outbound() || one.is_bystander => Self::Stopped,
             _ => Self::Violation,
         }
     }
@@ -65,7 +66,7 @@ pub struct Group<'a> {
     pub key: Key,
     /// The entry that drops the first of the calls.
     pub entry: String,
-    /// The reason to take them for care.
+    /// The reason to take them for care, or that they are a computer's.
     pub reason: Option<&'static str>,
     pub calls: Vec<&'a Conversation>,
 }
@@ -99,7 +100,9 @@ pub fn groups<'a>(deployed: &Deployed, history: &'a History<'_>) -> Vec<Group<'a
         };
         let reason = match call.outcome {
             Outcome::Cut(ground) => Some(ground.text()),
-            _ => None,
+            _ => {
+                one.is_bystander.then_some("a computer is under these rules because of its address")
+            }
         };
         let new = || Group { key, entry: entry.to_string(), reason, calls: Vec::new() };
         groups.entry(key).or_insert_with(new).calls.push(one);

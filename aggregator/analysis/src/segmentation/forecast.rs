@@ -10,6 +10,7 @@ use wardmesh_domain::state::segmentation::{
     Definition, Direction, Draft, Peer, Protocol, Resolution, Verdict,
 };
 
+use super::answers::{internet_calls, moving_names};
 use super::learn::add_entries;
 use super::level::Level;
 use super::patch;
@@ -40,12 +41,17 @@ pub(super) fn forecast(policy: &Draft, resolution: &Resolution, history: &Histor
         span(&history.conversations).map(|(first, last)| first.plus(last.since(first) / 2));
     let later = middle.map(|middle| held_out(policy, history, middle)).unwrap_or_default();
     let blocked = later.iter().map(|one| one.totals.flows).sum();
+    // A network policy has no rules for switch ports.
+    let unseen = match history.networks() {
+        Some(_) => BTreeSet::new(),
+        None => history.site.unseen_subnets(&rules),
+    };
     let risks = [
         Kind::NewTraffic(blocked)
             .about(BTreeSet::from_iter(later.iter().map(|one| one.describe()))),
         Kind::MovingAddress.about(moving_addresses(&policy.definition, history)),
         Kind::LeasedPeers.about(leased_peers(&rules, resolution, history)),
-        Kind::UnseenPath.about(history.site.unseen_subnets(&rules)),
+        Kind::UnseenPath.about(unseen),
         Kind::OtherSites.about(needs_elsewhere(&rules, history)),
     ];
     Forecast { learned_until: middle, blocked, risks: risks.into_iter().flatten().collect() }
@@ -107,34 +113,14 @@ fn leased_peers(
 
 /// Allowed external names that had several addresses, and allowed external servers without a name.
 fn moving_addresses(definition: &Definition, history: &History<'_>) -> BTreeSet<String> {
-    let (mut named, mut all) = (BTreeMap::<_, BTreeSet<_>>::new(), BTreeSet::new());
-    for one in
-        history.trusted().filter(|one| one.peer.external && one.direction == Direction::Outbound)
-    {
-        let allowing = definition.entries.iter().filter(|entry| {
-            entry.action == Verdict::Allow && entry.covers(one.direction, one.protocol, one.port)
-        });
-        for entry in allowing {
-            match &entry.peer {
-                Peer::Name(name) if one.totals.names.contains(name.as_str()) => {
-                    _ = named.entry(name).or_default().insert(one.peer.ip)
-                }
-                Peer::Network(prefix)
-                    if prefix.host() == Some(one.peer.ip) && one.protocol == Protocol::TCP =>
-                {
-                    _ = all.insert(format!("{prefix} (no name)"))
-                }
-                _ => {}
-            }
-        }
-    }
-    all.extend(
-        named
-            .iter()
-            .filter(|(_, ips)| ips.len() > 1)
-            .map(|(name, ips)| format!("{name} ({} addresses)", ips.len())),
-    );
-    all
+    let names = moving_names(definition, history).into_iter();
+    let named = names.map(|(name, one)| format!("{name} ({} addresses)", one.addresses.len()));
+    let nameless = internet_calls(definition, history).filter_map(|(one, entry)| {
+        let is_by_address = entry.peer == Peer::Network(one.peer.ip.into());
+        (is_by_address && one.protocol == Protocol::TCP)
+            .then(|| format!("{} (no name)", entry.peer))
+    });
+    named.chain(nameless).collect()
 }
 
 /// The services that most units of a model use at another site, and that the rules allow with no host here.

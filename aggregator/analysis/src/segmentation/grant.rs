@@ -12,6 +12,9 @@ use super::services::EPHEMERAL;
 /// Begins the roles that answers add. Learning again keeps them.
 pub(super) const ANSWER: &str = "answer-";
 
+/// Begins the note of an entry that an answer adds.
+pub(super) const ANSWER_NOTE: &str = "the answer about ";
+
 /// Begins the roles that `policies allow` adds.
 pub(super) const ALLOWED: &str = "allowed-";
 
@@ -65,8 +68,10 @@ fn insert(definition: &mut Definition, entry: Entry) {
 
 /// Carries the entries of people's answers over to a policy that was learned again.
 pub(super) fn keep_answers(old: &Definition, new: &mut Definition) {
-    let answers = old.entries.iter().rev();
-    let answers =
-        answers.filter(|entry| matches!(&entry.peer, Peer::Role(name) if name.starts_with(ANSWER)));
+    let answers = old.entries.iter().rev().filter(|entry| match &entry.peer {
+        Peer::Role(name) => name.starts_with(ANSWER),
+        Peer::External => entry.review.as_ref().is_some_and(|note| note.starts_with(ANSWER_NOTE)),
+        _ => false,
+    });
     answers.for_each(|entry| insert(new, entry.clone()));
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::segmentation::{
     Deployment, Direction, Entry, Peer, Ports, Prefix, Protocol, Verdict,
 };
@@ -12,10 +14,12 @@ use super::addresses::AddressSet;
 use super::administration;
 use super::deployed::Deployed;
 use super::ipv6::Cover;
-use super::needs::{self, Need};
+use super::needs::{self, Need, has_alarms};
+use super::outage;
 use super::roles::Derived;
-use super::ruleset::{Ruleset, addresses_of, effective_entries};
+use super::ruleset::{addresses_of, effective_entries};
 use super::services::next_ports;
+use super::site::{Devices, Site};
 use super::traffic::{Conversation, History};
 use crate::host_kinds::{is_care_host, is_office_host, is_proxy};
 use crate::summary::built_in;
@@ -50,12 +54,15 @@ impl Ground {
 pub(super) enum Outcome {
     /// The rules block care.
     Cut(Ground),
-    /// A scan, or a care host's attempt at administration.
+    Scan,
+    /// Maintenance, or a care host's attempt at administration.
     Attempt,
-    /// The rules block a stranger, as they should.
+    /// The rules block a stranger, or a computer at a covered address.
     Stopped,
     /// The rules allow it, and the server has stopped answering.
     Outage,
+    /// The same, too briefly to tell from a lost packet or a restart.
+    Waiting,
 }
 
 pub(super) struct Call<'a> {
@@ -67,46 +74,91 @@ pub(super) struct Call<'a> {
     pub(super) outcome: Outcome,
 }
 
+/// The server that a device's own call is for. An answer from any host of it ends an outage.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Server {
+    /// The name or role of the entry with this index.
+    Entry(usize),
+    /// A TCP port of the care hosts, which no entry names.
+    Port(u16),
+}
+
+/// The time of a conversation's last answer. A one-way mirror shows none, but a client sends data only after one.
+fn last_answer(one: &Conversation, is_two_way: bool) -> Timestamp {
+    if one.answered && !is_two_way { one.totals.last } else { one.totals.last_reply }
+}
+
 /// The calls under one deployment to which nothing came back. A reset has passed the rules, which drop silently.
 pub(super) fn unanswered<'a>(deployed: &Deployed, history: &'a History<'_>) -> Vec<Call<'a>> {
     let deployment = &deployed.deployment;
-    let rules = Ruleset::new(deployed.definition(), &deployment.resolution);
-    let entries = effective_entries(deployed.definition(), true);
-    let mut answered_at = BTreeMap::new();
-    for one in history.conversations.iter().filter(|one| one.answered && one.is_outbound()) {
-        let latest = answered_at
-            .entry((one.device, meant_for(&entries, deployment, one)))
-            .or_insert(one.totals.last);
-        *latest = one.totals.last.max(*latest);
-    }
-    let with_ipv6 = deployed.with_ipv6(history.site, Cover::Mac);
-    let is_covered = |one: &Conversation| {
-        deployed.has_address(one.address)
-            || one.address.is_ipv6() && with_ipv6.contains(&one.device)
+    let site = history.site;
+    let rules = deployed.rules();
+    let with_ipv6 = deployed.with_ipv6(site, Cover::Mac);
+    let is_silent = |one: &Conversation| {
+        let is_covered = rules.devices.contains(one.address)
+            || one.address.is_ipv6() && with_ipv6.contains(&one.device);
+        // Only routers get a network policy's rules.
+        let is_local =
+            || history.networks().is_some() && site.share_subnet(one.address, one.peer.ip);
+        one.totals.last_silent > deployment.at && is_covered && !is_local()
     };
-    let silent = history
-        .conversations
-        .iter()
-        .filter(|one| !one.answered && one.totals.last_silent > deployment.at && is_covered(one));
-    let silent: Vec<_> = silent.collect();
+    let blocker =
+        |one: &Conversation| rules.blocker(one.direction, one.peer.ip, one.protocol, one.port);
+    let silent: Vec<_> = history.conversations.iter().filter(|one| is_silent(one)).collect();
     if silent.is_empty() {
         return Vec::new();
     }
-    let judge = Judge::new(deployed, history, &silent);
+    let failed: Vec<_> = silent.iter().copied().filter(|one| !one.answered).collect();
+    let judge = Judge::new(deployed, history, &failed);
+    let entries = effective_entries(deployed.definition(), true);
+    let server_of = |one: &Conversation| {
+        let named = meant_for(&entries, deployment, one).map(Server::Entry);
+        named.or_else(|| judge.is_vital(one).then_some(Server::Port(one.port)))
+    };
+    let callers: BTreeSet<_> = silent.iter().map(|one| one.device).collect();
+    let mut by_server = BTreeMap::<(DeviceId, Server), Vec<_>>::new();
+    for one in history.conversations.iter().filter(|one| callers.contains(&one.device)) {
+        if let Some(server) = server_of(one).filter(|_| !one.is_bystander) {
+            by_server.entry((one.device, server)).or_default().push(one);
+        }
+    }
+    let working = history.conversations.iter().filter(|one| one.answered && one.is_outbound());
+    let working: BTreeSet<_> = working.map(|one| (one.peer.ip, one.service())).collect();
+    // A server that has never answered anybody is a stale setting, and the rules are not its cause.
+    let is_known = |one: &Conversation| working.contains(&(one.peer.ip, one.service()));
+
     let calls = silent.into_iter().filter_map(|one| {
-        let blocking = rules.blocker(one.direction, one.peer.ip, one.protocol, one.port).cloned();
-        let meant = meant_for(&entries, deployment, one).filter(|at| {
-            match answered_at.get(&(one.device, Some(*at))) {
-                Some(latest) => *latest < one.totals.last,
-                // Some UDP services never answer.
-                None => one.protocol == Protocol::TCP,
+        let server = server_of(one);
+        let all = server.and_then(|server| by_server.get(&(one.device, server)));
+        let all = all.map_or(&[][..], Vec::as_slice);
+        let is_two_way =
+            all.iter().any(|one| one.answered && one.totals.last_reply > Timestamp::EPOCH);
+        let answered_at =
+            all.iter().map(|one| last_answer(one, is_two_way)).max().unwrap_or_default();
+        let was_answered = all.iter().any(|one| one.answered);
+        // Some UDP services never answer.
+        let is_waiting =
+            answered_at < one.totals.last_silent && (was_answered || one.protocol == Protocol::TCP);
+        let allowing = match server {
+            Some(Server::Entry(at)) if is_waiting => Some(entries[at].clone()),
+            _ => None,
+        };
+        let blocking = blocker(one).cloned();
+        let outcome = match &blocking {
+            Some(_) if one.answered => return None,
+            Some(_) => judge.outcome(one, allowing.is_some()),
+            None if all.is_empty() || !is_waiting || !is_known(one) => return None,
+            None => {
+                let allowed = all
+                    .iter()
+                    .filter(|one| is_silent(one) && is_known(one) && blocker(one).is_none());
+                let silences = allowed.map(|one| &one.totals.silences);
+                let interval = all.iter().filter_map(|one| one.totals.interval).min();
+                match outage::is_lasting(silences, answered_at.max(deployment.at), interval) {
+                    true => Outcome::Outage,
+                    false => Outcome::Waiting,
+                }
             }
-        });
-        let allowing = meant.map(|at| entries[at].clone());
-        let outcome = match (&blocking, &allowing) {
-            (Some(_), _) => judge.outcome(one, allowing.is_some()),
-            (None, Some(_)) => Outcome::Outage,
-            (None, None) => return None,
         };
         Some(Call { conversation: one, allowing, blocking, outcome })
     });
@@ -141,6 +193,19 @@ fn meant_for(entries: &[Entry], deployment: &Deployment, one: &Conversation) -> 
     })
 }
 
+/// Whether a device has alarms or is life support.
+pub(super) fn is_vital(site: &Site, device: DeviceId) -> bool {
+    site.host(device).is_some_and(|host| has_alarms(built_in(), host))
+        || site.has_life_support(built_in(), [device])
+}
+
+/// Whether a call logs on to a device, or reaches another of its closed ports from outside care.
+fn is_maintenance(call: &Conversation, is_care: bool) -> bool {
+    !call.is_outbound()
+        && administration::is_listed(call.direction, call.protocol, call.port)
+        && (!is_care || administration::is_logon(call.protocol, call.port))
+}
+
 /// The facts by which a blocked call is judged.
 struct Judge<'h> {
     history: &'h History<'h>,
@@ -157,6 +222,8 @@ struct Judge<'h> {
     peers: BTreeMap<Prefix, BTreeSet<IpAddr>>,
     /// Also those that were answered with `not-needed`, because an answer can be wrong.
     needs: Vec<&'static Need>,
+    /// The devices with alarms or life support.
+    vital: Devices,
     /// The ports on which each caller got no answer.
     tried: BTreeMap<IpAddr, BTreeSet<u16>>,
 }
@@ -171,6 +238,7 @@ impl<'h> Judge<'h> {
             );
             one.action == Verdict::Allow && matches!(one.peer, Peer::Role(_)) && !is_wide
         });
+        let is_policy = deployed.policy.content.target.is_policy();
         let mut tried = BTreeMap::<_, BTreeSet<_>>::new();
         silent.iter().for_each(|one| _ = tried.entry(one.source()).or_default().insert(one.port));
         // A blocked datagram is no precedent for the next.
@@ -191,11 +259,17 @@ impl<'h> Judge<'h> {
                 .flatten()
                 .copied()
                 .collect(),
-            is_patch: !deployed.policy.content.target.is_policy(),
+            is_patch: !is_policy,
             guests: history.site.zoned(&["guest"]),
             used: uses().map(|one| (one.direction, one.protocol, next_ports(one))).collect(),
             peers,
             needs: needs::applying(built_in(), history),
+            vital: history
+                .subjects
+                .iter()
+                .copied()
+                .filter(|id| is_policy && is_vital(history.site, *id))
+                .collect(),
             tried,
         }
     }
@@ -203,12 +277,30 @@ impl<'h> Judge<'h> {
     /// `is_meant` tells whether an entry is for this service, but lacks the peer.
     fn outcome(&self, call: &Conversation, is_meant: bool) -> Outcome {
         let is_care = self.is_care(call);
-        match self.ground(call, is_care).or(is_meant.then_some(Ground::UsedByClass)) {
-            Some(_) if self.is_scan(call) => Outcome::Attempt,
-            Some(ground) => Outcome::Cut(ground),
-            None if is_care => Outcome::Attempt,
-            None => Outcome::Stopped,
+        let ground = self.ground(call, is_care).or(is_meant.then_some(Ground::UsedByClass));
+        // A ward's computer may show the record. One that has only inherited an address is named by `policy-drift`.
+        let is_in_ward = self.history.networks().is_some();
+        match ground {
+            Some(Ground::CareHost) if call.is_bystander && is_in_ward && !self.is_scan(call) => {
+                Outcome::Cut(Ground::CareHost)
+            }
+            _ if call.is_bystander => Outcome::Stopped,
+            None if !is_care => Outcome::Stopped,
+            _ if self.is_scan(call) => Outcome::Scan,
+            Some(Ground::CareHost) => Outcome::Cut(Ground::CareHost),
+            Some(ground) if !is_maintenance(call, is_care) => Outcome::Cut(ground),
+            _ => Outcome::Attempt,
         }
+    }
+
+    /// Whether a call goes from a device with alarms or life support to a care host.
+    fn is_vital(&self, call: &Conversation) -> bool {
+        let site = self.history.site;
+        call.is_outbound()
+            && call.protocol == Protocol::TCP
+            && self.vital.contains(&call.device)
+            && self.is_care(call)
+            && !site.share_subnet(call.address, call.peer.ip)
     }
 
     fn ground(&self, call: &Conversation, is_care: bool) -> Option<Ground> {
@@ -292,9 +384,10 @@ impl Call<'_> {
     pub(super) fn is_attempt(&self) -> bool {
         let one = self.conversation;
         match self.outcome {
-            Outcome::Attempt => true,
-            Outcome::Cut(Ground::CareHost) | Outcome::Stopped | Outcome::Outage => false,
+            Outcome::Scan | Outcome::Attempt => true,
+            Outcome::Cut(Ground::CareHost) => false,
             Outcome::Cut(_) => administration::is_listed(one.direction, one.protocol, one.port),
+            Outcome::Stopped | Outcome::Outage | Outcome::Waiting => false,
         }
     }
 
@@ -311,11 +404,12 @@ impl Call<'_> {
                 self.conversation.peer.ip
             ),
             (Some(entry), None) => format!("'{entry}', because no earlier entry allows it"),
-            (None, allowing) => {
-                let allowing = allowing.as_ref().map(ToString::to_string).unwrap_or_default();
-                format!(
-                    "none as exported: '{allowing}' lets it pass, so check the server and the loaded rules"
-                )
+            (None, Some(allowing)) => format!(
+                "none as exported: '{allowing}' lets it pass, so check the server and the loaded rules"
+            ),
+            (None, None) => {
+                "none as exported: the level lets it pass, so check the server and the loaded rules"
+                    .to_owned()
             }
         }
     }

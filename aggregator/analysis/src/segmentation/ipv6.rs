@@ -10,6 +10,8 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::segmentation::{Peer, Prefix, Resolution};
 
 use super::addresses::AddressSet;
+use super::networks;
+use super::selection::Selection;
 use super::site::{Devices, Site};
 
 const fn key(first: u16, length: u8) -> Peer {
@@ -119,6 +121,14 @@ pub fn drop_prefixes(resolution: &mut Resolution) {
 
 /// The devices that may take an IPv6 address which the rules miss.
 pub fn uncovered(resolution: &Resolution, site: &Site, cover: Cover) -> Devices {
+    if let Some(covered) = networks::frozen(resolution) {
+        let is_missed = |ip: &IpAddr| ip.is_ipv6() && !covered.contains(*ip);
+        let mut inside = Selection::of_networks(site, covered.clone()).subjects;
+        if !networks::lacks_ipv6(resolution) {
+            inside.retain(|id| site.addresses(*id).iter().any(is_missed));
+        }
+        return inside;
+    }
     let all: Devices = resolution.devices.values().copied().collect();
     let uses_ipv6 =
         resolution.devices.keys().any(IpAddr::is_ipv6) || !prefixes(resolution).is_empty();

@@ -9,6 +9,7 @@ use wardmesh_domain::state::segmentation::{
 };
 
 use super::grant::keep_answers;
+use super::networks::is_network_policy;
 use super::roles::Derived;
 use super::services::EPHEMERAL;
 use super::services::{Group, UNPRIVILEGED, services};
@@ -38,7 +39,7 @@ pub fn learn(selector: Definition, histories: &[History<'_>]) -> Result<Draft, S
         history.subjects.iter().filter_map(|id| history.site.value(*id, Field::Model))
     });
     let models: BTreeSet<_> = models.collect();
-    if models.len() > 1 {
+    if models.len() > 1 && !is_network_policy(&definition) {
         warnings.push(format!(
             "The devices are of several models ({}). A policy for each --model is tighter.",
             sample(models)

@@ -12,6 +12,7 @@ use wardmesh_domain::state::segmentation::{
 };
 
 use super::administration::{self, is_ransomware_path, ransomware_paths};
+use super::networks;
 use super::roles::Derived;
 
 /// The traffic that a policy allows beside that from which it was learned.
@@ -55,6 +56,11 @@ impl Level {
             Self::Peers => "also new care hosts, and those that change address",
             Self::Services => "also new ports, directions and multicast groups",
         }
+    }
+
+    /// Whether a network policy can have it. The narrower levels hold single hosts, which come and go in a ward.
+    pub const fn suits_networks(self) -> bool {
+        matches!(self, Self::Contain | Self::Boundary)
     }
 
     /// The role that may use any port.
@@ -148,8 +154,10 @@ fn keep_ransomware_paths(definition: &mut Definition) {
             || service.is_some_and(|(protocol, ports)| is_ransomware_path(protocol, ports.first))
     });
     let is_used = |peer: &Peer| definition.entries.iter().any(|entry| entry.peer == *peer);
-    definition.infer.retain(|peer, _| is_used(peer));
-    definition.bindings.values_mut().for_each(|bound| bound.retain(|peer, _| is_used(peer)));
+    definition.infer.retain(|peer, _| is_used(peer) || *peer == Derived::PolicyDevices.peer());
+    for bound in definition.bindings.values_mut() {
+        bound.retain(|peer, _| is_used(peer) || networks::is_selector(peer));
+    }
     definition.bindings.retain(|_, bound| !bound.is_empty());
 }
 

@@ -7,6 +7,7 @@
 
 pub(crate) mod addresses;
 pub(crate) mod administration;
+mod alerts;
 pub mod allow;
 pub mod answers;
 pub mod block;
@@ -29,6 +30,8 @@ pub mod mitigation;
 pub mod monitor;
 pub mod mud;
 pub mod needs;
+pub mod networks;
+mod outage;
 pub mod patch;
 pub mod picture;
 pub mod probes;
@@ -38,15 +41,18 @@ pub mod resolve;
 pub mod review;
 mod roles;
 pub mod ruleset;
+pub mod selection;
 mod services;
 pub mod simulate;
 pub mod site;
+pub mod stamp;
 mod standbys;
 mod survey;
 mod suspicion;
 #[cfg(test)]
 mod tests;
 pub mod traffic;
+pub mod verdict;
 pub mod warnings;
 
 pub(crate) use call::Call;

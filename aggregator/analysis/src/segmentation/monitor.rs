@@ -1,46 +1,40 @@
 //! Finds violations, interruptions, drift and obsolete rules at one site. The result depends only on its inputs, so any leader can repeat it.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::summary::built_in;
-use wardmesh_common::id::{DeviceId, SiteId, TenantId};
-use wardmesh_common::net::Transport;
+use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_common::wording::counted;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Endpoint, Facts};
+use wardmesh_domain::state::alerts::{Alert, AlertKey};
 use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::segmentation::Prefix;
-use wardmesh_domain::state::segmentation::{Drift, Family, Protocol, Revision};
+use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::segmentation::{Drift, Prefix, Protocol, Revision};
 
+use super::alerts::{alert, interruption, with_flows};
 use super::deployed::Deployed;
-use super::drift::{leaks, moves};
+use super::drift::Cause;
 use super::interruption::{Call, Ground, Outcome, unanswered};
 use super::level::Level;
-use super::mitigation::untrusted_exemptions;
-use super::needs::has_alarms;
-use super::resolve::{refreshed, resolve};
+use super::resolve::resolve;
 use super::roles::Derived;
 use super::ruleset::Ruleset;
+use super::selection::Selection;
 use super::site::{Devices, Site};
-use super::traffic::Flow;
-use super::traffic::{Conversation, History, Traffic};
-use super::{sample, sample_of};
-use crate::rulesets::rollback;
+use super::traffic::{Conversation, Flow, History, Traffic};
+use crate::findings::traffic;
 
 pub(super) const VIOLATED: &str = "policy-violated";
 pub(super) const DRIFT: &str = "policy-drift";
 pub(super) const INTERRUPTION: &str = "policy-interruption";
 const RETIREMENT: &str = "policy-retirement";
 
-/// The addresses in one member of a finding's details, which holds 1,000 bytes, and the number of such members.
-const PEERS_IN_DETAIL: usize = 23;
-const PEER_DETAILS_MAX: usize = 24;
+/// The first apply version with documents.
+const DOCUMENTS_VERSION: u16 = 4;
 
 /// The policies that are watched at one site.
 #[derive(Default)]
@@ -57,6 +51,39 @@ pub struct Watched {
 pub struct Report {
     pub alerts: Vec<Alert>,
     pub drifts: Vec<Drift>,
+    /// The findings whose cause is over.
+    pub ended: Vec<Ended>,
+    /// The documents to write.
+    pub coverage: Vec<Change>,
+    /// The source and the destination of each allowed call that waits for an answer.
+    waiting: BTreeSet<(IpAddr, IpAddr)>,
+}
+
+pub struct Ended {
+    pub key: AlertKey,
+    /// The time of the evidence, which says nothing about a finding that was seen later. `None` for the present.
+    pub(super) as_of: Option<Timestamp>,
+}
+
+/// The calls to which nothing came back under the site's deployments, by what they show.
+struct Unanswered {
+    /// They are reported only as interruptions.
+    excused: BTreeSet<Flow>,
+    attempts: BTreeSet<Flow>,
+    scans: BTreeSet<Flow>,
+}
+
+/// The pending findings about deployments that were withdrawn.
+pub fn withdrawn(state: &State, tenant: &TenantId) -> Vec<AlertKey> {
+    let mut keys = Vec::new();
+    for Revision { name, .. } in state.latest_policies(tenant).iter().map(Arc::as_ref) {
+        for rollout in state.rollouts(tenant, name).iter().filter(|one| one.deployment.is_none()) {
+            keys.extend(Cause::ALL.map(|cause| cause.key(name, &rollout.site)));
+            keys.push(AlertKey::new(INTERRUPTION, Some(rollout.site.clone()), name));
+        }
+    }
+    keys.retain(|key| state.finding_of(tenant, key).is_some_and(|one| one.status.is_pending()));
+    keys
 }
 
 impl Watched {
@@ -98,8 +125,9 @@ impl Watched {
 
     /// The devices whose traffic [`Self::check`] needs.
     pub fn devices(&self, site: &Site) -> Devices {
-        let monitored = self.monitored.iter().flat_map(|policy| site.subjects(&policy.content));
-        monitored.chain(self.deployed.iter().flat_map(|one| one.devices(site))).collect()
+        let monitored = self.monitored.iter().map(|policy| Selection::of(site, &policy.content));
+        let all = monitored.chain(self.deployed.iter().map(|one| one.selection(site)));
+        all.flat_map(|selection| selection.hosts()).collect()
     }
 
     /// `is_exposed` tells whether a device's firmware is still affected by an advisory.
@@ -111,7 +139,7 @@ impl Watched {
         is_exposed: &dyn Fn(&Device, &str) -> bool,
     ) -> Report {
         let histories: Vec<_> =
-            self.deployed.iter().map(|one| traffic.history(site, one.devices(site))).collect();
+            self.deployed.iter().map(|one| traffic.history(site, one.selection(site))).collect();
         let calls = self.deployed.iter().zip(&histories).map(|(deployed, history)| {
             let target = &deployed.policy.content.target;
             let mut calls =
@@ -126,11 +154,18 @@ impl Watched {
             wanted.map(|one| one.conversation.flow()).collect()
         };
         let cuts = flows(|one| one.is_cut());
-        // A device's call to any other host is also a violation, because it may be an implant's.
-        let excused = flows(|one| one.outcome == Outcome::Cut(Ground::CareHost));
-        let attempts = flows(|one| one.is_attempt());
-        let alerts = self.violations(site, traffic, &excused, &attempts);
-        let mut report = Report { alerts, drifts: Vec::new() };
+        let unanswered = Unanswered {
+            // A device's call to any other host is also a violation, because it may be an implant's.
+            excused: flows(|one| one.outcome == Outcome::Cut(Ground::CareHost)),
+            attempts: flows(|one| one.is_attempt()),
+            scans: flows(|one| one.outcome == Outcome::Scan),
+        };
+        let waiting = flows(|one| one.outcome == Outcome::Waiting);
+        let mut report = Report {
+            alerts: self.violations(site, traffic, &unanswered),
+            waiting: waiting.into_iter().map(|(ends, ..)| ends).collect(),
+            ..Report::default()
+        };
         for ((deployed, history), calls) in self.deployed.iter().zip(&histories).zip(calls) {
             let policy = &deployed.policy;
             let target = &policy.content.target;
@@ -153,7 +188,7 @@ impl Watched {
                     one.is_cut()
                         || one.is_interruption() && !cuts.contains(&one.conversation.flow())
                 });
-                report.alerts.extend(interruption(deployed, &Vec::from_iter(own), site));
+                report.add_interruption(deployed, history, &Vec::from_iter(own));
             }
             let Some(reason) = obsolete else { continue };
             let title = format!(
@@ -171,21 +206,21 @@ impl Watched {
     }
 
     /// Traffic that none of a device's allow-lists allows, or that `contain` closes. Unanswered callers, other than
-    /// `attempts`, and internal pings are not its doing. `cuts` are reported only as interruptions.
-    fn violations(
-        &self,
-        site: &Site,
-        traffic: &Traffic,
-        cuts: &BTreeSet<Flow>,
-        attempts: &BTreeSet<Flow>,
-    ) -> Vec<Alert> {
+    /// attempts, and internal pings are not its doing.
+    fn violations(&self, site: &Site, traffic: &Traffic, unanswered: &Unanswered) -> Vec<Alert> {
+        let Unanswered { excused, attempts, scans } = unanswered;
         let compile = |policy: &Arc<Revision>| {
             let definition = &policy.content.definition;
-            let history = traffic.history(site, site.subjects(&policy.content));
+            let history = traffic.history(site, Selection::of(site, &policy.content));
             let mut resolution = resolve(definition, &history).0;
             resolution.peers.entry(Derived::Care.peer()).and_modify(|care| care.extend(&self.care));
             let is_allow_list = Level::of(definition) != Level::Contain;
-            Compiled { rules: Ruleset::new(definition, &resolution), history, is_allow_list }
+            Compiled {
+                rules: Ruleset::new(definition, &resolution),
+                history,
+                is_allow_list,
+                saved_at: policy.at,
+            }
         };
         let all: Vec<_> = self.monitored.iter().chain(&self.version_1).map(compile).collect();
         let violates = |own: &Compiled<'_>, one: &Conversation| {
@@ -195,25 +230,36 @@ impl Watched {
                     && other.history.subjects.contains(&one.device)
             });
             let is_act = one.answered
-                || !cuts.contains(&one.flow())
+                || !excused.contains(&one.flow())
                     && (one.is_outbound() || attempts.contains(&one.flow()));
-            // The policy did not select a host before an answer named it.
-            let is_after_naming = site.named_at(one.device).is_none_or(|at| one.totals.last > at);
+            // The policy did not select a host before an answer named it. A network's earlier traffic was simulated.
+            let selected_at =
+                own.history.networks().map(|_| own.saved_at).or_else(|| site.named_at(one.device));
+            // The policy was not learned from the computers in its networks, so their usual work would violate it.
+            let is_judged = !own.history.has_computer(one) || scans.contains(&one.flow());
             is_act
-                && is_after_naming
+                && is_judged
+                && selected_at.is_none_or(|at| one.totals.last > at)
                 && (one.protocol != Protocol::ICMP || one.peer.external)
                 && own.blocks(one)
                 && lists.all(|other| other.blocks(one))
         };
-        let alerts = self.monitored.iter().zip(&all).filter_map(|(policy, own)| {
+        let alerts = self.monitored.iter().zip(&all).flat_map(|(policy, own)| {
             let title = format!("Policy '{}' was violated at {}", policy.name, site.id);
             let flows: Vec<_> =
                 own.history.conversations.iter().filter(|one| violates(own, one)).collect();
-            with_flows(
-                alert(VIOLATED, policy, site, Severity::Medium, title, Timestamp::EPOCH),
-                &flows,
-                site,
-            )
+            // Blocked maintenance wakes nobody.
+            let (stopped, others): (Vec<_>, Vec<_>) = flows.into_iter().partition(|one| {
+                !one.answered && !one.is_outbound() && !scans.contains(&one.flow())
+            });
+            let violation =
+                alert(VIOLATED, policy, site, Severity::Medium, title, Timestamp::EPOCH);
+            let title = format!("Policy '{}' stopped administration at {}", policy.name, site.id);
+            let mut attempt = alert(VIOLATED, policy, site, Severity::Low, title, Timestamp::EPOCH);
+            attempt.key.key += ", administration";
+            with_flows(violation, &others, site)
+                .into_iter()
+                .chain(with_flows(attempt, &stopped, site))
         });
         alerts.collect()
     }
@@ -224,79 +270,47 @@ struct Compiled<'a> {
     rules: Ruleset,
     history: History<'a>,
     is_allow_list: bool,
+    saved_at: Timestamp,
 }
 
 impl Compiled<'_> {
+    /// A peer's new lease does not turn its earlier traffic into a violation.
     fn blocks(&self, one: &Conversation) -> bool {
-        self.rules.blocker(one.direction, one.peer_ip(), one.protocol, one.port).is_some()
+        let is_blocked =
+            |peer| self.rules.blocker(one.direction, peer, one.protocol, one.port).is_some();
+        is_blocked(one.peer_ip()) && is_blocked(one.peer.ip)
     }
 }
 
 impl Report {
-    fn add_drift(&mut self, deployed: &Deployed, history: &History<'_>, now: Timestamp) {
-        let Deployed { policy, deployment, .. } = deployed;
+    fn add_interruption(&mut self, deployed: &Deployed, history: &History<'_>, calls: &[Call<'_>]) {
         let site = history.site;
-        let leaks = leaks(deployed.definition(), deployment, history);
-        let moves = moves(deployed, site);
-        let (kind, name) = (policy.content.target.kind(), &policy.name);
-        let title = format!(
-            "Traffic that the deployed {kind} '{name}' forbids was answered at {}",
-            site.id
-        );
-        self.alerts.extend(with_flows(
-            alert(DRIFT, policy, site, Severity::High, title, now),
-            &leaks,
-            site,
-        ));
-        let moved: Devices = moves.values().map(|one| site.whole_of(one.device)).collect();
-        if !moves.is_empty() {
-            let changes = sample(moves.values().map(|one| &one.text));
-            let title = format!(
-                "Addresses in the deployed {kind} '{name}' changed at {}: {changes}",
-                site.id
-            );
-            let mut alert = alert(DRIFT, policy, site, Severity::High, title, now);
-            alert.key.key = format!("{name}, addresses");
-            alert.devices.extend(&moved);
+        if let Some(alert) = interruption(deployed, calls, site) {
             self.alerts.push(alert);
+            return;
         }
-        let is_mitigating =
-            policy.content.target.advisory.is_some() && !deployment.protected.is_empty();
-        let opened = is_mitigating
-            .then(|| {
-                untrusted_exemptions(
-                    &policy.content.definition,
-                    &refreshed(deployment.resolution.clone(), site),
-                    site,
-                )
-            })
-            .flatten();
-        if let Some(reason) = &opened {
-            let title = format!(
-                "The deployed {kind} '{name}' no longer mitigates at {}: {reason}",
-                site.id
-            );
-            let mut alert = alert(DRIFT, policy, site, Severity::High, title, now);
-            alert.key.key = format!("{name}, exemptions");
-            alert.devices.extend(&history.subjects);
-            self.alerts.push(alert);
-        }
-        let affects_all =
-            opened.is_some() || !leaks.is_empty() || moves.values().any(|one| one.is_peer);
-        let unprotected: Vec<_> = deployment
-            .protected
-            .iter()
-            .copied()
-            .filter(|id| affects_all || moved.contains(&site.whole_of(*id)))
-            .collect();
-        if !unprotected.is_empty() || !moves.is_empty() || (affects_all && !deployment.drifted) {
-            let (name, site, moved) = (name.clone(), site.id.clone(), moves.into_keys().collect());
-            self.drifts.push(Drift { name, site, confirmed_at: deployment.at, unprotected, moved });
-        }
+        let replies = history.conversations.iter().map(|one| one.totals.last_reply);
+        self.ended.push(Ended {
+            key: AlertKey::new(INTERRUPTION, Some(site.id.clone()), &deployed.policy.name),
+            as_of: replies.chain([deployed.deployment.at]).max(),
+        });
     }
 
-    /// Drops the alerts that would add nothing to their findings.
+    /// Drops what would change no finding, and what the cluster cannot store.
     pub fn keep_new(&mut self, state: &State, tenant: &TenantId) {
+        let is_waiting = |finding: &Finding| {
+            let facts = traffic(state, finding);
+            let ends = facts.source.and_then(|one| one.ip).zip(facts.peer.and_then(|one| one.ip));
+            finding.rule == INTERRUPTION && ends.is_some_and(|ends| self.waiting.contains(&ends))
+        };
+        self.ended.retain(|Ended { key, as_of }| {
+            state.finding_of(tenant, key).is_some_and(|finding| {
+                finding.status.is_pending()
+                    && as_of.is_none_or(|at| finding.last_seen <= at)
+                    && !is_waiting(finding)
+            })
+        });
+        self.coverage.retain(|_| state.apply_version() >= DOCUMENTS_VERSION);
         self.alerts.retain_mut(|alert| {
             let Some(finding) = state.finding_of(tenant, &alert.key) else { return true };
             let known: Devices =
@@ -312,111 +326,4 @@ impl Report {
             is_new && alert.key.rule != RETIREMENT
         });
     }
-}
-
-/// One alert for a policy's interrupted calls. It describes the most severe, and of those the latest, and names every peer.
-fn interruption(deployed: &Deployed, all: &[Call<'_>], site: &Site) -> Option<Alert> {
-    let is_critical = |one: &Call<'_>| {
-        let ends = || one.conversation.peer.device.into_iter().chain([one.conversation.device]);
-        one.is_cut()
-            && (site.has_life_support(built_in(), ends())
-                || ends().filter_map(|id| site.host(id)).any(|end| has_alarms(built_in(), end)))
-    };
-    let last = |one: &Call<'_>| one.conversation.totals.last_silent;
-    let first = all.iter().max_by_key(|one| (is_critical(one), one.is_cut(), last(one)))?;
-    let policy = &deployed.policy;
-    let kind = policy.content.target.kind();
-    let name = &policy.name;
-    let title = match first.outcome {
-        Outcome::Cut(Ground::CareHost) => {
-            format!("The deployed {kind} '{name}' cuts off care traffic at {}", site.id)
-        }
-        Outcome::Cut(_) => {
-            format!("The deployed {kind} '{name}' may cut off care traffic at {}", site.id)
-        }
-        _ => {
-            format!("Allowed calls go unanswered under the deployed {kind} '{name}' at {}", site.id)
-        }
-    };
-    let severity = if is_critical(first) { Severity::Critical } else { Severity::High };
-    let mut alert = with_flows(
-        alert(INTERRUPTION, policy, site, severity, title, Timestamp::EPOCH),
-        &[first.conversation],
-        site,
-    )?;
-    alert.at = all.iter().map(last).max()?;
-    alert.devices =
-        all.iter().map(|one| one.conversation.device).collect::<Devices>().into_iter().collect();
-    let peers: BTreeSet<_> = all.iter().map(|one| one.conversation.peer.ip).collect();
-    if peers.len() > 1 {
-        alert.title += &format!(", and {}", counted(peers.len() as u64 - 1, "more peer"));
-    }
-    let details = [
-        ("address", first.conversation.peer.ip.to_string()),
-        ("likely_rule", first.likely_rule()),
-        ("rollback", rollback(deployed.format, name, &site.id)),
-    ];
-    alert.detail.extend(details.map(|(key, value)| (key.to_owned(), value)));
-    if let Outcome::Cut(ground) = first.outcome {
-        alert.detail.insert("reason".to_owned(), ground.text().to_owned());
-    }
-    alert.detail.extend(peer_details(&Vec::from_iter(peers)));
-    Some(alert)
-}
-
-/// `peers`, `peers_2` and so on. The last one counts the addresses that do not fit.
-fn peer_details(peers: &[IpAddr]) -> impl Iterator<Item = (String, String)> {
-    let starts = (0..peers.len()).step_by(PEERS_IN_DETAIL).take(PEER_DETAILS_MAX);
-    starts.zip(1..).map(|(start, number)| {
-        let key = if number == 1 { "peers".to_owned() } else { format!("peers_{number}") };
-        let most = if number == PEER_DETAILS_MAX { peers.len() } else { PEERS_IN_DETAIL };
-        (key, sample_of(peers[start..].iter().take(most), PEERS_IN_DETAIL))
-    })
-}
-
-fn alert(
-    rule: &str,
-    policy: &Revision,
-    site: &Site,
-    severity: Severity,
-    title: String,
-    at: Timestamp,
-) -> Alert {
-    let mut alert =
-        Alert::new(AlertKey::new(rule, Some(site.id.clone()), &policy.name), severity, title, at);
-    alert.detail = [
-        ("policy".to_owned(), policy.name.clone()),
-        ("revision".to_owned(), policy.number.to_string()),
-    ]
-    .into();
-    alert
-}
-
-/// Adds the devices of some flows and the facts of the latest; `None` without flows.
-fn with_flows(mut alert: Alert, flows: &[&Conversation], site: &Site) -> Option<Alert> {
-    let latest = flows.iter().max_by_key(|one| one.totals.last)?;
-    let end = |device: Option<DeviceId>, ip| Some(Endpoint { device, ip: Some(ip), mac: None });
-    let (source, peer) = latest
-        .direction
-        .order(end(Some(latest.device), latest.address), end(latest.peer.device, latest.peer.ip));
-    let transport = match latest.protocol {
-        Protocol::TCP => Transport::Tcp,
-        Protocol::UDP => Transport::Udp,
-        Protocol::ICMP => Transport::Icmp,
-        other => Transport::Other(other.number(Family::V4)),
-    };
-    let ports = Vec::from_iter(latest.protocol.has_ports().then_some(latest.port));
-    let text = format!("{}, {}", site.name(latest.device), latest.describe());
-    alert.at = latest.totals.last;
-    alert.title = format!("{}: {text}", alert.title);
-    alert.facts = Facts {
-        source,
-        peer,
-        transport: Some(transport),
-        ports,
-        protocol: latest.totals.application.as_deref().map(str::to_owned),
-    };
-    alert.devices = flows.iter().map(|one| one.device).collect::<Devices>().into_iter().collect();
-    alert.detail.insert("latest".to_owned(), text);
-    Some(alert)
 }

@@ -149,8 +149,11 @@ pub(super) fn applying(knowledge: &Knowledge, history: &History<'_>) -> Vec<&'st
         history.trusted().any(|one| one.totals.application.as_deref() == Some(application))
     };
     let applies = |need: &&Need| {
-        history.devices().any(|device| need.is_of_class(knowledge, device))
-            && need.requires.as_deref().is_none_or(speaks)
+        let has_it = |device: &Device| {
+            need.is_of_class(knowledge, device)
+                || need.classes.is_empty() && device.is_presumed_equipment()
+        };
+        history.devices().any(has_it) && need.requires.as_deref().is_none_or(speaks)
     };
     KNOWN.iter().filter(applies).collect()
 }

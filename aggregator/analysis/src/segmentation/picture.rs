@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_common::wording::counted;
+use wardmesh_common::wording::{counted, label};
 use wardmesh_domain::state::segmentation::{Direction, Family};
 
 use super::addresses::AddressSet;
@@ -11,9 +11,14 @@ use super::sample_of;
 use super::services::{is_group, next_ports};
 use super::site::Devices;
 use super::traffic::History;
+use crate::host_kinds;
 
 /// The services that a group's description names.
 const SERVICES_MAX: usize = 3;
+
+/// The kinds of host, and the networks, that a group names.
+const KINDS_MAX: usize = 3;
+const NETWORKS_MAX: usize = 3;
 
 /// Hosts with the same access.
 #[derive(Debug)]
@@ -23,6 +28,8 @@ pub struct Group {
     pub direction: Option<Direction>,
     pub title: String,
     pub detail: String,
+    /// The networks of its hosts, as in `In Ward 4 and Servers`. Empty if it has no host.
+    pub place: String,
     /// The devices were seen to exchange this traffic.
     pub is_learned: bool,
     /// The names of its members.
@@ -75,6 +82,10 @@ enum Extent {
 
 struct Party {
     name: String,
+    /// A host's kind, or the word for a network.
+    noun: &'static str,
+    /// The name of a host's network.
+    network: Option<String>,
     addresses: AddressSet,
     extent: Extent,
 }
@@ -100,6 +111,8 @@ fn parties(reach: &Reach, history: &History<'_>) -> Vec<Party> {
     let others = site.hosts.iter().filter(|(id, _)| !history.subjects.contains(id));
     let hosts = others.filter(|(_, host)| !host.addresses.is_empty()).map(|(id, host)| Party {
         name: site.name(*id),
+        noun: host_kinds::noun(&host.device),
+        network: host.addresses.first().map(|ip| site.network_name(site.subnet_of(*ip))),
         addresses: host.addresses.iter().copied().collect(),
         extent: Extent::Host,
     });
@@ -113,22 +126,55 @@ fn parties(reach: &Reach, history: &History<'_>) -> Vec<Party> {
             Subject::Internet => ("the internet".to_owned(), Extent::Rest),
             _ => return None,
         };
-        Some(Party { name, addresses: row.addresses.clone(), extent })
+        Some(Party {
+            name,
+            noun: "network",
+            network: None,
+            addresses: row.addresses.clone(),
+            extent,
+        })
     });
     hosts.chain(rows).collect()
 }
 
-/// `pacs-1`, `16 hosts` or `3 hosts, 2 networks and the internet`.
+/// Distinct values with their numbers, the most frequent first.
+fn by_frequency<T: Ord>(values: impl Iterator<Item = T>) -> Vec<(T, u64)> {
+    let mut counts = BTreeMap::new();
+    values.for_each(|value| *counts.entry(value).or_default() += 1);
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+    counts
+}
+
+/// `In Ward 4, Servers`, after the kind of a single host.
+fn place<'a>(kind: Option<&str>, networks: impl Iterator<Item = &'a str>) -> String {
+    let networks = by_frequency(networks);
+    let names = sample_of(networks.iter().map(|(name, _)| name), NETWORKS_MAX);
+    match kind {
+        _ if networks.is_empty() => String::new(),
+        Some(kind) => format!("{} in {names}", label(kind)),
+        None => format!("In {names}"),
+    }
+}
+
+/// `pacs-1`, or `12 medical devices, 3 servers, 2 networks and the internet`.
 fn title(parties: &[&Party]) -> String {
     let of = |extent| parties.iter().filter(move |one| one.extent == extent);
     let mut parts = Vec::new();
-    for (extent, noun) in [(Extent::Host, "host"), (Extent::Network, "network")] {
-        match of(extent).collect::<Vec<_>>()[..] {
-            [] => {}
-            [only] if extent == Extent::Host => parts.push(only.name.clone()),
-            ref several => parts.push(counted(several.len() as u64, noun)),
-        }
+    if let [only] = of(Extent::Host).collect::<Vec<_>>()[..] {
+        parts.push(only.name.clone());
+    } else {
+        let kinds =
+            by_frequency(of(Extent::Host).map(|one| one.noun).filter(|noun| *noun != "host"));
+        let named = &kinds[..kinds.len().min(KINDS_MAX)];
+        parts.extend(named.iter().map(|(noun, count)| counted(*count, noun)));
+        let others =
+            of(Extent::Host).count() as u64 - named.iter().map(|(_, count)| count).sum::<u64>();
+        let noun = if named.is_empty() { "host" } else { "other host" };
+        parts.extend((others > 0).then(|| counted(others, noun)));
     }
+    let networks = of(Extent::Network).count() as u64;
+    parts.extend((networks > 0).then(|| counted(networks, "network")));
     let begins_with_rest = parts.is_empty();
     parts.extend(of(Extent::Rest).map(|rest| rest.name.clone()));
     let last = parts.pop().unwrap_or_default();
@@ -141,10 +187,15 @@ fn title(parties: &[&Party]) -> String {
 }
 
 fn group(direction: Option<Direction>, parties: &[&Party], detail: &str) -> Group {
+    let kind = match parties {
+        [only] => Some(only.noun),
+        _ => None,
+    };
     Group {
         direction,
         title: title(parties),
         detail: detail.to_owned(),
+        place: place(kind, parties.iter().filter_map(|one| one.network.as_deref())),
         is_learned: false,
         members: parties.iter().map(|one| one.name.clone()).collect(),
     }
@@ -163,16 +214,18 @@ fn wide_group(reach: &Reach, direction: Direction, parties: &[&Party]) -> Group 
     });
     let closed: Vec<_> = closed.collect();
     let mut group = group(Some(direction), parties, "Any port but administration");
-    let mut privileged = 0;
+    let mut privileged = Vec::new();
     for (party, member) in parties.iter().zip(&mut group.members) {
-        let further = services(closed.iter().copied().filter(|one| party.uses(one)), usize::MAX);
-        if !further.is_empty() {
-            *member += &format!(": also {further}");
-            privileged += 1;
+        let further = || closed.iter().copied().filter(|one| party.uses(one));
+        if further().next().is_some() {
+            *member += &format!(": also {}", services(further(), usize::MAX));
+            privileged.push((&party.name, services(further(), SERVICES_MAX)));
         }
     }
-    if privileged > 0 {
-        group.detail += &format!("; {privileged} with more");
+    match &privileged[..] {
+        [] => {}
+        [(name, further)] => group.detail += &format!(". {name} also has {further}"),
+        several => group.detail += &format!(". {} also have some of that", several.len()),
     }
     group
 }
@@ -199,8 +252,15 @@ fn learned(
     let users: Devices = peers.values().flatten().copied().collect();
     let mut members: Vec<_> = peers.keys().cloned().collect();
     members.sort_by_key(|name| std::cmp::Reverse(peers[name].len()));
+    let site = history.site;
+    let hosts = addresses.iter().filter_map(|ip| Some((*ip, site.holder(*ip)?)));
+    let networks =
+        Vec::from_iter(hosts.clone().map(|(ip, _)| site.network_name(site.subnet_of(ip))));
+    let kind =
+        hosts.clone().next().filter(|_| members.len() == 1).map(|(_, host)| host_kinds::noun(host));
     let group = Group {
         direction: Some(direction),
+        place: place(kind, networks.iter().map(String::as_str)),
         title: sample_of(&members, 1),
         detail: format!(
             "{}, with {}",
@@ -270,6 +330,7 @@ fn cut_off(reach: &Reach, parties: &[Party]) -> Vec<Group> {
         direction: None,
         title: "New administration".to_owned(),
         detail: "Such as SMB, RDP and SSH".to_owned(),
+        place: String::new(),
         is_learned: false,
         members: services.iter().map(ToString::to_string).collect(),
     }));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::segmentation::{
@@ -10,8 +11,10 @@ use wardmesh_domain::state::segmentation::{
 
 use super::addresses::AddressSet;
 use super::level::Level;
+use super::networks::{self, Bound};
 use super::roles::{Derived, web_networks};
 use super::ruleset::{DNS, DO_NOT_BLOCK, NTP, Ruleset, addresses_of};
+use super::selection::Selection;
 use super::site::{Devices, Site};
 use super::traffic::{Conversation, History};
 use super::{ipv6, sample, standbys};
@@ -135,6 +138,10 @@ pub fn resolve(definition: &Definition, history: &History<'_>) -> (Resolution, V
             resolution.peers.insert(peer.clone(), networks);
         }
     }
+    if history.networks().is_some() {
+        let exceptions = Bound::of(definition, site.id.as_str()).exceptions;
+        resolution.peers.insert(networks::exceptions_role(), exceptions.to_vec());
+    }
     let hosts = resolution
         .peers
         .iter()
@@ -144,11 +151,12 @@ pub fn resolve(definition: &Definition, history: &History<'_>) -> (Resolution, V
         .filter_map(|prefix| prefix.host())
         .filter_map(|ip| Some((ip, *site.holders.get(&ip)?)))
         .collect();
-    resolution.devices = history
-        .subjects
-        .iter()
-        .flat_map(|id| site.addresses(*id).iter().map(move |ip| (*ip, *id)))
-        .collect();
+    if let Some(covered) = history.networks() {
+        networks::freeze(&mut resolution, covered);
+    } else {
+        let held = |id: &DeviceId| Vec::from_iter(site.addresses(*id).iter().map(|ip| (*ip, *id)));
+        resolution.devices = history.subjects.iter().flat_map(held).collect();
+    }
     notes.extend(unbound(definition, &resolution, site));
     notes.extend(site.provisional_note(definition));
     notes.extend((!site.central_stations.is_empty()).then(|| {
@@ -195,6 +203,7 @@ pub fn refreshed(mut resolution: Resolution, site: &Site) -> Resolution {
         (site.addresses(*device).contains(ip) || site.is_carried_by(*ip, *device))
             && !exempt.contains(*ip)
     });
+    networks::narrow(&mut resolution, &exempt.complement());
     resolution
 }
 
@@ -211,6 +220,11 @@ pub fn new_central_stations(resolution: &Resolution, site: &Site) -> Option<Stri
 
 /// The devices whose every current address is in a resolution.
 pub fn protected(resolution: &Resolution, site: &Site) -> Devices {
+    if let Some(covered) = networks::frozen(resolution) {
+        let mut inside = Selection::of_networks(site, covered.clone()).subjects;
+        inside.retain(|id| site.addresses(*id).iter().all(|ip| covered.contains(*ip)));
+        return inside;
+    }
     let devices = resolution.devices.values().map(|id| site.whole_of(*id));
     devices
         .filter(|id| site.addresses(*id).iter().all(|ip| resolution.devices.contains_key(ip)))
@@ -225,6 +239,9 @@ pub fn left_out(subjects: &Devices, resolution: &Resolution, site: &Site) -> Vec
             [] => "has no current, undisputed address here",
             addresses if addresses.iter().any(|ip| site.exempt.contains(*ip)) => {
                 "is a central station or on the do-not-block list"
+            }
+            _ if networks::frozen(resolution).is_some() => {
+                "also has an address outside the networks"
             }
             _ => "has an address that was not in the approved simulation",
         };

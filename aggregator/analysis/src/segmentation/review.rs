@@ -8,7 +8,7 @@ use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::segmentation::{Definition, Direction, Family, Prefix, Resolution};
 
 use super::addresses::AddressSet;
-use super::answers::{Limited, limited_networks};
+use super::answers::{Limited, Moving, limited_networks, moving_names};
 use super::ipv6::{self, Cover};
 use super::learn::add_entries;
 use super::level::Level;
@@ -18,6 +18,7 @@ use super::resolve::resolve;
 use super::roles::Derived;
 use super::ruleset::Ruleset;
 use super::simulate::replay;
+use super::site::Site;
 use super::traffic::{Distrust, History};
 use super::warnings::{Kind, Warning};
 use crate::rulesets::FORMATS;
@@ -34,6 +35,8 @@ pub struct Review {
     /// The warnings that are not part of the forecast.
     pub warnings: Vec<Warning>,
     pub(super) limited: BTreeMap<Prefix, Limited>,
+    /// The vendors' names whose next address would be blocked.
+    pub(super) moving: BTreeMap<String, Moving>,
 }
 
 /// The effect of one level on the same devices and traffic.
@@ -70,12 +73,15 @@ impl Review {
             }
             Level::Peers | Level::Services => BTreeMap::new(),
         };
+        let mut moving = moving_names(definition, history);
+        moving.retain(|_, name| level == Level::Boundary && name.is_limited(&reach));
         let mut review = Self {
             needs: needs::assess(knowledge, &reach, resolution, history),
             networks: networks.map(|prefix| (*prefix, other_hosts(history, *prefix))).collect(),
             decisions: decisions(&reach, history),
             warnings: Vec::new(),
             limited,
+            moving,
             reach,
         };
         review.warnings = review.address_warnings(resolution, history);
@@ -97,12 +103,18 @@ impl Review {
         let site = history.site;
         let undecided =
             self.decisions.iter().map(|(ip, reason)| Kind::Undecided(reason.clone()).about([ip]));
+        let is_by_network = history.networks().is_some();
         let addresses = history.subjects.iter().flat_map(|id| site.addresses(*id));
+        let leased = addresses.filter(|ip| !is_by_network && site.is_leased(**ip));
+        let computers = history.selection.bystanders(site).into_iter();
         let formats = FORMATS.iter().filter(|format| {
-            site.has_ipv6() && !ipv6::uncovered(resolution, site, format.ipv6).is_empty()
+            site.has_ipv6()
+                && (!is_by_network || format.names_addresses())
+                && !ipv6::uncovered(resolution, site, format.ipv6).is_empty()
         });
         let others = [
-            Kind::LeasedDevices.about(addresses.filter(|ip| site.is_leased(**ip))),
+            Kind::LeasedDevices.about(leased),
+            Kind::Computers.about(computers.map(|ip| labelled(site, ip))),
             Kind::SharedAddresses.about(shared_addresses(&self.reach, resolution, history)),
             Kind::Ipv6Open.about(formats.map(|format| format.name)),
         ];
@@ -159,11 +171,15 @@ fn other_hosts(history: &History<'_>, Prefix(network): Prefix) -> Vec<String> {
     let held = held.filter(|(ip, id)| {
         others.contains(id) && !history.subjects.contains(id) && site.addresses(**id).contains(ip)
     });
-    let label = |(ip, id): (&IpAddr, _)| match site.name(id) {
+    held.map(|(ip, _)| labelled(site, *ip)).collect()
+}
+
+/// An address, followed by its holder's name if it has one.
+fn labelled(site: &Site, ip: IpAddr) -> String {
+    match site.name_at(ip) {
         name if name == ip.to_string() => name,
         name => format!("{ip} {name}"),
-    };
-    held.map(|(ip, id)| label((ip, *id))).collect()
+    }
 }
 
 /// The doubtful hosts that have talked to the devices or that the rules admit, and the doubtful internet peers.
@@ -246,7 +262,11 @@ pub fn compare(
             open_needs: open.map(|one| one.need.name.as_str()).collect(),
         }
     };
-    Level::WITH_CONTAIN.map(at_level).into()
+    let levels = Level::WITH_CONTAIN.into_iter();
+    levels
+        .filter(|level| history.networks().is_none() || level.suits_networks())
+        .map(at_level)
+        .collect()
 }
 
 /// For each of a policy's entries, the time of the last recorded packet that it decides on.

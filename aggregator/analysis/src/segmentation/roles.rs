@@ -80,32 +80,38 @@ impl Derived {
     pub(super) fn addresses(self, history: &History<'_>) -> BTreeSet<Prefix> {
         let site = history.site;
         let devices = || history.subjects.iter().flat_map(|id| site.addresses(*id)).copied();
+        let own = || match history.networks() {
+            Some(covered) => covered.prefixes(),
+            None => devices().map(Prefix::from).collect(),
+        };
+        let peers = || care_peers(history).into_iter().filter(|ip| is_lasting(history, *ip));
         match self {
             Self::Care => {
                 let care = history.care();
                 let networks: AddressSet = care.networks.iter().copied().collect();
-                let is_single =
-                    |ip: &IpAddr| site.holder(*ip).is_none_or(|host| !site.hides_hosts(host.id));
-                let others = care_peers(history).into_iter().chain(devices()).filter(is_single);
-                let hosts = care.hosts.iter().copied().chain(others);
+                let is_single = |prefix: &Prefix| {
+                    let holder = prefix.host().and_then(|ip| site.holder(ip));
+                    holder.is_none_or(|host| !site.hides_hosts(host.id))
+                };
+                let others = peers().map(Prefix::from).chain(own()).filter(is_single);
+                let hosts = care.hosts.iter().filter(|ip| is_lasting(history, **ip));
                 hosts
-                    .filter(|ip| !networks.contains(*ip))
-                    .map(Prefix::from)
+                    .map(|ip| Prefix::from(*ip))
+                    .chain(others)
+                    .filter(|prefix| !networks.has_prefix(*prefix))
                     .chain(care.networks.iter().copied())
                     .collect()
             }
-            Self::CarePeers => {
-                care_peers(history).into_iter().chain(devices()).map(Prefix::from).collect()
-            }
+            Self::CarePeers => peers().map(Prefix::from).chain(own()).collect(),
             Self::OwnServers => {
                 let is_server = |ip: &IpAddr| {
                     site.holder(*ip).is_none_or(|host| {
                         !is_care_device(host) && !history.subjects.contains(&host.id)
                     })
                 };
-                care_peers(history).into_iter().filter(is_server).map(Prefix::from).collect()
+                peers().filter(is_server).map(Prefix::from).collect()
             }
-            Self::PolicyDevices => devices().map(Prefix::from).collect(),
+            Self::PolicyDevices => own().into_iter().collect(),
             Self::Multicast => {
                 let broadcasts =
                     devices().filter(IpAddr::is_ipv4).map(|ip| site.subnet_of(ip).0.broadcast());
@@ -121,6 +127,15 @@ impl Derived {
             Self::WebNetworks(..) => BTreeSet::new(),
         }
     }
+}
+
+/// Whether a single address may enter a derived role. A network policy's rules must outlast a lease, and only a care
+/// network that it does not cover is likely to reserve one.
+fn is_lasting(history: &History<'_>, ip: IpAddr) -> bool {
+    history.networks().is_none_or(|covered| {
+        let is_in_care = || history.care().networks.iter().any(|network| network.0.contains(&ip));
+        !history.site.is_leased(ip) || !covered.contains(ip) && is_in_care()
+    })
 }
 
 /// The subnets of care networks with a host that a learned entry allows on one web port. Later traffic adds none.

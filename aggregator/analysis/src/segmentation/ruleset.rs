@@ -10,9 +10,9 @@ use wardmesh_domain::state::segmentation::{
 };
 
 use super::addresses::AddressSet;
-use super::ipv6;
 use super::roles::Derived;
 use super::traffic::Conversation;
+use super::{ipv6, networks};
 
 /// Roles that every site has.
 pub(crate) const DNS: &str = "dns";
@@ -99,6 +99,14 @@ pub(crate) fn port_ranges(ranges: impl Iterator<Item = Ports>) -> Vec<Ports> {
     starts.iter().zip(ends).map(|(&first, last)| Ports { first, last }).collect()
 }
 
+/// Appends a range, or extends the last one if they touch.
+pub(crate) fn push_range(ranges: &mut Vec<Ports>, next: Ports) {
+    match ranges.last_mut() {
+        Some(previous) if previous.last + 1 == next.first => previous.last = next.last,
+        _ => ranges.push(next),
+    }
+}
+
 impl Rule {
     pub(crate) fn denies(&self) -> bool {
         self.entry.action == Verdict::Deny
@@ -172,7 +180,9 @@ impl Ruleset {
             }
         }
         let addresses = resolution.devices.keys().map(|ip| Prefix::from(*ip));
-        let devices = addresses.chain(ipv6::prefixes(resolution).iter().copied()).collect();
+        let devices = networks::frozen(resolution).unwrap_or_else(|| {
+            addresses.chain(ipv6::prefixes(resolution).iter().copied()).collect()
+        });
         Self { devices, rules, allows_igmp }
     }
 
@@ -203,6 +213,12 @@ impl Ruleset {
 
     pub(crate) fn for_devices(self, devices: AddressSet) -> Self {
         Self { devices, ..self }
+    }
+
+    /// The peers of the rules that can change a verdict.
+    pub(super) fn deciding_peers(&self) -> BTreeSet<&Peer> {
+        let rules = Direction::BOTH.into_iter().flat_map(|direction| self.rules(direction));
+        rules.map(|rule| &rule.entry.peer).collect()
     }
 
     /// Whether an entry for this service allows some host.

@@ -13,8 +13,8 @@ use super::resolve::{left_out, resolve};
 use super::review::Review;
 use super::roles::Derived;
 use super::ruleset::Ruleset;
-use super::sample;
 use super::traffic::{Conversation, History};
+use super::{sample, stamp};
 
 /// Longer than a weekend.
 const STALE: Duration = Duration::from_hours(4 * 24);
@@ -90,12 +90,14 @@ pub fn simulate<'a>(
             .or_insert_with(|| Derived::Care.addresses(history).into_iter().collect());
     }
     resolution.record_igmp();
+    stamp::mark(&mut resolution);
     // Blocking a peer interrupts that peer too.
     let peers = working().filter_map(|one| one.peer.device);
     let simulation = Simulation {
         revision: policy.number,
-        life_support: site
-            .has_life_support(knowledge, history.subjects.iter().copied().chain(peers)),
+        // A ventilator may join a network tomorrow.
+        life_support: history.networks().is_some()
+            || site.has_life_support(knowledge, history.subjects.iter().copied().chain(peers)),
         blocked: blocked.iter().map(|(one, _)| one.totals.flows).sum(),
         resolution,
         flows,
@@ -118,8 +120,7 @@ pub(super) fn replay<'a>(
     let site = history.site;
     let (mut flows, mut blocked) = (0, Vec::new());
     let is_other_end = |_: &Conversation, next: &Conversation| {
-        next.direction == Direction::Inbound
-            && next.peer.device.is_some_and(|id| history.subjects.contains(&site.whole_of(id)))
+        next.direction == Direction::Inbound && next.is_between_subjects
     };
     for ends in history.conversations.chunk_by(is_other_end) {
         flows += ends.first().map_or(0, |one| one.totals.flows);

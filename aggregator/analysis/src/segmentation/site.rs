@@ -18,8 +18,7 @@ use wardmesh_domain::state::devices::{Address, Device};
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::networks::{Network, SiteNetwork};
 use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::segmentation::Definition;
-use wardmesh_domain::state::segmentation::{Draft, Prefix};
+use wardmesh_domain::state::segmentation::{Definition, Prefix};
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_domain::uses::{self, Shared, Uses};
 
@@ -27,6 +26,7 @@ use super::addresses::AddressSet;
 use super::ruleset::Ruleset;
 use super::sample;
 use super::suspicion::Suspicions;
+use crate::host_kinds::{self, is_dhcp_client};
 use crate::identity::provisional::is_provisional;
 use crate::summary::DeviceSummary;
 
@@ -275,10 +275,18 @@ impl Site {
 
     /// Whether the holder of an address is a DHCP client.
     pub(super) fn is_leased(&self, ip: IpAddr) -> bool {
-        self.holder(ip).filter(|host| !host.router).is_some_and(|host| {
-            host.believed_facts().any(|fact| fact.key() == "dhcp.parameter_list")
-                || host.services.iter().any(|one| !one.serves && one.port == Some(67))
-        })
+        self.holder(ip).is_some_and(is_dhcp_client)
+    }
+
+    /// Whether two addresses are on one link, so that no router filters their traffic.
+    pub(super) fn share_subnet(&self, one: IpAddr, other: IpAddr) -> bool {
+        self.subnet_of(one).0.contains(&other)
+    }
+
+    /// The same, or whether the longest configured prefix of one holds the other: it may be one large link.
+    pub(super) fn may_share_link(&self, one: IpAddr, other: IpAddr) -> bool {
+        let longest = self.networks.iter().rfind(|network| network.0.contains(&one));
+        self.share_subnet(one, other) || longest.is_some_and(|network| network.0.contains(&other))
     }
 
     /// Whether a device is the source of an open attack finding.
@@ -367,6 +375,12 @@ impl Site {
         self.holders.get(&ip).map_or_else(|| ip.to_string(), |id| self.name(*id))
     }
 
+    /// The same after its kind, as in `the office computer PC-7`.
+    pub(super) fn described_at(&self, ip: IpAddr) -> String {
+        let kind = self.holder(ip).map_or("host", host_kinds::noun);
+        format!("the {kind} {}", self.name_at(ip))
+    }
+
     /// Whether any network or host has a routed IPv6 address.
     pub fn has_ipv6(&self) -> bool {
         self.holders.keys().next_back().is_some_and(IpAddr::is_ipv6)
@@ -417,11 +431,6 @@ impl Site {
         !self.provisional.contains(&device.id) || device.category() != Some(Category::Medical)
     }
 
-    /// The devices that a policy selects, apart from those of a provisional class.
-    pub fn selected_by(&self, definition: &Definition) -> Devices {
-        self.select(|device| definition.selects(device) && self.has_standing(device))
-    }
-
     /// Names the devices that a policy would select if their class were not provisional.
     pub(super) fn provisional_note(&self, definition: &Definition) -> Option<String> {
         let left = self.select(|device| !self.has_standing(device) && definition.selects(device));
@@ -430,21 +439,6 @@ impl Site {
             self.id,
             sample(left.iter().map(|id| self.name(*id)))
         ))
-    }
-
-    /// The devices that a policy applies to here.
-    pub fn subjects(&self, policy: &Draft) -> Devices {
-        if policy.target.is_policy() {
-            return self.selected_by(&policy.definition);
-        }
-        policy
-            .target
-            .devices
-            .get(&self.id)
-            .into_iter()
-            .flatten()
-            .map(|id| self.whole_of(*id))
-            .collect()
     }
 
     pub fn has_life_support(

@@ -1,6 +1,7 @@
 //! Who calls each internal service of a site, whatever its class.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use wardmesh_common::net::Transport;
@@ -42,6 +43,13 @@ impl Survey {
         if row.protocol > calls.application {
             calls.application.clone_from(&row.protocol);
         }
+    }
+
+    /// Each client with its server's address and port.
+    pub(super) fn calls(&self) -> impl Iterator<Item = (End, IpAddr, u16)> {
+        self.0.iter().flat_map(|((server, _, port), calls)| {
+            calls.callers.iter().map(|client| (*client, server.ip, *port))
+        })
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -49,7 +49,7 @@ fn is_intrusive(rule: &str) -> bool {
 
 /// The deployed or approved rules behind a drift or violation finding, and the time from which they applied.
 fn broken_rules(state: &State, finding: &Finding, site: &SiteId) -> Option<(Ruleset, Timestamp)> {
-    // A finding about changed addresses has no latest flow.
+    // A finding about changed addresses or a listing has no latest flow.
     finding.detail.get("latest")?;
     let (tenant, name) = (&finding.cause.tenant, finding.detail.get("policy")?);
     let rollout = state.rollouts(tenant, name).into_iter().find(|one| one.site == *site)?;

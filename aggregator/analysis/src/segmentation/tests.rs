@@ -46,7 +46,9 @@ impl Learned {
             },
         );
         traffic.finish(&sites[0], &scanned.unwrap());
-        let histories = [traffic.history(&sites[0], sites[0].selected_by(&selector)).among(&sites)];
+        let histories = [traffic
+            .history(&sites[0], super::selection::Selection::by(&sites[0], &selector))
+            .among(&sites)];
         let mut definition = learn(selector, &histories).unwrap().definition;
         level.apply(&mut definition);
         let rules = Ruleset::new(&definition, &resolve(&definition, &histories[0]).0);

@@ -15,9 +15,12 @@ use wardmesh_domain::state::segmentation::{Direction, Ports, Protocol};
 use wardmesh_store::rollups::{End, Reply, Row, Scanned};
 
 use super::addresses::AddressSet;
+use super::administration;
 use super::care::Care;
+use super::outage::{Silence, Silences};
 use super::reach::Service;
 use super::sample;
+use super::selection::{OwnServers, Selection};
 use super::services::{INFRASTRUCTURE, is_group};
 use super::site::{Devices, Site};
 use super::survey::Survey;
@@ -59,6 +62,11 @@ pub struct Totals {
     is_one_way: bool,
     /// The last packet of the flows to which nothing came back, not even a reset.
     pub(super) last_silent: Timestamp,
+    pub(super) silences: Silences,
+    /// The last packet of the other flows.
+    pub(super) last_reply: Timestamp,
+    /// The mean time between those flows, in the latest row with several.
+    pub(super) interval: Option<Duration>,
 }
 
 /// The traffic of some devices at one site.
@@ -90,14 +98,19 @@ pub struct Conversation {
     pub(super) distrust: Option<Distrust>,
     /// The peer is another of the policy's devices.
     pub(super) is_between_subjects: bool,
+    /// `device` is a computer or the like at a covered address, and this is not the traffic of equipment.
+    pub(super) is_bystander: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Distrust {
     /// With the finding's rule.
     Finding(String),
+    /// Either end is a bystander.
+    Computer,
     Scan,
     Provisional,
+    ProvisionalUnit,
     Unanswered,
     Probe,
     NewOwner,
@@ -108,8 +121,10 @@ impl fmt::Display for Distrust {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Finding(rule) => return write!(f, "open {rule} finding"),
+            Self::Computer => "a computer or phone in the covered networks",
             Self::Scan => "scan",
             Self::Provisional => "the peer's medical class is provisional",
+            Self::ProvisionalUnit => "the unit's medical class is provisional",
             Self::Unanswered => "unanswered",
             Self::Probe => "the peer only connected, and sent no data",
             Self::NewOwner => "the peer's address has a new owner",
@@ -126,6 +141,7 @@ pub(super) type Flow = ((IpAddr, IpAddr), Protocol, u16);
 pub struct History<'a> {
     pub site: &'a Site,
     pub subjects: Devices,
+    pub(super) selection: Arc<Selection>,
     /// A flow between two subjects appears twice in a row, outbound first.
     pub(crate) conversations: Vec<Conversation>,
     traffic: &'a Traffic,
@@ -179,6 +195,13 @@ impl Traffic {
         totals.is_one_way &= row.reply == Reply::None;
         if row.reply == Reply::None {
             totals.last_silent = totals.last_silent.max(counts.last);
+            totals.silences.add(Silence::of(row));
+        } else {
+            if counts.flows > 1 && (counts.last >= totals.last_reply || totals.interval.is_none()) {
+                totals.interval =
+                    Some(counts.last.since(counts.first).div_f64((counts.flows - 1) as f64));
+            }
+            totals.last_reply = totals.last_reply.max(counts.last);
         }
         if row.protocol > totals.application {
             totals.application.clone_from(&row.protocol);
@@ -206,51 +229,63 @@ impl Traffic {
         targets.into_iter().filter(|(_, counts)| scans(*counts)).map(|(ip, _)| ip).collect()
     }
 
-    pub fn history<'a>(&'a self, site: &'a Site, subjects: Devices) -> History<'a> {
-        let (scanners, mut conversations) = (self.scanners(), Vec::new());
+    /// The client and the server of each answered connection, apart from the services that any computer uses.
+    fn calls(&self) -> impl Iterator<Item = (End, IpAddr)> {
+        let own = self
+            .totals
+            .keys()
+            .filter(|key| key.answered && !key.is_probe && key.protocol.has_ports());
+        let own = own.map(|key| (key.initiator, key.responder.ip, key.port));
+        let all = own.chain(self.survey.calls()).filter(|(.., port)| {
+            !INFRASTRUCTURE.contains(port)
+                && !administration::is_ransomware_path(Protocol::TCP, *port)
+        });
+        all.map(|(client, server, _)| (client, server))
+    }
+
+    pub fn history<'a>(&'a self, site: &'a Site, selection: Selection) -> History<'a> {
+        let scanners = self.scanners();
+        let mut conversations = Vec::new();
+        let servers = OwnServers::of(site, &selection, self.calls());
+        let included = |end: End| {
+            let device = site.whole_of(end.device?);
+            selection.includes(device, end.ip).then_some(device)
+        };
         for (key, totals) in &self.totals {
             let Key { initiator, responder, protocol, port, answered, is_probe } = *key;
+            let is_logon = administration::is_logon(protocol, port);
+            let is_computer = |device, other: End| {
+                selection.is_bystander(site, device)
+                    && (is_logon || !servers.serves_fleet(other.ip, device))
+            };
             for direction in Direction::BOTH {
                 let (own, peer) = direction.order(initiator, responder);
-                let Some(device) =
-                    own.device.map(|id| site.whole_of(id)).filter(|id| subjects.contains(id))
-                else {
-                    continue;
-                };
-                // A connection that began before the period counts as one flow.
-                let totals = Totals { flows: totals.flows.max(1), ..totals.clone() };
-                let (address, peer_now) = (own.ip, address_now(site, peer));
+                let Some(device) = included(own) else { continue };
                 let mut one = Conversation {
                     device,
-                    address,
+                    address: own.ip,
                     direction,
                     peer,
-                    peer_now,
+                    peer_now: address_now(site, peer),
                     protocol,
                     port,
                     answered,
-                    totals,
+                    // A connection that began before the period counts as one flow.
+                    totals: Totals { flows: totals.flows.max(1), ..totals.clone() },
                     distrust: None,
-                    is_between_subjects: peer
-                        .device
-                        .is_some_and(|id| subjects.contains(&site.whole_of(id))),
+                    is_between_subjects: included(peer).is_some(),
+                    is_bystander: selection.is_bystander(site, device)
+                        && (is_logon || !servers.serves(peer.ip, device)),
                 };
-                one.distrust = match site.suspicions.rule_about(&one) {
-                    Some(rule) => Some(Distrust::Finding(rule.to_owned())),
-                    None if direction == Direction::Inbound && scanners.contains(&peer.ip) => {
-                        Some(Distrust::Scan)
-                    }
-                    None if peer
-                        .device
-                        .is_some_and(|id| site.provisional.contains(&site.whole_of(id))) =>
-                    {
-                        Some(Distrust::Provisional)
-                    }
-                    None if is_probe && !one.is_outbound() && !is_balancer(site, peer) => {
-                        Some(Distrust::Probe)
-                    }
-                    None if protocol == Protocol::TCP && !answered => Some(Distrust::Unanswered),
-                    None => peer_now.is_none().then_some(Distrust::NewOwner),
+                let has_computer = is_computer(device, peer)
+                    || included(peer).is_some_and(|id| is_computer(id, own));
+                // A class policy selects no provisional device, and a network holds any.
+                let is_doubtful =
+                    selection.networks().is_some() && site.provisional.contains(&device);
+                one.distrust = match () {
+                    () if has_computer => Some(Distrust::Computer),
+                    () if is_doubtful => Some(Distrust::ProvisionalUnit),
+                    () => distrust(site, &one, is_probe, &scanners),
                 };
                 conversations.push(one);
             }
@@ -258,7 +293,8 @@ impl Traffic {
         distrust_lone_internet_peers(&mut conversations);
         History {
             site,
-            subjects,
+            subjects: selection.subjects.clone(),
+            selection: Arc::new(selection),
             conversations,
             traffic: self,
             scanners,
@@ -266,6 +302,27 @@ impl Traffic {
             care: Arc::default(),
         }
     }
+}
+
+/// The reason not to learn from a conversation that lies in its peer or its traffic.
+fn distrust(
+    site: &Site,
+    one: &Conversation,
+    is_probe: bool,
+    scanners: &BTreeSet<IpAddr>,
+) -> Option<Distrust> {
+    if let Some(rule) = site.suspicions.rule_about(one) {
+        return Some(Distrust::Finding(rule.to_owned()));
+    }
+    let is_provisional = |id| site.provisional.contains(&site.whole_of(id));
+    Some(match () {
+        () if !one.is_outbound() && scanners.contains(&one.peer.ip) => Distrust::Scan,
+        () if one.peer.device.is_some_and(is_provisional) => Distrust::Provisional,
+        () if is_probe && !one.is_outbound() && !is_balancer(site, one.peer) => Distrust::Probe,
+        () if one.protocol == Protocol::TCP && !one.answered => Distrust::Unanswered,
+        () if one.peer_now.is_none() => Distrust::NewOwner,
+        () => return None,
+    })
 }
 
 /// Marks the internet peers without a name that one unit alone began to use in the later half of a history of several days.
@@ -371,9 +428,22 @@ impl<'a> History<'a> {
         self.subjects.iter().filter_map(|id| self.site.host(*id))
     }
 
-    /// The addresses of the subjects.
+    /// The covered addresses of a network policy.
+    pub(super) fn networks(&self) -> Option<&AddressSet> {
+        self.selection.networks()
+    }
+
+    /// Whether either end of a conversation is a computer or the like at a covered address.
+    pub(super) fn has_computer(&self, one: &Conversation) -> bool {
+        one.distrust == Some(Distrust::Computer)
+            || self.selection.is_bystander(self.site, one.device)
+    }
+
+    /// The covered networks, or else the addresses of the subjects.
     pub(super) fn addresses(&self) -> AddressSet {
-        self.subjects.iter().flat_map(|id| self.site.addresses(*id)).copied().collect()
+        let own =
+            || self.subjects.iter().flat_map(|id| self.site.addresses(*id)).copied().collect();
+        self.networks().cloned().unwrap_or_else(own)
     }
 
     /// A peer's device name or DNS name, or else its address.
@@ -400,6 +470,7 @@ impl<'a> History<'a> {
             self.conversations.iter().filter(|one| one.totals.first <= end).cloned().collect();
         Self {
             subjects: self.subjects.clone(),
+            selection: Arc::clone(&self.selection),
             conversations,
             scanners: self.scanners.clone(),
             care: Arc::clone(&self.care),
@@ -476,7 +547,7 @@ impl<'a> History<'a> {
         let devices = |is_wanted: fn(&Conversation) -> bool| -> Devices {
             self.conversations.iter().filter(|one| is_wanted(one)).map(|one| one.device).collect()
         };
-        let callers = devices(|one| one.protocol == Protocol::TCP);
+        let callers = devices(|one| one.protocol == Protocol::TCP && !one.is_bystander);
         for (problem, devices) in [
             ("Devices without recorded traffic", &self.subjects - &devices(|_| true)),
             (

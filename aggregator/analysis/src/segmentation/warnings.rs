@@ -28,6 +28,7 @@ pub enum Kind {
     /// With the doubt and its remedy.
     Undecided(String),
     LeasedDevices,
+    Computers,
     SharedAddresses,
     Ipv6Open,
     CareNetworks,
@@ -91,7 +92,8 @@ impl Kind {
             Self::OpenNeed(_) => ("open-need", FORECAST_MARK, "A need is open"),
             Self::LimitedNetwork(..) => ("limited-network", FORECAST_MARK, "Only some hosts of a network are allowed"),
             Self::Undecided(_) => ("undecided-host", "Decide: ", "A doubtful host needs a decision"),
-            Self::LeasedDevices => ("leased-devices", "", "The devices have leased addresses: reserve them"),
+            Self::LeasedDevices => ("leased-devices", "", "The devices have leased addresses: cover their networks instead"),
+            Self::Computers => ("computers", "", "The rules also apply to computers in these networks"),
             Self::SharedAddresses => ("shared-address", "", "Some addresses stand for several hosts"),
             Self::Ipv6Open => ("ipv6-open", "", "IPv6 stays open"),
             Self::CareNetworks => ("care-networks", "Boundary: ", "It does not stop a compromised server or device"),
@@ -168,7 +170,10 @@ impl Warning {
             ),
             Kind::Undecided(reason) => format!("{some} at {site} {reason}."),
             Kind::LeasedDevices => format!(
-                "These devices at {site} have leased addresses, and the rules stay with an address that another host gets, so reserve them: {some}."
+                "These devices at {site} have leased addresses, and the rules stay with an address that another host gets, so reserve them or cover their networks: {some}."
+            ),
+            Kind::Computers => format!(
+                "These hosts at {site} are not known to be equipment, so their traffic is not learned, and they may lose remote support. Name those that are equipment, make exceptions of computers with fixed addresses, and learn again: {many}."
             ),
             Kind::SharedAddresses => format!(
                 "These addresses at {site} are shared, so their rules hold for every host behind them: {many}."
@@ -224,7 +229,8 @@ mod tests {
             Kind::OpenNeed(_) => Kind::LimitedNetwork(network, "tcp/443".to_owned()),
             Kind::LimitedNetwork(..) => Kind::Undecided("is new: allow it".to_owned()),
             Kind::Undecided(_) => Kind::LeasedDevices,
-            Kind::LeasedDevices => Kind::SharedAddresses,
+            Kind::LeasedDevices => Kind::Computers,
+            Kind::Computers => Kind::SharedAddresses,
             Kind::SharedAddresses => Kind::Ipv6Open,
             Kind::Ipv6Open => Kind::CareNetworks,
             Kind::CareNetworks => Kind::OtherHosts(network),

@@ -21,13 +21,14 @@ mod revisions;
 mod rollout;
 mod set;
 mod simulate;
+mod verdict;
 mod view;
 
 operations! {
     GET "/api/v1/policies" => list: SEE, Sites, Page, Seconds, List, Bearer;
     GET "/api/v1/policies/{name}" => get: SEE, Sites, Page, Seconds, Never, Bearer;
     DELETE "/api/v1/policies/{name}" => remove: ALLOW, Tenant, Page, Seconds, Never, Bearer;
-    + answers, blocked, combine, consequences, exempt, export, propose, respond, review, revisions, rollout, set, simulate
+    + answers, blocked, combine, consequences, exempt, export, propose, respond, review, revisions, rollout, set, simulate, verdict
 }
 
 /// Answers a write with the policy as it is now.
@@ -100,7 +101,7 @@ async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     api.catch_up().await?;
     let index = if api.view(&asked).apply_version() > 1 {
         let index = api.change_policy(&asked, (&name, None), Step::Save(None), "").await?;
-        api.forget_answers(&asked, &name).await?;
+        api.forget_policy(&asked, &name).await?;
         index
     } else {
         let policy = Policy { name: name.clone(), applies: Vec::new(), allowed: Vec::new() };

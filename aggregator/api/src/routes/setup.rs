@@ -6,7 +6,7 @@ use wardmesh_domain::state::documents::Change;
 use super::prelude::*;
 use crate::backend::machine::{MachineChange, MachineStatus};
 
-const STEPS: [&str; 14] = [
+const STEPS: [&str; 15] = [
     "site",
     "traffic",
     "networks",
@@ -21,6 +21,7 @@ const STEPS: [&str; 14] = [
     "backups",
     "recovery",
     "access",
+    "contain",
 ];
 
 operations! {

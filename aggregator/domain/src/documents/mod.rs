@@ -19,6 +19,7 @@ mod answers;
 mod approvers;
 mod backup;
 mod deadlines;
+mod deployments;
 mod figures;
 mod identity;
 mod lists;
@@ -39,6 +40,7 @@ pub use answers::NeedAnswers;
 pub use approvers::Approvers;
 pub use backup::{BackupSchedule, LatestBackup};
 pub use deadlines::Deadlines;
+pub use deployments::{EarlierApproval, RuleCheck, RuleCoverage};
 pub use figures::FigureDays;
 pub use identity::{
     AccountHistory, ApproverMakers, CredentialOrigin, LastSignIn, MissingFactorClaims,

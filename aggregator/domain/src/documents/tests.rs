@@ -16,6 +16,7 @@ use crate::state::documents::{
 use crate::state::evidence::Field;
 use crate::state::intents::Intent;
 use crate::state::receipt::Receipt;
+use crate::state::segmentation::{Approval, Simulation};
 use crate::state::testkit::{Dice, Fleet, tenant};
 
 /// Version 1 had no `port`.
@@ -372,6 +373,31 @@ fn kinds_keep_their_encoding() {
         ),
         Change::put("sample", Vec::new(), &FirmwareLists { confirmed: [(text("a"), at)].into() }),
         Change::put("sample", Vec::new(), &unit_labels()),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &EarlierApproval::from(Approval {
+                simulation: Simulation { revision: 1, flows: 2, ..Simulation::default() },
+                approvers: [(text("a"), true)].into(),
+                at,
+            }),
+        ),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &RuleCheck {
+                confirmed_at: at,
+                networks: vec!["10.0.0.0/24".parse().unwrap()],
+                stamp: text("a"),
+                checked_at: Some(at),
+                is_missing: true,
+            },
+        ),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &RuleCoverage { confirmed_at: at, covered: 2, outside: 3, protected: Some(Vec::new()) },
+        ),
     ]
     .map(|change| {
         let content = change.content.unwrap();

@@ -9,16 +9,17 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 use wardmesh_analysis::exposures::{Catalogue, Matcher};
-use wardmesh_analysis::segmentation::monitor::Watched;
+use wardmesh_analysis::segmentation::monitor::{Watched, withdrawn};
 use wardmesh_analysis::segmentation::patch::is_affected;
 use wardmesh_analysis::segmentation::site::{Devices, Site};
 use wardmesh_analysis::segmentation::traffic::Traffic;
 use wardmesh_api::NodeApi;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::Alerts;
+use wardmesh_domain::state::alerts::{AlertKey, Alerts};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::documents::Batch;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::segmentation::{Revision, Rollout};
 use wardmesh_domain::state::{State, Stored};
@@ -39,6 +40,7 @@ struct Followed {
     traffic: Traffic,
     devices: Devices,
     cursor: u64,
+    is_rebuilding: bool,
 }
 
 #[derive(Default)]
@@ -94,6 +96,9 @@ impl PolicyMonitor {
         tenants.extend(Rollout::all(&state()).map(|row| row.tenant.clone()));
         let mut actions = Vec::new();
         for tenant in &tenants {
+            actions.extend(
+                clearing(withdrawn(&state(), tenant)).map(|one| one.into_action(tenant.clone())),
+            );
             let watched = Watched::all(&state(), tenant);
             if watched.is_empty() {
                 continue;
@@ -115,16 +120,30 @@ impl PolicyMonitor {
                 followed.update(watched.devices(site), &query, rollups, &state)?;
                 let mut report = watched.check(site, &followed.traffic, now, &is_exposed);
                 report.keep_new(&state(), tenant);
+                // An incomplete history cannot show that a cut or a leak is over.
+                if followed.is_rebuilding {
+                    report.ended.clear();
+                    report.coverage.clear();
+                }
                 let alerts = report
                     .alerts
                     .into_iter()
                     .map(|alert| Intent::Alerts(Alerts { raise: vec![alert], clear: Vec::new() }));
-                let intents = alerts.chain(report.drifts.into_iter().map(Intent::ReportDrift));
+                let coverage =
+                    report.coverage.into_iter().map(|change| Batch::new(None, vec![change]));
+                let intents = alerts
+                    .chain(clearing(report.ended.into_iter().map(|one| one.key).collect()))
+                    .chain(report.drifts.into_iter().map(Intent::ReportDrift))
+                    .chain(coverage.map(Intent::WriteDocuments));
                 actions.extend(intents.map(|intent| intent.into_action(tenant.clone())));
             }
         }
         Ok(actions)
     }
+}
+
+fn clearing(clear: Vec<AlertKey>) -> Option<Intent> {
+    (!clear.is_empty()).then(|| Intent::Alerts(Alerts { raise: Vec::new(), clear }))
 }
 
 impl Followed {
@@ -137,6 +156,7 @@ impl Followed {
         state: &impl Fn() -> S,
     ) -> io::Result<()> {
         let mut cursors = Vec::new();
+        self.is_rebuilding = false;
         for (some, changed_after) in
             [(&devices & &self.devices, self.cursor), (&devices - &self.devices, 0)]
         {
@@ -147,6 +167,7 @@ impl Followed {
                     ..query.clone()
                 };
                 let scanned = rollups.scan(&query, state, |row| self.traffic.add(row))?;
+                self.is_rebuilding |= scanned.is_rebuilding;
                 cursors.push(if scanned.is_rebuilding { 0 } else { scanned.cursor });
             }
         }

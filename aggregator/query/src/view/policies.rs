@@ -1,29 +1,40 @@
 //! Segmentation policies as the caller may see them. Entries are shared by the tenant; addresses belong to their sites.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_analysis::findings::{began, traffic};
 use wardmesh_analysis::segmentation::block::Block;
 use wardmesh_analysis::segmentation::consequences::{Incident, Path};
-use wardmesh_analysis::segmentation::deployed::Deployed;
+use wardmesh_analysis::segmentation::deployed::{self, Deployed};
+use wardmesh_analysis::segmentation::level::Level;
+use wardmesh_analysis::segmentation::networks::Bound;
 use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::correlate::INCIDENT;
-use wardmesh_domain::documents::NeedAnswers;
+use wardmesh_domain::documents::{EarlierApproval, NeedAnswers, RuleCheck, RuleCoverage};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::alerts::Endpoint;
 use wardmesh_domain::state::alerts::Facts;
 use wardmesh_domain::state::finding_devices::Role;
 use wardmesh_domain::state::findings::Finding;
 use wardmesh_domain::state::segmentation::{
-    DeviceGroup, Draft, Enforcement, Prefix, Revision, Rollout,
+    Approval, DeviceGroup, Draft, Enforcement, Prefix, Revision, Rollout,
 };
 use wardmesh_domain::state::segmentation::{Peer, Resolution, Simulation};
 use wardmesh_domain::state::steps::HARM;
 use wardmesh_domain::state::v1::policies::PolicySet;
 
 use super::View;
+
+/// The devices that one policy protects at one site.
+pub(crate) struct Protection {
+    pub(crate) site: SiteId,
+    /// Its level is not `contain`.
+    pub(crate) is_allow_list: bool,
+    pub(crate) devices: Vec<DeviceId>,
+}
 
 impl View<'_> {
     /// Whether every approval allows IGMP, recorded or not.
@@ -39,14 +50,20 @@ impl View<'_> {
             .collect()
     }
 
-    /// The policies that select a device, and the patches and blocks that name it.
+    /// The policies that select a device or cover its network, and the patches and blocks that name it.
     pub fn policies_of(&self, id: DeviceId) -> Vec<Arc<Revision>> {
         let Some(device) = self.device(id) else { return Vec::new() };
         let (mut policies, parts) = (self.latest_policies(), self.parts_of(&device));
+        let address = device.ips.iter().max_by_key(|one| (one.ip.is_ipv4(), one.last_seen));
         policies.retain(|policy| {
             let Draft { definition, target, .. } = &policy.content;
             if target.is_policy() {
-                return definition.selects(&device);
+                let is_inside = |site: &SiteId| {
+                    let bound = Bound::of(definition, site.as_str());
+                    address.is_some_and(|one| bound.contains(one.ip))
+                };
+                return definition.selects(&device)
+                    || device.sites.iter().any(|one| is_inside(&one.site));
             }
             target.devices.values().flatten().any(|id| *id == device.id || parts.contains(id))
         });
@@ -132,6 +149,61 @@ impl View<'_> {
             .into_iter()
             .filter(|one| self.principal.sees(&one.site))
             .collect()
+    }
+
+    pub fn rollout(&self, name: &str, site: &SiteId) -> Option<Arc<Rollout>> {
+        self.rollouts(name).into_iter().find(|one| one.site == *site)
+    }
+
+    /// The last complete approval at a site, unless it was withdrawn.
+    pub fn standing_approval<'r>(
+        &self,
+        name: &str,
+        rollout: &'r Rollout,
+    ) -> Option<Cow<'r, Approval>> {
+        let latest = rollout.approval.as_ref()?;
+        if latest.is_complete() {
+            return Some(Cow::Borrowed(latest));
+        }
+        let earlier =
+            self.access_record::<EarlierApproval>(&NeedAnswers::key(name, &rollout.site))?;
+        Some(Cow::Owned(earlier.value.approval))
+    }
+
+    pub fn rule_check(&self, name: &str, rollout: &Rollout) -> Option<RuleCheck> {
+        deployed::check_of(&self.state, name, rollout)
+    }
+
+    pub fn rule_coverage(&self, name: &str, rollout: &Rollout) -> Option<RuleCoverage> {
+        deployed::coverage_of(&self.state, name, rollout)
+    }
+
+    /// The devices that a site's deployed rules protect now. `None` without a deployment.
+    pub fn protected(&self, name: &str, rollout: &Rollout) -> Option<Vec<DeviceId>> {
+        let deployment = rollout.deployment.as_ref()?;
+        if self.rule_check(name, rollout).is_some_and(|check| check.is_missing) {
+            return Some(Vec::new());
+        }
+        let by_network = self.rule_coverage(name, rollout).and_then(|one| one.protected);
+        Some(by_network.unwrap_or_else(|| deployment.protected.clone()))
+    }
+
+    /// The devices under deployed policies, by the revision that is loaded: a later draft changes nothing.
+    pub(crate) fn protections(&self) -> Vec<Protection> {
+        let mut all = Vec::new();
+        for latest in self.latest_policies().iter().filter(|one| one.content.target.is_policy()) {
+            let revisions = self.policy_revisions(&latest.name);
+            all.extend(self.rollouts(&latest.name).iter().filter_map(|rollout| {
+                let number = rollout.deployment.as_ref()?.revision;
+                let revision = revisions.iter().find(|one| one.number == number)?;
+                Some(Protection {
+                    site: rollout.site.clone(),
+                    is_allow_list: Level::of(&revision.content.definition) != Level::Contain,
+                    devices: self.protected(&latest.name, rollout)?,
+                })
+            }));
+        }
+        all
     }
 
     /// A policy's deployments, by site.

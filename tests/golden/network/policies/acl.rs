@@ -59,6 +59,7 @@ impl Acl {
             list.lines()
                 .skip(1)
                 .map_while(|line| line.strip_prefix(' '))
+                .filter(|line| !line.starts_with("remark "))
                 .map(str::to_owned)
                 .collect()
         });

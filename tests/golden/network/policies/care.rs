@@ -92,7 +92,7 @@ fn a_tele_icu_is_asked_about_and_its_second_desk_is_reported_until_the_answer() 
     assert_eq!(ward.answer(json!({HUB: "hosts", "vendor-service": "not-needed"}))["revision"], 1);
     assert_eq!(ward.answer(json!({HUB: "network"}))["revision"], 2);
     ward.refuses(
-        "GET policies/p/export?site=a&format=nftables&enforce=true",
+        "GET policies/p/export?site=a&format=nftables&enforce=true&revision=2",
         Value::Null,
         "not approved",
     );

@@ -199,12 +199,14 @@ fn a_cut_is_a_finding_and_its_traffic_can_be_allowed() {
 }
 
 #[test]
-fn a_blocked_need_is_a_cut_even_if_it_was_declined_and_administration_a_violation_too() {
+fn a_blocked_need_is_a_cut_even_if_it_was_declined_but_a_logon_is_maintenance() {
     let mut ward = deployed("monthly-drug-library", "infusion-pump", "boundary");
-    ward.answer(json!({"vendor-service": "not-needed"}));
+    ward.answer(json!({"vendor-service": "not-needed", "drug-libraries": "not-needed"}));
     ward.call(flow("10.20.0.20", PUMP, "tcp", 22), false);
-    assert!(ward.checked("policy-interruption").is_some());
-    assert!(ward.checked("policy-violated").is_some());
+    assert_eq!(ward.checked("policy-interruption"), None);
+    assert_eq!(ward.checked("policy-violated").unwrap()["severity"], "low");
+    ward.call(flow("10.20.0.77", PUMP, "tcp", 8_443), false);
+    assert_eq!(ward.checked("policy-interruption").unwrap()["severity"], "critical");
 }
 
 #[test]

@@ -54,8 +54,11 @@ fn an_edit_needs_its_own_approval_and_can_be_rolled_back() {
     let diff = ward.get("policies/p/diff?from=1");
     assert_eq!(diff["removed"], json!(["allow outbound role:tcp-3613-server tcp 3613"]));
     assert_eq!(diff["added"], json!(["allow outbound role:tcp-3613-server tcp 4039"]));
-    ward.refuses(ENFORCE, Value::Null, "revision 41 is not approved");
-    ward.ok(&format!("{ENFORCE}&revision=1"), Value::Null);
+    ward.refuses(&format!("{ENFORCE}&revision=41"), Value::Null, "revision 41 is not approved");
+    assert_eq!(
+        ward.ok(&format!("{ENFORCE}&revision=1"), Value::Null),
+        ward.ok(ENFORCE, Value::Null)
+    );
     ward.refuses(
         "PUT policies/p",
         json!({"definition": first, "expected_revision": 1}),

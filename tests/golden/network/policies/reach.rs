@@ -100,10 +100,12 @@ fn a_reset_is_no_cut() {
     let call = flow("10.20.1.21", "10.20.0.20", "tcp", 2_575);
     for (is_reset, is_reported) in [(true, false), (false, true)] {
         let mut ward = deployed("monthly-drug-library", "infusion-pump", "boundary");
-        ward.send(call, |frames| {
-            frames.truncate(if is_reset { 2 } else { 1 });
-            frames.iter_mut().skip(1).for_each(|(_, frame)| frame[FLAGS_AT] = RST_ACK);
-        });
+        for _ in 0..5 {
+            ward.send(call, |frames| {
+                frames.truncate(if is_reset { 2 } else { 1 });
+                frames.iter_mut().skip(1).for_each(|(_, frame)| frame[FLAGS_AT] = RST_ACK);
+            });
+        }
         assert_eq!(ward.checked("policy-interruption").is_some(), is_reported);
     }
 }

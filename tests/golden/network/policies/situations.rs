@@ -29,7 +29,7 @@ fn answer(truth: &Value, class: &str, question: &Value) -> String {
             .iter()
             .find(|one| one["class"] == class && one[member] == question["id"])
     };
-    if question["kind"] == "network" {
+    if question["kind"] != "need" {
         return own("groups", "prefix").map_or("hosts", |one| text(&one["answer"])).to_owned();
     }
     own("needs", "need").map_or("not-needed".to_owned(), |need| {

@@ -5,12 +5,14 @@ use std::net::IpAddr;
 
 use wardmesh_analysis::search::Order;
 use wardmesh_analysis::segmentation::groups::{Candidate, changes};
+use wardmesh_analysis::segmentation::networks::is_network_policy;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_domain::state::segmentation::{GroupSettings, GroupUpdate, MEMBERS_MAX, Member};
 
 use crate::access::principal::Principal;
 use crate::query::device_filter;
 use crate::query::requester::Requester;
+use crate::query::rollouts::Enforceable;
 use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 
@@ -70,19 +72,19 @@ pub(super) async fn evaluate(
     let mut evaluated = Evaluated::default();
     let times = api.view(asked).times();
     if let Some((name, site)) = settings.policy.as_ref().zip(sites.first()) {
-        let (policy, approval) = api.approved(asked, name, site).await?;
+        let Enforceable { policy, approval, frozen, .. } =
+            api.enforceable(asked, name, None, site).await?;
+        if is_network_policy(&policy.content.definition) {
+            return Err(refusal(format!(
+                "'{name}' covers networks, which a group of devices cannot follow: export its rules"
+            ))
+            .into());
+        }
         if policy.content.target.is_expired(times.calendar) {
             return Ok(evaluated);
         }
         // A device keeps its MAC addresses in the feed, whatever happens to its approved IP addresses.
-        let rollouts = api.view(asked).rollouts(name);
-        let recorded = rollouts
-            .iter()
-            .filter(|one| one.site == site.id)
-            .filter_map(|one| one.approval.as_ref());
-        let kept = recorded
-            .flat_map(|one| one.simulation.resolution.devices.values())
-            .filter(|id| !site.is_exempt_by_choice(**id));
+        let kept = frozen.devices.values().filter(|id| !site.is_exempt_by_choice(**id));
         evaluated.devices.extend(kept.map(|id| (site.whole_of(*id), Vec::new())));
         for (ip, id) in approval.simulation.resolution.devices {
             evaluated.devices.entry(site.whole_of(id)).or_default().push(ip);

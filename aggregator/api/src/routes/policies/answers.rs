@@ -32,7 +32,7 @@ struct AnswerPolicy {
     /// The revision whose questions were read. The request fails if it is no longer the latest.
     revision: Option<u64>,
     /// By question ID. For a need: `yes`, `yes:PREFIX,PREFIX`, `not-needed`, `covered` or `open`.
-    /// For a network: `network`, `hosts` or `open`.
+    /// For a network: `network`, `hosts` or `open`. For a name: `internet`, `hosts` or `open`.
     answers: BTreeMap<String, String>,
     /// Reason for the audit log.
     #[serde(default)]
@@ -41,7 +41,7 @@ struct AnswerPolicy {
 
 /// Answer the questions of a policy's approval at one site
 ///
-/// The answers `yes` and `network` add rules in a new revision, which is simulated and approved like any other.
+/// The answers `yes`, `network` and `internet` add rules in a new revision, which is simulated and approved like any other.
 #[describe(tag = "policies", operation_id = "answer_policy",
     request_body = AnswerPolicy,
     params(("name" = String, Path, description = "Policy name.")),

@@ -26,9 +26,9 @@ struct BlockedCalls {
     id: String,
     /// Site ID.
     site: String,
-    /// `interruption` or `violation`, after the finding that they raise, or `stopped` for a stranger's.
+    /// `interruption` or `violation`, after the finding that they raise, or `stopped` for a stranger's or a covered computer's.
     verdict: &'static str,
-    /// The reason to take an interruption for care.
+    /// The reason to take an interruption for care, or that the calls are a computer's.
     reason: Option<&'static str>,
     /// `outbound` if a device called, else `inbound`.
     direction: String,
@@ -87,8 +87,9 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
     let extent = api.extent(asked, site, [None, None])?;
     let deployments = Arc::new(api.view(asked).deployments(&name));
     let selecting = Arc::clone(&deployments);
-    let select =
-        move |site: &Site| selecting.get(&site.id).map(|one| one.devices(site)).unwrap_or_default();
+    let select = move |site: &Site| {
+        selecting.get(&site.id).map(|one| one.selection(site)).unwrap_or_default()
+    };
     let work = move |histories: &[History<'_>]| {
         let mut rows = BTreeMap::new();
         for history in histories {

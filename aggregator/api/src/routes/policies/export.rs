@@ -90,7 +90,7 @@ pub(super) fn answer(format: Format, text: String) -> Response {
 #[describe(tag = "policies", operation_id = "export_policy",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = String, Query, description = "Site ID."),
-        ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
+        ("revision" = Option<u64>, Query, description = "Revision; by default the latest, or with `enforce` that of the last complete approval."),
         ExportParameters),
     responses((status = 200, content((String = "text/plain"), (String = "application/mud+json")))))]
 async fn export(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
@@ -98,9 +98,9 @@ async fn export(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let site = required("site", parameters.one("site")?)?;
     let request = read_request(&api, &asked, &parameters)?;
     api.prepare_policies(&asked).await?;
-    let policy = api.policy(&asked, &name, parameters.read("revision")?)?;
+    let revision = parameters.read("revision")?;
     let format = request.format;
-    Ok(answer(format, api.export_policy(&asked, policy, site, request).await?))
+    Ok(answer(format, api.export_policy(&asked, &name, revision, site, request).await?))
 }
 
 /// A connection to test exported rules with.

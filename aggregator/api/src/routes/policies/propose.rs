@@ -1,12 +1,17 @@
 //! Drafts from observed traffic: learned policies and virtual patches.
 
+use std::collections::BTreeSet;
+
 use wardmesh_analysis::segmentation::diff::warn_of_changes;
 use wardmesh_analysis::segmentation::learn::keep_decisions;
 use wardmesh_analysis::segmentation::level::Level;
+use wardmesh_analysis::segmentation::networks;
 use wardmesh_analysis::segmentation::patch::Restriction;
+use wardmesh_analysis::segmentation::selection::Selection;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_domain::state::segmentation::{Definition, Ports};
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::state::segmentation::{Definition, Ports, Prefix};
 
 use super::save;
 use super::set::check_selector;
@@ -21,16 +26,22 @@ operations! {
     POST "/api/v1/patches" => create_patch: JUDGE, Tenant, Scan, Seconds, Never, Bearer;
 }
 
-/// The devices and the traffic to learn from. At least one of `class`, `vendor` or `model` is required.
+/// The devices and the traffic to learn from. It needs `networks`, or at least one of `class`, `vendor` and `model`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 struct LearnPolicy {
-    /// Device class.
+    /// Device class, with its subclasses.
     class: Option<String>,
     /// Vendor.
     vendor: Option<String>,
     /// Model.
     model: Option<String>,
+    /// Prefixes to cover at `site`, with every host in them. The level is then `contain`, by default, or `boundary`.
+    #[schema(value_type = Vec<String>)]
+    networks: Vec<Prefix>,
+    /// Addresses or prefixes within them to leave uncovered.
+    #[schema(value_type = Vec<String>)]
+    except: Vec<Prefix>,
     /// The traffic to allow beside the learned services. Start with `contain`, and go on to `boundary`.
     #[schema(value_type = Option<PolicyLevels>, inline)]
     level: Option<String>,
@@ -42,6 +53,53 @@ struct LearnPolicy {
     until: Option<String>,
     /// Reason for the audit log.
     reason: String,
+}
+
+impl LearnPolicy {
+    fn level(&self) -> Result<Level, Problem> {
+        let is_by_network = !self.networks.is_empty();
+        let level = match &self.level {
+            Some(name) => name.parse().map_err(|cause: String| Problem::field("/level", cause))?,
+            None if is_by_network => Level::Contain,
+            None => Level::Services,
+        };
+        if is_by_network && !level.suits_networks() {
+            return Err(Problem::field("/level", "networks take the level contain or boundary"));
+        }
+        Ok(level)
+    }
+
+    /// A definition that only selects hosts. The networks that an `earlier` revision covers at other sites stay.
+    fn selector(
+        &self,
+        earlier: Option<&Definition>,
+        knowledge: &Knowledge,
+    ) -> Result<Definition, Problem> {
+        let mut selector = Definition {
+            class: self.class.clone(),
+            vendor: self.vendor.clone(),
+            model: self.model.clone(),
+            ..Definition::default()
+        };
+        if self.networks.is_empty() {
+            if !self.except.is_empty() {
+                return Err(Problem::field("/except", "exceptions need networks"));
+            }
+            let class = self.class.as_deref().unwrap_or_default().to_lowercase();
+            let below = knowledge
+                .class_names()
+                .filter(|name| *name != class && knowledge.is_a(name, &class));
+            selector
+                .select_subclasses(Vec::from_iter(BTreeSet::from_iter(below.map(str::to_owned))));
+            return Ok(selector);
+        }
+        if selector.selectors().next().is_some() {
+            return Err(Problem::field("/networks", "networks exclude a class, vendor and model"));
+        }
+        let site =
+            self.site.as_deref().ok_or_else(|| Problem::field("/site", "networks need a site"))?;
+        Ok(networks::selector(site, self.networks.clone(), self.except.clone(), earlier))
+    }
 }
 
 /// Learn a least-privilege draft from recorded traffic
@@ -56,35 +114,33 @@ async fn learn(
     Body(new): Body<LearnPolicy>,
 ) -> Reply {
     api.prepare_policies(&asked).await?;
-    let extent =
-        api.extent(&asked, new.site.as_deref(), [new.since.as_deref(), new.until.as_deref()])?;
-    let level = new
-        .level
-        .as_deref()
-        .map_or(Ok(Level::Services), str::parse)
-        .map_err(|cause| Problem::field("/level", cause))?;
-    let selector = Definition {
-        class: new.class,
-        vendor: new.vendor,
-        model: new.model,
-        ..Definition::default()
-    };
+    new.site.iter().try_for_each(|site| api.site_named(&asked, site).map(drop))?;
+    let level = new.level()?;
+    let old = api.policy(&asked, &name, None).ok();
+    let earlier = old.as_ref().map(|one| &one.content.definition);
+    let selector = new.selector(earlier, &api.packs(&asked).await?.knowledge)?;
     check_selector(&api, &asked, &selector).await?;
-    let wanted = selector.clone();
-    let select = move |site: &Site| site.selected_by(&wanted);
-    let work = move |histories: &[History<'_>]| match histories
-        .iter()
-        .all(|one| one.subjects.is_empty())
-    {
-        true => {
-            Err("no device matches this class, vendor, model and site: see 'wardmesh devices list'"
-                .to_owned())
+    // The sites of a network policy share its entries, so it learns from all of them.
+    let site = new.site.as_deref().filter(|_| selector.bindings.len() <= 1);
+    let extent = api.extent(&asked, site, [new.since.as_deref(), new.until.as_deref()])?;
+    let extent = if new.networks.is_empty() { extent } else { extent.surveyed() };
+    let none = match new.networks.is_empty() {
+        true => "no device matches this class, vendor, model and site: see 'wardmesh devices list'",
+        false => {
+            "no medical or unidentified host is in these networks: see 'wardmesh networks list'"
         }
-        false => wardmesh_analysis::segmentation::learn::learn(selector, histories),
+    };
+    let wanted = selector.clone();
+    let select = move |site: &Site| Selection::by(site, &wanted);
+    let work = move |histories: &[History<'_>]| {
+        if histories.iter().all(|one| one.subjects.is_empty()) {
+            return Err(none.to_owned());
+        }
+        wardmesh_analysis::segmentation::learn::learn(selector, histories)
     };
     let mut draft = api.study(&asked, extent, select, work).await?;
     level.apply(&mut draft.definition);
-    if let Ok(old) = api.policy(&asked, &name, None) {
+    if let Some(old) = old {
         keep_decisions(&old.content.definition, &mut draft.definition);
         warn_of_changes(&old.content, &mut draft);
     }

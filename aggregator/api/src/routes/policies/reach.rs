@@ -96,10 +96,12 @@ impl ReachTable {
 pub(super) struct ReachGroup {
     /// `inbound` if they may reach the devices, `outbound` if the devices may reach them, or `cut-off`.
     side: String,
-    /// A host's name, or the number of hosts.
+    /// A host's name, or the number of hosts of each kind.
     title: String,
     /// The services.
     detail: String,
+    /// The networks of its hosts, in words; empty if it has no host.
+    place: String,
     /// Whether the devices were seen to exchange this traffic.
     learned: bool,
     /// The names of all its members.
@@ -112,6 +114,7 @@ impl ReachGroup {
             side: group.direction.map_or_else(|| "cut-off".to_owned(), |one| one.to_string()),
             title: group.title,
             detail: group.detail,
+            place: group.place,
             learned: group.is_learned,
             members: group.members,
         }

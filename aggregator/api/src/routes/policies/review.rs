@@ -26,7 +26,7 @@ pub(super) struct ReviewView {
     networks: Vec<CareNetwork>,
     /// Hosts that a person must decide on.
     decisions: Vec<HostDecision>,
-    /// The open needs, and the networks in which only some hosts are allowed.
+    /// The open needs, the networks in which only some hosts are allowed, and the names whose addresses move.
     questions: Vec<PolicyQuestion>,
     /// The other warnings about the rules.
     cautions: Vec<PolicyCaution>,
@@ -71,9 +71,9 @@ struct HostDecision {
 /// A question whose answer can change the rules.
 #[derive(Debug, Serialize, ToSchema)]
 struct PolicyQuestion {
-    /// A need's name, or a network's prefix.
+    /// A need's name, a network's prefix, or `dns:NAME`.
     id: String,
-    /// `need` or `network`.
+    /// `need`, `network` or `name`.
     kind: &'static str,
     /// The question.
     question: String,
@@ -126,7 +126,7 @@ impl ReviewView {
             .map(|(ip, reason)| HostDecision { address: ip.to_string(), reason: reason.clone() });
         let questions = review.questions(site).into_iter().map(|one| PolicyQuestion {
             id: one.id,
-            kind: if one.is_need { "need" } else { "network" },
+            kind: one.kind,
             question: one.text,
             detail: one.detail,
             proposed: one.proposed.iter().map(ToString::to_string).collect(),

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::segmentation::{Prefix, Step};
+use wardmesh_domain::state::segmentation::Prefix;
 
 use super::answers::first_change;
 use super::changed;
 use super::view::PolicyView;
-use crate::query::rollouts::{Confirmed, Loaded};
+use crate::http::body::LargeBody;
+use crate::query::confirmations::{Confirmed, Loaded};
 use crate::routes::prelude::*;
 
 operations! {
@@ -24,7 +25,7 @@ struct ApprovePolicy {
     site: Option<String>,
     /// Revision; by default the latest.
     revision: Option<u64>,
-    /// `not-needed`, `covered` or `open` for each open need of the simulation, and `hosts` for a network. None changes a rule.
+    /// `not-needed`, `covered` or `open` for each open need of the simulation, and `hosts` for a network or a name. None changes a rule.
     /// A need without an answer is recorded as open.
     answers: BTreeMap<String, String>,
     /// Reason for the audit log.
@@ -83,7 +84,7 @@ fn check_answers(
 struct ConfirmPolicy {
     /// Site ID.
     site: String,
-    /// Revision; by default the latest.
+    /// Revision; by default that of the last complete approval.
     revision: Option<u64>,
     /// All prefixes in which the rules are loaded, if the export was limited. They replace those of an earlier confirmation.
     #[serde(default)]
@@ -91,6 +92,8 @@ struct ConfirmPolicy {
     networks: Vec<Prefix>,
     /// The format that was loaded. By default that of the previous confirmation, or else one that filters every protocol.
     format: Option<String>,
+    /// The equipment's own listing of its rules, such as the output of `nft list ruleset`. It must have the export's stamp, and is not stored.
+    loaded: Option<String>,
     /// Reason for the audit log.
     #[serde(default)]
     reason: String,
@@ -100,6 +103,8 @@ struct ConfirmPolicy {
 ///
 /// Starts drift detection. For a patch, the exposures of the covered devices become `mitigated` if the
 /// rules keep strangers from each network CVE. Otherwise `not_mitigated` gives the reasons.
+///
+/// If `loaded` lacks the stamp, the answer is 409, and a deployment raises `policy-drift`. Repeating a check only records its time.
 #[describe(tag = "policies", operation_id = "confirm_policy",
     request_body = ConfirmPolicy,
     params(("name" = String, Path, description = "Policy name.")),
@@ -108,13 +113,13 @@ async fn confirm(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
-    Body(loaded): Body<ConfirmPolicy>,
+    LargeBody(given, _turn): LargeBody<ConfirmPolicy>,
 ) -> Reply {
     api.prepare_policies(&asked).await?;
-    let policy = api.policy(&asked, &name, loaded.revision)?;
-    let ConfirmPolicy { site, networks, format, reason, .. } = loaded;
-    let loaded = Loaded { site: &site, networks, format, reason: &reason };
-    let Confirmed { index, not_mitigated } = api.confirm_policy(&asked, &policy, loaded).await?;
+    api.policy(&asked, &name, given.revision)?;
+    let ConfirmPolicy { site, revision, networks, format, loaded, reason } = given;
+    let loaded = Loaded { site: site.clone(), revision, networks, format, listing: loaded, reason };
+    let Confirmed { index, not_mitigated } = api.confirm_policy(&asked, &name, loaded).await?;
     // Below apply version 3 the reasons are not stored.
     let latest = api.policy(&asked, &name, None)?;
     let mut view = PolicyView::whole(&api.view(&asked), &latest);
@@ -150,7 +155,7 @@ async fn withdraw(
 ) -> Reply {
     api.prepare_policies(&asked).await?;
     api.policy(&asked, &name, None)?;
-    let step = Step::Withdraw(api.site_named(&asked, &unloaded.site)?);
-    let index = api.change_policy(&asked, (&name, None), step, &unloaded.reason).await?;
+    let site = api.site_named(&asked, &unloaded.site)?;
+    let index = api.withdraw_policy(&asked, &name, site, &unloaded.reason).await?;
     changed(&api, &asked, &name, index)
 }

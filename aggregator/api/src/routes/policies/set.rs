@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use wardmesh_analysis::files;
-use wardmesh_analysis::segmentation::mud;
+use wardmesh_analysis::segmentation::{mud, networks};
 use wardmesh_common::mud::Usage;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::segmentation::{Definition, Draft};
@@ -19,7 +19,7 @@ operations! {
 }
 
 /// A segmentation policy to set, from one of `mud`, `definition` and `file`. It needs at least one of
-/// `class`, `vendor` and `model`, here or in the definition.
+/// `class`, `vendor` and `model`, here or in the definition, or a binding of `role:covered`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPolicy {
@@ -105,8 +105,15 @@ pub(super) async fn check_selector(
     asked: &Asked,
     definition: &Definition,
 ) -> Result<(), Problem> {
+    if networks::is_network_policy(definition) {
+        api.check_version(asked, asked.principal.write_documents(Vec::new()))?;
+        return networks::check(definition).map_err(|cause| Problem::field("", cause));
+    }
     if definition.selectors().next().is_none() {
-        return Err(Problem::field("", "at least one of 'class', 'vendor' or 'model' is required"));
+        return Err(Problem::field(
+            "",
+            "at least one of 'class', 'vendor' or 'model' is required, or networks to cover",
+        ));
     }
     let Some(class) = definition.class.clone().filter(|_| api.view(asked).apply_version() > 1)
     else {

@@ -5,8 +5,11 @@ use std::collections::BTreeSet;
 use crate::query::approvals::Approver;
 use wardmesh_analysis::rulesets::review_due;
 use wardmesh_analysis::segmentation::level::Level;
+use wardmesh_analysis::segmentation::networks::Bound;
+use wardmesh_analysis::segmentation::stamp;
 use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_common::mud::Allowed;
+use wardmesh_domain::documents::RuleCoverage;
 use wardmesh_domain::state::segmentation::{
     Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
 };
@@ -29,6 +32,8 @@ pub(super) struct PolicyView {
     vendor: Option<String>,
     /// Model that the policy applies to.
     model: Option<String>,
+    /// The networks that it covers instead, by site.
+    networks: Vec<CoveredNetworks>,
     /// Summary of the allowed services, without peers, direction, denials and ranges of over 128 ports.
     allowed: Vec<AllowedView>,
     /// User who saved this revision.
@@ -65,6 +70,31 @@ pub(super) struct PolicyView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     definition: Option<Definition>,
+}
+
+/// The networks that a policy covers at one site.
+#[derive(Debug, Serialize, ToSchema)]
+struct CoveredNetworks {
+    /// Site ID.
+    site: String,
+    /// Their prefixes.
+    prefixes: Vec<String>,
+    /// The addresses and prefixes within them that are left uncovered.
+    except: Vec<String>,
+}
+
+impl CoveredNetworks {
+    fn all(definition: &Definition) -> Vec<Self> {
+        let each = definition.bindings.keys().map(|site| {
+            let bound = Bound::of(definition, site);
+            Self {
+                site: site.clone(),
+                prefixes: bound.networks.iter().map(ToString::to_string).collect(),
+                except: bound.exceptions.iter().map(ToString::to_string).collect(),
+            }
+        });
+        each.filter(|one| !one.prefixes.is_empty()).collect()
+    }
 }
 
 /// An allow rule. A service must match every non-null field.
@@ -108,6 +138,10 @@ pub(super) struct RolloutView {
     approved_blocked: Option<u64>,
     /// Warnings of the approved simulation.
     approved_warnings: Vec<String>,
+    /// Revision of the last complete approval, which a blocking export has by default.
+    exportable_revision: Option<u64>,
+    /// The stamp of that export without `network`; null for an approval that is older than stamps.
+    stamp: Option<String>,
     /// Revision that is confirmed as deployed.
     deployed_revision: Option<u64>,
     /// User who confirmed it.
@@ -116,6 +150,18 @@ pub(super) struct RolloutView {
     confirmed_at: Option<String>,
     /// Number of devices that the deployed rules still protect.
     protected_devices: Option<usize>,
+    /// Number of devices whose every present address is in the deployed rules.
+    covered_devices: Option<u64>,
+    /// Number of the others that the policy selects; for a network policy, of the site's other equipment, without servers and viewers.
+    outside_devices: Option<u64>,
+    /// Both in words, such as `212 covered, 1 outside`.
+    coverage: Option<String>,
+    /// The stamp of the deployed rules.
+    deployed_stamp: Option<String>,
+    /// Time of the latest check against the equipment's listing; null if there was none.
+    checked_at: Option<String>,
+    /// Whether that listing lacked the rules.
+    rules_missing: bool,
     /// Format of the deployed rules, if the confirmation named it.
     deployed_format: Option<String>,
     /// Reasons that a deployed patch does not mitigate its exposures.
@@ -154,14 +200,31 @@ impl AnsweredNeed {
     }
 }
 
+fn describe(RuleCoverage { covered, outside, protected, .. }: &RuleCoverage) -> String {
+    match protected {
+        Some(_) => format!("{covered} covered, {outside} outside"),
+        None => format!("{covered} of {} covered", covered + outside),
+    }
+}
+
 impl RolloutView {
     fn of(state: &View<'_>, rollout: &Rollout, policy: &Revision) -> Self {
         let (name, revision) = (&policy.name, policy.number);
         let enforcement = state.enforcement(rollout);
         let (approval, deployment) = (rollout.approval.as_ref(), rollout.deployment.as_ref());
+        let check = state.rule_check(name, rollout);
+        let rules_missing = check.as_ref().is_some_and(|one| one.is_missing);
+        let coverage = state.rule_coverage(name, rollout);
+        let standing = state.standing_approval(name, rollout);
+        let stamp = standing.as_ref().and_then(|approval| {
+            let revisions = state.policy_revisions(name);
+            let approved =
+                revisions.iter().find(|one| one.number == approval.simulation.revision)?;
+            stamp::of(approved, &rollout.site, &approval.simulation.resolution, &[])
+        });
         let status = match (deployment, rollout.approval_of(revision)) {
             (_, Some(approval)) if !approval.is_complete() => "needs-second-approval",
-            (Some(deployed), _) if deployed.drifted => "drifted",
+            (Some(deployed), _) if deployed.drifted || rules_missing => "drifted",
             (Some(deployed), _) if deployed.revision == revision => "deployed",
             (_, Some(_)) => "approved",
             _ if rollout.simulation.revision == revision => "simulated",
@@ -182,10 +245,18 @@ impl RolloutView {
             approved_warnings: approval
                 .map(|one| state.answered_warnings(name, &rollout.site, &one.simulation))
                 .unwrap_or_default(),
+            exportable_revision: standing.map(|one| one.simulation.revision),
+            stamp,
             deployed_revision: deployment.map(|one| one.revision),
             confirmed_by: deployment.map(|one| one.by.clone()),
             confirmed_at: deployment.map(|one| time(one.at)),
-            protected_devices: deployment.map(|one| one.protected.len()),
+            protected_devices: state.protected(name, rollout).map(|devices| devices.len()),
+            covered_devices: coverage.as_ref().map(|one| one.covered),
+            outside_devices: coverage.as_ref().map(|one| one.outside),
+            coverage: coverage.as_ref().map(describe),
+            checked_at: time_of(check.as_ref().and_then(|one| one.checked_at)),
+            deployed_stamp: check.map(|one| one.stamp),
+            rules_missing,
             deployed_format: enforcement.and_then(|one| one.format.clone()),
             not_mitigated: enforcement.map(|one| one.not_mitigated.clone()).unwrap_or_default(),
         }
@@ -232,6 +303,7 @@ impl PolicyView {
             class: definition.class.clone(),
             vendor: definition.vendor.clone(),
             model: definition.model.clone(),
+            networks: CoveredNetworks::all(definition),
             allowed: allowed
                 .into_iter()
                 .map(|Allowed { protocol, port, outside }| AllowedView { protocol, port, outside })

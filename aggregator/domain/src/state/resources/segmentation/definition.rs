@@ -14,6 +14,8 @@ use crate::state::storage::record::record;
 /// Entries of one policy. A version 1 policy has up to 1,024 services, each in two directions.
 pub const ENTRIES_MAX: usize = 4_096;
 
+const POLICY_DEVICES: &str = "policy-devices";
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Definition {
@@ -134,8 +136,36 @@ impl Definition {
     }
 
     pub fn selects(&self, device: &Device) -> bool {
+        let has = |(field, value)| {
+            device.has_value(field, value)
+                || field == Field::Class
+                    && self.subclasses().iter().any(|class| device.has_value(field, class))
+        };
+        self.selectors().next().is_some() && self.selectors().all(has)
+    }
+
+    /// The same without subclasses. `apply` uses this, because nodes of earlier releases must reach the same state.
+    pub(super) fn selects_exactly(&self, device: &Device) -> bool {
         self.selectors().next().is_some()
             && self.selectors().all(|(field, value)| device.has_value(field, value))
+    }
+
+    /// The further classes that it selects. They follow its own class in the classes of `role:policy-devices`.
+    pub fn subclasses(&self) -> &[String] {
+        let is_own = |peer: &Peer| matches!(peer, Peer::Role(name) if name == POLICY_DEVICES);
+        let role = self.infer.iter().find(|(peer, _)| is_own(peer));
+        match role.and_then(|(_, role)| role.classes.split_first()) {
+            Some((class, subclasses)) if self.class.as_ref() == Some(class) => subclasses,
+            _ => &[],
+        }
+    }
+
+    /// Lets its class also select some others.
+    pub fn select_subclasses(&mut self, subclasses: Vec<String>) {
+        if let Some(class) = self.class.clone().filter(|_| !subclasses.is_empty()) {
+            let classes = [vec![class], subclasses].concat();
+            self.infer.insert(Peer::role(POLICY_DEVICES), Role { classes });
+        }
     }
 
     /// Checks the constraints that the types leave open.

@@ -153,8 +153,9 @@ impl State {
 
     /// Whether the leader's monitor checks a device. It then applies the device's version 1 policies too.
     pub(in crate::state) fn is_monitored(&self, device: &Device) -> bool {
-        self.latest_revisions(&device.tenant)
-            .any(|row| !row.content.definition.draft && row.content.definition.selects(device))
+        self.latest_revisions(&device.tenant).any(|row| {
+            !row.content.definition.draft && row.content.definition.selects_exactly(device)
+        })
     }
 
     /// Policies of all tenants.

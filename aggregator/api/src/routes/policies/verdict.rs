@@ -1,0 +1,156 @@
+//! `GET /sites/{id}/reach`: whether one host may open a connection to another, and the rule that decides.
+
+use std::net::IpAddr;
+
+use wardmesh_analysis::segmentation::site::Site;
+use wardmesh_analysis::segmentation::verdict::{Connection, Decision};
+use wardmesh_domain::state::segmentation::{Protocol, Revision};
+
+use crate::routes::prelude::*;
+
+operations! {
+    GET "/api/v1/sites/{id}/reach" => get: SEE, Sites, Page, Seconds, Never, Bearer;
+}
+
+/// Whether a new connection passes the rules of a site.
+#[derive(Debug, Serialize, ToSchema)]
+struct ReachAnswer {
+    /// The client's address.
+    from: String,
+    /// The server's address.
+    to: String,
+    /// Whether it passes every policy, patch and block that is in force. Other filters are not known.
+    passes: bool,
+    /// The same as a sentence, with the deciding rule.
+    answer: String,
+    /// The verdict of each revision that covers either end.
+    verdicts: Vec<ReachVerdict>,
+}
+
+/// The verdict of one revision.
+#[derive(Debug, Serialize, ToSchema)]
+struct ReachVerdict {
+    /// Policy name.
+    policy: String,
+    /// Revision number.
+    revision: u64,
+    /// `in-force`; `bypassed` if the connection stays within a subnet and meets no router; `missing` if the
+    /// equipment's listing lacked the rules; or `simulated` for a revision that is not deployed.
+    state: &'static str,
+    /// Whether it allows the connection.
+    passes: bool,
+    /// The deciding entry.
+    entry: String,
+    /// Its position in the policy, from 1; null for an exemption or the default.
+    rule: Option<usize>,
+}
+
+const IN_FORCE: &str = "in-force";
+
+impl ReachVerdict {
+    fn new(policy: &str, revision: u64, state: &'static str, decision: Decision) -> Self {
+        let Decision { passes, entry, number, .. } = decision;
+        Self { policy: policy.to_owned(), revision, state, passes, entry, rule: number }
+    }
+
+    /// Those of a policy's deployed revision, and of a later simulated one.
+    fn of(view: &View<'_>, latest: &Revision, site: &Site, connection: Connection) -> Vec<Self> {
+        let name = &latest.name;
+        let Some(rollout) = view.rollout(name, &site.id) else { return Vec::new() };
+        let loaded = rollout.deployment.as_ref().map(|one| one.revision);
+        let deployed = view.deployments(name).remove(&site.id).zip(loaded);
+        let deployed = deployed.and_then(|(deployed, number)| {
+            let state = match () {
+                () if view.rule_check(name, &rollout).is_some_and(|one| one.is_missing) => {
+                    "missing"
+                }
+                () if !connection.meets(&deployed, site) => "bypassed",
+                () => IN_FORCE,
+            };
+            Some(Self::new(name, number, state, connection.under_deployed(&deployed)?))
+        });
+        let simulation = &rollout.simulation;
+        let mut revisions = view.policy_revisions(name).into_iter();
+        let simulated =
+            revisions.find(|one| one.number == simulation.revision && Some(one.number) != loaded);
+        let simulated = simulated.and_then(|one| {
+            let decision = connection.under(&one.content.definition, &simulation.resolution)?;
+            Some(Self::new(name, one.number, "simulated", decision))
+        });
+        deployed.into_iter().chain(simulated).collect()
+    }
+
+    /// `rule 4 of 'wards' (deny inbound any tcp 445)`.
+    fn describe(&self) -> String {
+        let Self { policy, entry, .. } = self;
+        match self.rule {
+            Some(number) => format!("rule {number} of '{policy}' ({entry})"),
+            None => format!("'{policy}' ({entry})"),
+        }
+    }
+}
+
+/// An address, or a device's present one, of the same family as `other` if it has any.
+async fn address(
+    api: &Api,
+    asked: &Asked,
+    site: &Site,
+    name: &str,
+    other: Option<IpAddr>,
+) -> Result<IpAddr, Problem> {
+    let text =
+        asked.parameters().one(name)?.ok_or_else(|| Problem::parameter(name, "is required"))?;
+    if let Ok(ip) = text.trim().parse() {
+        return Ok(ip);
+    }
+    let device = api.resolve_device_at(asked, text, &[site.id.as_str()]).await?;
+    let is_ipv4 = other.is_none_or(|ip| ip.is_ipv4());
+    let own = site.addresses(device).iter().copied().max_by_key(|ip| ip.is_ipv4() == is_ipv4);
+    own.ok_or_else(|| Problem::parameter(name, format!("has no current address at {}", site.id)))
+}
+
+/// Tell whether a host may reach another on a port
+///
+/// It asks the policies, patches and blocks that are deployed or simulated at the site, and names each deciding rule.
+#[describe(tag = "policies", operation_id = "get_reach",
+    params(("id" = String, Path, description = "Site ID."),
+        ("from" = String, Query, description = "The client: an address, or a device's ID or name."),
+        ("to" = String, Query, description = "The server, likewise."),
+        ("port" = u16, Query, description = "The server's port."),
+        ("protocol" = Option<String>, Query, description = "`tcp`, the default, or `udp`."),
+        ("consistency" = Option<String>, Query, description = "Ignored: the read is always linearizable.")),
+    responses((status = 200, body = ReachAnswer)))]
+async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+    let parameters = asked.parameters();
+    let port = parameters.read("port")?.ok_or_else(|| Problem::parameter("port", "is required"))?;
+    let protocol = parameters.read("protocol")?.unwrap_or(Protocol::TCP);
+    if !protocol.has_ports() {
+        return Err(Problem::parameter("protocol", "must be tcp or udp"));
+    }
+    api.prepare_policies(&asked).await?;
+    let site = api.inventory_at(&asked, &id).await?;
+    let target = parameters.one("to")?.and_then(|text| text.trim().parse().ok());
+    let client = address(&api, &asked, &site, "from", target).await?;
+    let server = address(&api, &asked, &site, "to", Some(client)).await?;
+    if client.is_ipv4() != server.is_ipv4() {
+        return Err(Problem::parameter("to", format!("has no address of the family of {client}")));
+    }
+    let connection = Connection { client, server, protocol, port };
+    let view = api.view(&asked);
+    let mut policies = view.latest_policies();
+    policies.retain(|one| !one.content.target.is_expired(view.at()));
+    let verdicts = policies.iter().flat_map(|one| ReachVerdict::of(&view, one, &site, connection));
+    let verdicts: Vec<_> = verdicts.collect();
+    let deciding = verdicts.iter().filter(|one| one.state == IN_FORCE).min_by_key(|one| one.passes);
+    let answer = match deciding {
+        Some(one) if one.passes => format!("Yes: it is allowed by {}.", one.describe()),
+        Some(one) => format!("No: it is blocked by {}.", one.describe()),
+        None if connection.is_local(&site) => {
+            "Yes: both are in one subnet, which a router does not filter.".to_owned()
+        }
+        None => "Yes: no rules of Wardmesh are in force for either host.".to_owned(),
+    };
+    let passes = deciding.is_none_or(|one| one.passes);
+    let (from, to) = (client.to_string(), server.to_string());
+    Ok(Json(ReachAnswer { from, to, passes, answer, verdicts }).into_response())
+}
