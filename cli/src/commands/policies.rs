@@ -18,9 +18,9 @@ pub(crate) mod show;
 /// Learn, simulate, approve and export segmentation policies
 #[derive(clap::Args, Debug)]
 #[command(after_help = "Examples:\n  \
-    wardmesh policies learn pumps --class infusion-pump --level contain\n  \
-    wardmesh policies simulate pumps --site south\n  \
-    wardmesh policies export pumps --site south --format nftables\n  \
+    wardmesh policies learn wards --site south --network 10.1.4.0/23\n  \
+    wardmesh policies simulate wards\n  \
+    wardmesh policies export wards --site south --format nftables\n  \
     wardmesh findings list --rule policy-violated")]
 pub struct Args {
     #[command(subcommand)]
@@ -42,15 +42,22 @@ enum Verb {
     },
     /// Learn a least-privilege draft from recorded traffic
     #[command(
-        after_help = "Example:\n  wardmesh policies learn pumps --class infusion-pump --level boundary",
-        group(ArgGroup::new("applies").required(true).multiple(true).args(["class", "vendor", "model"]))
+        after_help = "Examples:\n  wardmesh policies learn wards --site south --network 10.1.4.0/23 --except 10.1.4.200\n  \
+        wardmesh policies learn pumps --class infusion-pump --level boundary",
+        group(ArgGroup::new("applies").required(true).multiple(true).args(["class", "vendor", "model", "network"]))
     )]
     Learn {
         /// Name the policy; an existing one gets a new revision
         name: String,
         #[command(flatten)]
         selector: Selector,
-        /// Choose how much passes beside the learned services [default: services]
+        /// Cover every host in these prefixes instead, whatever its address or class
+        #[arg(long, value_name = "PREFIX", value_delimiter = ',', requires = "site", conflicts_with_all = ["class", "vendor", "model"])]
+        network: Vec<String>,
+        /// Leave these addresses or prefixes of the networks uncovered
+        #[arg(long, value_name = "PREFIX", value_delimiter = ',', requires = "network")]
+        except: Vec<String>,
+        /// Choose how much passes beside the learned services [default: services; with --network, contain]
         #[arg(long, value_parser = ["contain", "boundary", "peers", "services"])]
         level: Option<String>,
         #[command(flatten)]
@@ -193,12 +200,16 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Blocked(verb) => verb.run(access, out),
         Verb::Combine(combine) => combine.run(&access.client(), out),
         Verb::Edit(verb) => verb.run(access, out),
-        Verb::Learn { name, selector, level, period, reason } => {
+        Verb::Learn { name, selector, network, except, level, period, reason } => {
             let mut body = period.added_to(selector.body(reason));
             // Older servers refuse a member that they do not know.
             level.iter().for_each(|level| body["level"] = json!(level));
+            if !network.is_empty() {
+                body["networks"] = json!(network);
+                body["except"] = json!(except);
+            }
             let policy = access.client().post(&path(name, "/learn"), &body)?;
-            if level.is_none() {
+            if level.is_none() && network.is_empty() {
                 note(
                     "note: this policy blocks every service that it has not seen. --level contain and --level boundary are safer first steps",
                 );

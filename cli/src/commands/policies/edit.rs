@@ -137,7 +137,10 @@ impl Verb {
 fn bindable(definition: &Value, wanted: &str) -> anyhow::Result<String> {
     let peers =
         show::items(&definition["entries"]).iter().filter_map(|entry| entry["peer"].as_str());
-    let mut peers = peers.chain(["role:dns", "role:ntp"]);
+    let selects_by_name =
+        ["class", "vendor", "model"].iter().any(|one| definition[one].is_string());
+    let networks = ["role:covered", "role:not-covered"].into_iter().filter(|_| !selects_by_name);
+    let mut peers = peers.chain(["role:dns", "role:ntp"]).chain(networks);
     let found = peers.find(|peer| {
         *peer == wanted || peer.split_once(':').is_some_and(|(_, name)| name == wanted)
     });

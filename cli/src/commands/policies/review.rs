@@ -1,4 +1,4 @@
-//! `policies review` and `policies answer`: one site's approval on the command line.
+//! `policies review`, `answer` and `reach`: the effect of the rules at one site, and the questions about them.
 
 use super::export::FORMATS;
 use super::rollout::{Chosen, need_and_answer};
@@ -6,7 +6,12 @@ use super::show::{self, columns, items};
 use super::{Reason, path};
 use crate::commands::prelude::*;
 
-const GROUPS: &[Column] = columns!("SIDE" "/side", "HOSTS" "/title", "SERVICES" "/detail");
+const GROUPS: &[Column] =
+    columns!("SIDE" "/side", "HOSTS" "/title", "SERVICES" "/detail", "WHERE" "/place");
+
+const VERDICTS: &[Column] = columns!(
+    "POLICY" "/policy", "REVISION" "/revision", "STATE" "/state", "PASSES" "/passes", "RULE" "/rule", "ENTRY" "/entry"
+);
 
 const QUESTIONS: &[Column] =
     columns!("ID" "/id", "QUESTION" "/question", "PROPOSED" "/proposed", "ANSWER" "/answer");
@@ -26,7 +31,7 @@ pub(super) enum Verb {
         #[arg(long, value_parser = FORMATS)]
         format: Option<String>,
     },
-    /// Answer a site's questions; yes and network add rules in a new revision
+    /// Answer a site's questions; yes, network and internet add rules in a new revision
     #[command(
         after_help = "Examples:\n  wardmesh policies answer monitors --site south 10.20.202.0/24=network\n  \
         wardmesh policies answer pumps --site south vendor-service=yes:10.9.0.0/28 disaster-recovery=not-needed"
@@ -34,7 +39,7 @@ pub(super) enum Verb {
     Answer {
         /// Select the policy by name
         name: String,
-        /// Give yes[:PREFIXES] or not-needed for a need, network or hosts for a network
+        /// Give yes[:PREFIXES] or not-needed for a need, network or hosts for a network, internet or hosts for a name
         #[arg(required = true, value_name = "ID=ANSWER", value_parser = need_and_answer)]
         answers: Vec<(String, String)>,
         /// Select the site by ID
@@ -42,6 +47,24 @@ pub(super) enum Verb {
         site: String,
         #[command(flatten)]
         reason: Reason,
+    },
+    /// Tell whether a host may reach a device on a port, and name the deciding rule
+    #[command(
+        after_help = "Example:\n  wardmesh policies reach 10.1.3.31 icu-pump-2 3389 --site south"
+    )]
+    Reach {
+        /// Name the client by its address, name or ID
+        from: String,
+        /// Name the server likewise
+        to: String,
+        /// Give the server's port
+        port: u16,
+        /// Select the site by ID
+        #[arg(long)]
+        site: String,
+        /// Choose the transport
+        #[arg(long, value_parser = ["tcp", "udp"], default_value = "tcp")]
+        protocol: String,
     },
 }
 
@@ -54,6 +77,21 @@ impl Verb {
                 query.push(("site", site.clone()));
                 query.extend(format.iter().map(|format| ("format", format.clone())));
                 review(&client.get(&path(&policy.name, "/review"), &query)?, access.output, out)
+            }
+            Self::Reach { from, to, port, site, protocol } => {
+                let query = [
+                    ("from", from.clone()),
+                    ("to", to.clone()),
+                    ("port", port.to_string()),
+                    ("protocol", protocol.clone()),
+                ];
+                let reach =
+                    client.get(&format!("/api/v1/sites/{}/reach", segment(site)), &query)?;
+                if access.output != Format::Table {
+                    return Ok(output::thing(&reach, access.output, out)?);
+                }
+                show::lines([at(&reach, "/answer")], out)?;
+                show::section(VERDICTS, items(&reach["verdicts"]), out)
             }
             Self::Answer { name, answers, site, reason } => {
                 let before = client.get(&path(name, ""), &[])?["revision"].clone();
@@ -84,7 +122,10 @@ fn review(review: &Value, format: Format, out: &mut dyn Write) -> Result<(), Fai
         number("/revision"),
         number("/devices"),
     )?;
-    show::section(GROUPS, items(&review["groups"]), out)?;
+    // Scripts rely on the released columns, so only a terminal gets the last one.
+    let columns =
+        if output::is_for_terminal(format) { GROUPS } else { &GROUPS[..GROUPS.len() - 1] };
+    show::section(columns, items(&review["groups"]), out)?;
     let mut questions = items(&review["questions"]).to_vec();
     for question in &mut questions {
         question["answer"] = review["answers"][at(question, "/id")].clone();

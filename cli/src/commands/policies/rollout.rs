@@ -1,5 +1,7 @@
 //! The commands that policies and patches share, from simulation to withdrawal.
 
+use std::path::PathBuf;
+
 use super::export::{Export, FORMATS, Place};
 use super::{Period, Reason, path, show};
 use crate::commands::prelude::*;
@@ -8,7 +10,7 @@ use crate::commands::prelude::*;
 pub(crate) struct Chosen {
     /// Select the policy by name, or the patch by its advisory's ID
     pub(super) name: String,
-    /// Use this revision [default: the latest]
+    /// Use this revision [default: the latest; to enforce or confirm, the last approved]
     #[arg(long)]
     revision: Option<u64>,
 }
@@ -56,7 +58,7 @@ pub(crate) enum Verb {
         /// Approve only this site [default: all simulated sites]
         #[arg(long)]
         site: Option<String>,
-        /// Record not-needed, covered or open for a need, or hosts for a network (repeatable)
+        /// Record not-needed, covered or open for a need, or hosts for a network or name (repeatable)
         #[arg(long = "answer", value_name = "NEED=ANSWER", value_parser = need_and_answer)]
         answers: Vec<(String, String)>,
         #[command(flatten)]
@@ -69,8 +71,10 @@ pub(crate) enum Verb {
     )]
     Export(Export),
     /// Confirm that the approved rules are in force, and start drift detection
-    #[command(after_help = "Examples:\n  wardmesh policies confirm pumps --site south\n  \
-        wardmesh policies confirm ICSMA-22-174-01 --site south")]
+    #[command(
+        after_help = "Examples:\n  nft list ruleset | wardmesh policies confirm wards --site south --loaded -\n  \
+        wardmesh policies confirm ICSMA-22-174-01 --site south"
+    )]
     Confirm {
         #[command(flatten)]
         policy: Chosen,
@@ -79,6 +83,9 @@ pub(crate) enum Verb {
         /// Name the format that was loaded, which decides what a patch mitigates
         #[arg(long, value_parser = FORMATS)]
         format: Option<String>,
+        /// Check the equipment's own listing of its rules for the export's stamp; - is standard input
+        #[arg(long, value_name = "FILE")]
+        loaded: Option<PathBuf>,
         #[command(flatten)]
         reason: Reason,
     },
@@ -128,10 +135,13 @@ impl Verb {
                 answers.iter().for_each(|(need, answer)| body["answers"][need] = json!(answer));
                 (path(&policy.name, "/approve"), body)
             }
-            Self::Confirm { policy, place, format, reason } => {
+            Self::Confirm { policy, place, format, loaded, reason } => {
                 let mut body = json!({"site": place.site, "networks": place.network, "revision": policy.revision, "reason": reason.text});
                 // Older servers refuse a member that they do not know.
                 format.iter().for_each(|format| body["format"] = json!(format));
+                if let Some(file) = loaded {
+                    body["loaded"] = crate::input::text(file)?.into();
+                }
                 (path(&policy.name, "/confirm"), body)
             }
             Self::Withdraw { name, site, reason } => {

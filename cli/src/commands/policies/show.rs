@@ -77,7 +77,10 @@ pub(super) fn warn(warnings: &Value) {
 }
 
 /// Writes lines with their control characters escaped.
-fn lines(lines: impl IntoIterator<Item = String>, out: &mut dyn Write) -> Result<(), Failure> {
+pub(super) fn lines(
+    lines: impl IntoIterator<Item = String>,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
     let mut table = Table::default();
     lines.into_iter().for_each(|line| table.row([line]));
     Ok(table.write(out)?)
@@ -149,8 +152,23 @@ pub(crate) fn describe(policy: &Value, out: &mut dyn Write) -> Result<(), Failur
     }
     section(columns!("SITE" "/0", "PEER" "/1", "ADDRESSES" "/2"), &bindings, out)?;
     section(SITES, items(&policy["sites"]), out)?;
-    items(&policy["sites"]).iter().for_each(warn_of_approvers);
+    for site in items(&policy["sites"]) {
+        note_coverage(site);
+        warn_of_approvers(site);
+    }
     section(columns!("NOT COVERED" ""), items(&policy["not_covered"]), out)
+}
+
+/// `north: 212 covered, 1 outside; rules checked at TIME (stamp wardmesh-…)`.
+fn note_coverage(site: &Value) {
+    let Some(coverage) = site["coverage"].as_str() else { return };
+    let check = match site["checked_at"].as_str() {
+        Some(time) if site["rules_missing"] == true => format!("missing at {time}"),
+        Some(time) => format!("checked at {time}"),
+        None => "never checked".to_owned(),
+    };
+    let stamp = site["deployed_stamp"].as_str().map(|stamp| format!(" (stamp {stamp})"));
+    note(&format!("{}: {coverage}; rules {check}{}", at(site, "/site"), stamp.unwrap_or_default()));
 }
 
 fn warn_of_approvers(site: &Value) {
@@ -177,6 +195,7 @@ pub(super) fn status(policy: &Value, format: Format, out: &mut dyn Write) -> Res
     plain(policy, (SITES, &policy["sites"]), format, out)?;
     out.flush()?;
     for site in items(&policy["sites"]) {
+        note_coverage(site);
         if site["approved_revision"] != site["deployed_revision"] {
             warn(&site["approved_warnings"]);
         }
@@ -198,7 +217,12 @@ pub(super) fn status(policy: &Value, format: Format, out: &mut dyn Write) -> Res
         warn_of_approvers(site);
         if site["status"] == "needs-second-approval" {
             note(&format!(
-                "next: life-support devices at {} need two approvers, one of them a clinical engineer",
+                "next: {} at {} need two approvers, one of them a clinical engineer",
+                if items(&policy["networks"]).is_empty() {
+                    "life-support devices"
+                } else {
+                    "networks"
+                },
                 at(site, "/site")
             ));
         }
