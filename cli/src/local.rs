@@ -64,6 +64,8 @@ pub struct Mesh {
     raft: Authority,
     nodes: Vec<Node>,
     stopped: Arc<AtomicBool>,
+    /// The token that the cluster made when it was founded, if none was configured.
+    pub(crate) admin_token: Option<String>,
 }
 
 /// One aggregator node.
@@ -136,7 +138,14 @@ impl Mesh {
         let (ingest, raft) =
             (Authority::new("wardmesh local ingest")?, Authority::new("wardmesh local raft")?);
         let ids = 1..=plan.nodes as u64;
-        let mut mesh = Self { plan, ingest, raft, nodes: Vec::new(), stopped: Arc::default() };
+        let mut mesh = Self {
+            plan,
+            ingest,
+            raft,
+            nodes: Vec::new(),
+            stopped: Arc::default(),
+            admin_token: None,
+        };
         for (id, host) in ids.zip(hosts.iter().cycle()) {
             mesh.prepare_node(id, *host)?;
         }
@@ -236,7 +245,9 @@ impl Mesh {
         }
         let seeds: Vec<&str> = self.nodes.iter().map(|node| node.raft_address.as_str()).collect();
         let request = json!({ "expect": self.nodes.len(), "seeds": seeds });
-        self.nodes[0].client().post("/api/v1/cluster/init", &request).context("cluster init")?;
+        let client = self.nodes[0].client();
+        let founded = client.post("/api/v1/cluster/init", &request).context("cluster init")?;
+        self.admin_token = founded["admin_token"].as_str().map(str::to_owned);
         Ok(())
     }
 

@@ -137,7 +137,7 @@ fn show(args: &Args, folder: &Path, stopped: &Arc<AtomicBool>) -> anyhow::Result
         mesh.send_anywhere(|client| client.put("/api/v1/detection/learning-period", &learned))?;
     }
     emitted += replay(&mesh, &files, &recent, stopped)?;
-    let staff = (!args.once).then(|| people::Staff::enter(&mesh.nodes()[0])).transpose()?;
+    let staff = (!args.once).then(|| people::Staff::enter(&mesh)).transpose()?;
     let host = mesh.nodes()[0].client();
     let mut report =
         finish(&mesh, staff.as_ref().map_or(&host, |staff| &staff.network), emitted, stopped)?;
