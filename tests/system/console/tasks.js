@@ -52,6 +52,46 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
     await demo.api("DELETE", "/policies/monitors");
   });
 
+  task("a newcomer goes from zoned networks to checked rules in ten actions", async (page) => {
+    let actions = 0;
+    const act = async (role, name) => {
+      actions += 1;
+      await follow(page, role, name);
+    };
+    await page.goto("/console?site=harbour");
+    await act("link", "Segmentation");
+    await inspect(page);
+    await act("button", "Learn and simulate");
+    await showsAll(page, "Nothing is blocked yet", "so they need two approvers", "May be reached by");
+    await inspect(page);
+    await act("button", "Approve");
+    const second = await demo.api("POST", "/credentials", { name: "Second approver", role: "clinical-engineer" });
+    await demo.api("POST", "/policies/wards-harbour/approve", {}, { authorization: `Bearer ${second.token}` });
+    await act("link", "Next step");
+    await act("button", "Generate rules");
+    actions += 1;
+    const download = await page.request.get(await page.getByRole("link", { name: "Download" }).getAttribute("href"));
+    const rules = await download.text();
+    assert.match(rules, /flags interval.*counter drop/s);
+    await act("link", "Next step");
+    actions += 1;
+    await page.getByLabel("The equipment's own listing").fill(rules.replaceAll(/^#.*\n/gm, ""));
+    await act("button", "Confirm deployment");
+    await showsAll(page, "The rules are loaded", "outside; rules checked");
+    await inspect(page);
+    assert.ok(actions <= 10, `${actions} actions`);
+
+    await page.goto("/console/segmentation?site=harbour");
+    await page.getByLabel("From", { exact: true }).fill("10.20.3.1");
+    await page.getByLabel("To", { exact: true }).fill("10.20.1.200");
+    await page.getByLabel("Port", { exact: true }).fill("5985");
+    await follow(page, "button", "Check");
+    await showsAll(page, "No: it is blocked by rule", "deny inbound any tcp 5985-5986");
+    await inspect(page);
+    await demo.api("POST", "/policies/wards-harbour/withdraw", { site: "harbour" });
+    await demo.api("DELETE", "/policies/wards-harbour");
+  });
+
   task("the report is mailed on Mondays, and a notification is edited", async (page) => {
     await demo.api("POST", "/sinks", { name: "desk", type: "email", url: "smtp://127.0.0.1:9", to: ["desk@example.org"], min_severity: "critical" });
     await page.goto("/console/report");

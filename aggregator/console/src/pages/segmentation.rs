@@ -7,6 +7,7 @@ mod groups;
 pub(super) mod hosts;
 mod levels;
 mod matrix;
+pub(super) mod networks;
 mod picture;
 mod policy;
 mod remote_access;
@@ -15,6 +16,7 @@ mod revisions;
 mod rollout;
 mod simulation;
 mod traffic;
+mod verdict;
 
 use std::collections::BTreeMap;
 
@@ -39,6 +41,7 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/segmentation/hosts", get(hosts::show))
         .route("/console/segmentation", get(list).post(learn))
+        .route("/console/segmentation/networks", post(networks::learn))
         .form("/console/segmentation/import", import, "PUT /api/v1/policies/{name}")
         .route("/console/segmentation/traffic", get(traffic::show))
         .route("/console/segmentation/traffic/download", get(traffic::download))
@@ -64,7 +67,7 @@ async fn list(page: Page) -> Reply {
     let policies = page.list(Link::api("/policies")).await?;
     let table = Table::new("Policies")
         .columns(&["Policy", "Applies to", "Rollout", "Changed", "Review by"])
-        .empty("No policies yet", "A policy lists the connections that one kind of device needs. It is best learned from 14 days of traffic.")
+        .empty("No policies yet", "A policy limits the connections of a network or of one kind of device. It is best learned from 14 days of traffic.")
         .paged(&page, &policies)
         .rows(policies.items(), |one| html! {
             td {
@@ -81,8 +84,16 @@ async fn list(page: Page) -> Reply {
     } else {
         html! {}
     };
-    let heading = Heading::new("Segmentation").lead("Learn allow-lists and virtual patches, test them on recorded traffic and export them. Wardmesh itself blocks nothing.");
-    page.render(heading, html! { (parts::tabs(&page, "Policies", &VIEWS)) (table) (forms) })
+    let verdict = if policies.items().is_empty() {
+        html! {}
+    } else {
+        verdict::card(&page).await
+    };
+    let heading = Heading::new("Segmentation").lead("Learn rules for networks and devices, test them on recorded traffic and export them. Wardmesh itself blocks nothing.");
+    page.render(
+        heading,
+        html! { (parts::tabs(&page, "Policies", &VIEWS)) (table) (forms) (verdict) },
+    )
 }
 
 pub(super) fn rules(page: &Page, list: &super::lists::List<'_>, actions: Markup) -> Reply {
@@ -100,6 +111,7 @@ fn progress(page: &Page, policy: &Value) -> Markup {
     html! {
         @if counts.is_empty() { (ui::badge(Tone::Neutral, "Not simulated")) }
         @for (status, count) in counts { (ui::badge(Tone::of(status), format!("{} at {}", ui::label(status), ui::plural(count, "site")))) " " }
+        @for site in policy["sites"].items().iter().filter(|site| site["coverage"].is_string() && site["site"] == page.site()) { small { (rollout::coverage(page, site)) } }
         (levels::open_needs(policy["sites"].items().iter().filter(|site| parts::in_view(page, &site["site"]))))
     }
 }
@@ -112,7 +124,8 @@ async fn forms(page: &Page) -> Result<Markup, Failure> {
         (Field::new("model", "Model").placeholder("Any model").text())
     };
     Ok(html! {
-        (ui::card("Learn a policy from traffic", page.form(Link::console("/segmentation"), html! {
+        (networks::card(page).await?)
+        (ui::card("Learn a policy for devices with fixed addresses", page.form(Link::console("/segmentation"), html! {
             div.fields { (selector) }
             div.fields {
                 (Field::new("level", "Level").value("contain").hint("Contain is a first step and no allow-list. Learn the same name again at Boundary when it has run well.").select(levels::CHOICES))

@@ -3,14 +3,16 @@
 mod forms;
 mod server;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::devices::look_alikes;
+use super::segmentation::networks;
 use crate::prelude::*;
 
 /// Each step's key in the API, its title and its purpose.
 #[rustfmt::skip]
-const STEPS: [(&str, &str, &str); 14] = [
+const STEPS: [(&str, &str, &str); 15] = [
     ("site", "Name your site", "Findings, mail and reports use this name."),
     ("traffic", "Receive traffic", "Wardmesh finds devices in mirrored traffic. It never scans them."),
     ("networks", "List your networks", "With the subnets listed, one that no sensor sees shows as a blind spot."),
@@ -25,6 +27,7 @@ const STEPS: [(&str, &str, &str); 14] = [
     ("backups", "Back up daily", "A backup holds the inventory, findings, decisions and policies."),
     ("recovery", "Keep a recovery file", "No backup holds the keys, stored passwords or settings of this machine. This encrypted file does."),
     ("access", "Tighten access", "Settings that a security review asks for."),
+    ("contain", networks::TITLE, "After two weeks of traffic, one policy closes the usual paths of ransomware, also for unidentified units."),
 ];
 
 /// A daily backup may fail once.
@@ -75,6 +78,7 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
         "scanners" => "/detection/hosts",
         "mail" => "/sinks",
         "backups" => "/cluster",
+        "contain" => "/policies",
         _ => "/access",
     };
     if !page.may("GET", route) {
@@ -110,6 +114,7 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
             format!("{} people", answer["people"].number()),
             "Nobody else has an account",
         ),
+        "contain" => contained(page, &answer),
         "backups" => backups(page, &answer["latest_backup"], machine),
         _ => {
             let risks: Vec<_> = answer["recommendations"]
@@ -148,6 +153,19 @@ async fn fleets(page: &Page) -> Result<Option<Check>, Failure> {
         _ => Some("Groups of look-alikes wait for a name"),
     };
     Ok(Some(Check::new(open.is_none(), look_alikes::NONE_WAITING, open.unwrap_or_default())))
+}
+
+fn contained(page: &Page, policies: &Value) -> Check {
+    let by_network = policies.items().iter().filter(|one| !one["networks"].items().is_empty());
+    let rollouts = by_network.flat_map(|policy| policy["sites"].items());
+    let protected = rollouts.filter(|one| one["protected_devices"].number() > 0);
+    let sites = BTreeSet::from_iter(protected.map(|one| one["site"].text())).len();
+    let all = page.sites.items().len();
+    let says = format!("Rules are deployed at {sites} of {}", ui::plural(all as u64, "site"));
+    Check {
+        is_done: sites > 0,
+        says: if sites > 0 { says } else { "No network is contained".to_owned() },
+    }
 }
 
 fn feeds(feeds: &Value, machine: &Value) -> Check {

@@ -154,9 +154,18 @@ async fn a_simulation_is_called_harmless_only_with_complete_evidence() {
 
 #[tokio::test]
 async fn an_approver_sees_the_result_of_the_simulation() {
-    let site = json!({ "site": "north", "simulated_flows": 85, "simulated_blocked": 80, "simulated_warnings": [MARKUP] });
-    let api = FakeApi::new().on("GET /policies/p", json!({ "revision": 2, "sites": [site] }));
+    let sites = ["north", "south"].map(|id| {
+        json!({
+            "site": id, "simulated_revision": 2, "simulated_flows": 85, "simulated_blocked": 80, "simulated_warnings": [MARKUP],
+            "approved_revision": 2, "approvals": [{ "by": MARKUP, "warning": "a" }, { "by": "b", "warning": "a" }],
+        })
+    });
+    let api = FakeApi::new().on("GET /policies/p", json!({ "revision": 2, "sites": sites }));
     let answer = api.get("/console/policies/p/approve").await;
+    answer.assert_has("80 of 85");
+    assert_eq!(answer.body.matches("May be one person").count(), 2, "once for each site");
+    answer.assert_escaped();
+    let answer = api.get("/console/policies/p/deploy").await;
     answer.assert_has("80 of 85 flows blocked");
     answer.assert_escaped();
 
@@ -177,8 +186,18 @@ async fn an_approver_sees_the_result_of_the_simulation() {
 }
 
 #[tokio::test]
+async fn the_review_states_what_the_level_allows() {
+    let policy = json!({ "revision": 1, "level": "boundary", "definition": { "default": "deny" } });
+    let shown = FakeApi::new().on("GET /policies/p", policy).get("/console/policies/p").await;
+    shown.assert_has(
+        "the level allows any port but administration with all clinical and server networks",
+    );
+    assert!(!shown.body.contains("all other traffic is denied"));
+}
+
+#[tokio::test]
 async fn the_networks_of_an_export_carry_over_to_its_deployment() {
-    let policy = json!({ "name": "p", "revision": 1, "sites": [{ "site": "north", "approved_revision": 1 }] });
+    let policy = json!({ "name": "p", "revision": 1, "sites": [{ "site": "north", "exportable_revision": 1 }] });
     let (api, deploy) = (
         FakeApi::new().on("GET /policies/p", policy),
         "/console/policies/p/deploy?network=10.0.0.0%2F24",

@@ -12,8 +12,11 @@ const NEED_ANSWERS: [(&str, &str); 3] =
 const NETWORK_ANSWERS: [(&str, &str); 3] =
     [("hosts", "These hosts"), ("network", "Their network"), ("open", "Not known")];
 
+const NAME_ANSWERS: [(&str, &str); 3] =
+    [("hosts", "These addresses"), ("internet", "The internet"), ("open", "Not known")];
+
 /// The answers that make a new revision.
-const CHANGES: [&str; 2] = ["yes", "network"];
+const CHANGES: [&str; 3] = ["yes", "network", "internet"];
 
 /// Begin the names of a question's form fields: its answer, the recorded one, and the addresses for `yes`.
 const ANSWER: &str = "answer.";
@@ -44,27 +47,37 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
 }
 
 fn choice(page: &Page, policy: &Value, simulated: &[&Value]) -> Markup {
-    html! {
-        (ui::card("Choose a site", html! {
-            p.muted { "An approval unlocks blocking rules for one site." }
-            @if simulated.is_empty() { p { "Simulate this revision first." } }
-            div.row { @for id in simulated.iter().map(|site| site["site"].text()) {
-                a.button href=(policy::link(page, policy, "approve").with("site", id)) { "Approve for " (page.site_title(id)) }
-            } }
-        }))
-        (rollout::sites(page, policy))
-    }
+    let sites = Table::new("Sites")
+        .columns(&["Site", "Status", "Flows blocked", "Approved by", "Approval"])
+        .empty("Not simulated yet", "Simulate this revision first.")
+        .rows(simulated, |site| html! {
+            @let id = site["site"].text();
+            td { (page.site_title(id)) }
+            td { (ui::status(site["status"].text())) }
+            td { (ui::number(site["simulated_blocked"].number())) " of " (ui::number(site["simulated_flows"].number())) }
+            td { (ui::or_dash(html! { @if site["approved_revision"] == policy["revision"] { (rollout::approver_names(site)) } })) }
+            td { a.button href=(policy::link(page, policy, "approve").with("site", id)) { "Approve for " (page.site_title(id)) } }
+        });
+    ui::card(
+        "Choose a site",
+        html! { p.muted { "An approval unlocks blocking rules for one site." } (sites) },
+    )
 }
 
 fn question(question: &Value, recorded: &str, may_revise: bool) -> Markup {
     let id = question["id"].text();
     let is_need = question["kind"] == "need";
     let name = format!("{ANSWER}{id}");
+    let answers = match question["kind"].text() {
+        "need" => NEED_ANSWERS,
+        "name" => NAME_ANSWERS,
+        _ => NETWORK_ANSWERS,
+    };
     html! { fieldset.question {
         legend { (question["question"].text()) }
         p.muted { (question["detail"].text()) @if recorded == "covered" { " It was answered as covered." } }
         (ui::hidden(&format!("{RECORDED}{id}"), recorded))
-        div.options { @for (value, label) in if is_need { NEED_ANSWERS } else { NETWORK_ANSWERS } {
+        div.options { @for (value, label) in answers {
             @let revises = CHANGES.contains(&value);
             label { input.revises[revises] type="radio" name=(name) value=(value) checked[value == recorded] disabled[revises && !may_revise]; (label) }
         } }
@@ -91,6 +104,7 @@ fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Markup
         @for one in questions { (question(one, recorded(one), may_revise)) }
         div.verdict {
             @if is_approved { p { (ui::status(site["status"].text())) " Approved by " (rollout::approvers(site)) } }
+            @else if !policy["networks"].items().is_empty() { p { "Life support may join these networks, so they need two approvers, one from clinical engineering." } }
             @else if review["life_support"].flag() { p { "Life support needs two approvers, one from clinical engineering." } }
             @if may_approve {
                 div.filters {

@@ -36,11 +36,15 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
     let policy = page.get(policy::api(&name)).await?;
     let result = match page.query("format") {
         "" => html! {},
-        _ => preview(&page, &policy).await.unwrap_or_else(|failure| html! {
-            div role="alert" { (ui::notice(Tone::Critical, "The rules cannot be exported", ui::sentence(&failure.detail))) }
-        }),
+        _ => preview(&page, &policy)
+            .await
+            .unwrap_or_else(|failure| policy::failure("The rules cannot be exported", &failure)),
     };
     let field = |name, label| Field::new(name, label).value(page.query(name));
+    let mode = match page.query("enforce") {
+        "" if policy::exportable(&page, &policy).is_some() => "true",
+        chosen => chosen,
+    };
     policy::render(
         &page,
         &policy,
@@ -50,7 +54,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
                 form.filters action=(page.here().path()) {
                     (parts::one_site(&page))
                     (field("format", "Format").select(FORMATS.map(|(name, label, _)| (name, label))))
-                    (field("enforce", "Mode").select([("false", "Monitor only"), ("true", "Enforce (needs approval)")]))
+                    (field("enforce", "Mode").value(mode).select([("false", "Monitor only"), ("true", "Enforce (needs approval)")]))
                     (field("network", "Only these networks").placeholder("The whole site").text())
                     button.primary { "Generate rules" }
                 }
@@ -61,7 +65,9 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
 }
 
 async fn preview(page: &Page, policy: &Value) -> Result<Markup, Failure> {
-    let revision = policy["revision"].plain();
+    let latest = policy["revision"].number();
+    let approved = policy::exportable(page, policy).filter(|_| page.query("enforce") == "true");
+    let revision = approved.unwrap_or(latest).to_string();
     let body = rules(page, policy["name"].text(), &revision, false).await?;
     let text = to_bytes(body, usize::MAX).await.map_err(Failure::internal)?;
     let mut header = Bytes::new();
@@ -71,7 +77,7 @@ async fn preview(page: &Page, policy: &Value) -> Result<Markup, Failure> {
     }
     let download = page
         .forward(policy::link(page, policy, "download"), &["format", "enforce"])
-        .with("revision", revision);
+        .with("revision", &revision);
     let title = match (page.query("format"), page.query("enforce")) {
         ("edl" | "mud", _) => {
             "This format has no monitor mode: the system that loads it decides whether it blocks"
@@ -84,6 +90,7 @@ async fn preview(page: &Page, policy: &Value) -> Result<Markup, Failure> {
         html! { a.button.primary href=(download) { "Download" } },
         html! {
             @if page.query("enforce") == "true" || matches!(page.query("format"), "edl" | "mud") { (parts::patient_safety(policy::SAFETY)) }
+            @if approved.is_some_and(|number| number != latest) { p { "This is revision " (revision) ", because revision " (latest) " is not approved yet." } }
             (parts::bullets(page, &String::from_utf8_lossy(&header).lines().collect()))
             // A shortened rule set must never be there to copy.
             @if text.len() > PREVIEW_BYTES_MAX {

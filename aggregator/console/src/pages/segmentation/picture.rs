@@ -44,6 +44,7 @@ fn groups(review: &Value, side: &str, title: &str) -> Markup {
                 summary {
                     b { (group["title"].text()) }
                     small { @if group["learned"].flag() { "Seen: " } (group["detail"].text()) }
+                    @if !group["place"].text().is_empty() { small { (group["place"].text()) } }
                 }
                 ul tabindex="0" {
                     @for name in members.iter().take(MEMBERS_MAX) { li { (name.text()) } }
@@ -89,7 +90,7 @@ pub(super) fn card(page: &Page, policy: &Value, review: &Value) -> Markup {
                         (ui::class_icon(policy["class"].text()))
                         b { (ui::plural(review["devices"].number(), "device")) }
                         span { (super::policy::subjects(policy)) }
-                        @if review["life_support"].flag() { span { "Life support" } }
+                        @if review["life_support"].flag() && policy["networks"].items().is_empty() { span { "Life support" } }
                     }
                     (groups(review, "outbound", "May reach"))
                     (groups(review, "cut-off", "Cut off from"))

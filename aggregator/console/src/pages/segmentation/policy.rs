@@ -5,6 +5,9 @@ use crate::prelude::*;
 
 const STEPS: [&str; 5] = ["review", "simulate", "approve", "export", "deploy"];
 
+/// The covered networks that a heading names.
+const NETWORKS_MAX: usize = 3;
+
 /// Shown where a step can lead to blocking: at approval, and with rules that enforce.
 pub(super) const SAFETY: &str = "A wrong rule can cut off alarms, orders or drug library updates. Start in monitor mode, and tell the ward before you enforce.";
 
@@ -45,7 +48,13 @@ pub(super) fn kind(policy: &Value) -> &'static str {
 
 pub(super) fn subjects(policy: &Value) -> String {
     let devices = policy["devices"].as_u64().map(|count| ui::plural(count, "device"));
+    let prefixes = policy["networks"].items().iter().flat_map(|one| one["prefixes"].items());
+    let networks = match prefixes.map(Value::plain).collect::<Vec<_>>() {
+        few if few.len() <= NETWORKS_MAX => few.join(", "),
+        many => ui::plural(many.len() as u64, "network"),
+    };
     let terms = [
+        networks,
         devices.unwrap_or_default(),
         ui::label(policy["class"].text()),
         policy["vendor"].plain(),
@@ -58,6 +67,8 @@ pub(super) fn peer(peer: &str) -> String {
     match peer {
         "any" => "Any host".to_owned(),
         "internal" | "external" => format!("Any {peer} host"),
+        "role:covered" => "Covered networks".to_owned(),
+        "role:not-covered" => "Exceptions".to_owned(),
         "role:care" => "Care networks and hosts".to_owned(),
         "role:care-peers" => "Known care hosts".to_owned(),
         "role:own-servers" => "The devices' own servers".to_owned(),
@@ -96,7 +107,22 @@ fn is_done(page: &Page, policy: &Value, step: &str) -> bool {
 
 pub(super) fn next_step(page: &Page, policy: &Value, step: &str) -> Markup {
     let next = STEPS.iter().skip_while(|one| **one != step).nth(1);
-    html! { @if let Some(next) = next { p { a.button href=(link(page, policy, next)) { "Next step" } } } }
+    let to = next.map(|next| {
+        page.forward(link(page, policy, next), if step == "export" { &["format"] } else { &[] })
+    });
+    html! { @if let Some(to) = to { p { a.button href=(to) { "Next step" } } } }
+}
+
+/// The revision of the last complete approval, if all sites in view that have one agree on it.
+pub(super) fn exportable(page: &Page, policy: &Value) -> Option<u64> {
+    let sites = policy["sites"].items().iter().filter(|one| parts::in_view(page, &one["site"]));
+    let mut revisions = sites.filter_map(|one| one["exportable_revision"].as_u64());
+    revisions.next().filter(|first| revisions.all(|other| other == *first))
+}
+
+/// A refusal within a page.
+pub(super) fn failure(title: &str, failure: &Failure) -> Markup {
+    html! { div role="alert" { (ui::notice(Tone::Critical, title, ui::sentence(&failure.detail))) } }
 }
 
 pub(super) fn render(page: &Page, policy: &Value, step: &str, body: Markup) -> Reply {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::policy;
+use super::{levels, policy};
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -40,7 +40,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
             (ui::card("Rules", html! {
                 p {
                     "The first matching rule decides, and "
-                    strong { "all other traffic is " @if definition["default"] == "allow" { "allowed" } @else { "denied" } }
+                    strong { (levels::effect(&policy)) }
                     ". DHCP, the site's DNS and time servers, central stations and its do-not-block list always pass."
                 }
                 (form("remove", table("Rules", &own)))
@@ -55,7 +55,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
             }
             @if may_edit {
                 (ui::disclosure("Add a rule", form("add", rule_fields())))
-                (ui::disclosure("Set a peer's addresses at a site", form("bind", binding_fields(&page, definition))))
+                (ui::disclosure("Set a peer's addresses at a site", form("bind", binding_fields(&page, &policy))))
             }
         },
     )
@@ -135,11 +135,13 @@ fn rule_fields() -> Markup {
     }
 }
 
-fn binding_fields(page: &Page, definition: &Value) -> Markup {
-    let peers = definition["entries"].items().iter().map(|rule| rule["peer"].text());
+fn binding_fields(page: &Page, policy: &Value) -> Markup {
+    let is_by_network = !policy["networks"].items().is_empty();
+    let peers = policy["definition"]["entries"].items().iter().map(|rule| rule["peer"].text());
     let roles: BTreeSet<_> = peers
         .filter(|peer| peer.starts_with("role:") || peer.starts_with("dns:"))
         .chain(["role:dns", "role:ntp"])
+        .chain(["role:covered", "role:not-covered"].into_iter().filter(|_| is_by_network))
         .collect();
     html! {
         div.fields {

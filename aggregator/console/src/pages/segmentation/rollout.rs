@@ -26,16 +26,37 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
             } })) }
             td { (ui::or_dash(html! { @if let Some(revision) = site["deployed_revision"].as_u64() {
                 "Revision " (revision) " protects " (ui::plural(site["protected_devices"].number(), "device"))
+                @if site["coverage"].is_string() { small { (coverage(page, site)) } }
+                @if let Some(stamp) = site["deployed_stamp"].as_str() { small { code { (stamp) } } }
                 small { (site["confirmed_by"].text()) " · " (ui::ago(page, &site["confirmed_at"])) " " (site["deployed_format"].text()) }
                 (parts::sections(page, &[("Not mitigated", &site["not_mitigated"])]))
             } })) }
         })
 }
 
+/// `212 covered, 1 outside; rules checked 2 hours ago`.
+pub(super) fn coverage(page: &Page, site: &Value) -> Markup {
+    html! {
+        (site["coverage"].text()) "; rules "
+        @if site["checked_at"].is_null() { "never checked" }
+        @else { @if site["rules_missing"].flag() { "missing " } @else { "checked " } (ui::ago(page, &site["checked_at"])) }
+    }
+}
+
 /// The names of a site's approvers, and the origin of their credentials.
 pub(super) fn approvers(site: &Value) -> Markup {
     let all = site["approvals"].items();
-    html! { (all.iter().map(approver_name).collect::<Vec<_>>().join(", ")) @for one in all { (credential(one)) } }
+    html! { (names(all)) @for one in all { (credential(one)) } }
+}
+
+/// The same on one line.
+pub(super) fn approver_names(site: &Value) -> Markup {
+    let all = site["approvals"].items();
+    html! { (names(all)) @if all.iter().any(|one| one["warning"].is_string()) { " " (ui::badge(Tone::Medium, "May be one person")) } }
+}
+
+fn names(approvals: &[Value]) -> String {
+    approvals.iter().map(approver_name).collect::<Vec<_>>().join(", ")
 }
 
 fn approver_name(approval: &Value) -> &str {
@@ -73,9 +94,7 @@ fn ready_sites(page: &Page, policy: &Value, is_ready: impl Fn(&Value) -> bool) -
 
 pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
     let policy = page.get(policy::api(&name)).await?;
-    let approved = ready_sites(&page, &policy, |site| {
-        site["approved_revision"] == policy["revision"] && site["status"] != "needs-second-approval"
-    });
+    let approved = ready_sites(&page, &policy, |site| site["exportable_revision"].is_number());
     let in_use = ready_sites(&page, &policy, |site| {
         site["approved_revision"].is_number() || site["deployed_revision"].is_number()
     });
@@ -91,14 +110,16 @@ pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
                 @if !page.may("POST", "/policies/{name}/confirm") {
                     p { "A network engineer confirms this after loading the rules." }
                 } @else if let Some(choice) = approved {
-                    (policy::form(&page, &policy, policy::link(&page, &policy, "deploy"), html! {
+                    (page.form(policy::link(&page, &policy, "deploy"), html! {
+                        @if let Some(revision) = policy::exportable(&page, &policy) { (ui::hidden("revision", revision)) }
                         div.filters {
                             (choice)
-                            (Field::new("format", "Loaded format").placeholder("Choose a format").required().select(export::FORMATS.map(|(name, label, _)| (name, label))))
+                            (Field::new("format", "Loaded format").value(page.query("format")).placeholder("Choose a format").required().select(export::FORMATS.map(|(name, label, _)| (name, label))))
                             (Field::new("networks", "Networks in the export").value(page.query("network")).placeholder("The whole site").text())
                             (parts::reason().text())
-                            button.primary { "Confirm deployment" }
                         }
+                        (Field::new("loaded", "The equipment's own listing").hint("Such as the output of nft list ruleset. It is checked for the export's stamp, and not stored. Without it, the rules count as never checked.").textarea(4))
+                        button.primary { "Confirm deployment" }
                     }))
                 } @else { p { "No site has approved this revision yet." } }
             }))
@@ -114,10 +135,15 @@ pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
 }
 
 pub(super) async fn confirm(page: Page, Path(name): Path<String>, form: Form) -> Reply {
-    let mut request = policy::request(&form, &["site", "reason", "format"])?;
+    let mut request = parts::filled(&form, &["site", "reason", "format", "loaded"]);
+    request["revision"] = parts::integer(&form, "revision")?.into();
     request["networks"] = json!(parts::words(form.get("networks")));
     page.send("POST", policy::api(&name).join("confirm"), &request).await?;
-    page.done(page.back(), "Deployment recorded. Drift detection has started.")
+    let message = match form.optional("loaded") {
+        Some(_) => "The rules are loaded. Drift detection is running.",
+        None => "Deployment recorded. Drift detection has started.",
+    };
+    page.done(page.back(), message)
 }
 
 pub(super) async fn withdraw(page: Page, Path(name): Path<String>, form: Form) -> Reply {

@@ -45,6 +45,7 @@ pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Markup {
             }
             "equipment" => (link("/devices/import", "Upload a CMMS export")),
             "look-alikes" => (link("/devices/look-alikes", "Name look-alikes")),
+            "contain" => (link("/segmentation", "Choose the networks")),
             "scanners" => @if page.may("POST", "/detection/hosts") {
                 (form(page, step, html! { div.filters {
                     (Field::new("address", "Scanner's address").required().text()) (parts::any_site(page)) button.primary { "Add scanner" }

@@ -1,0 +1,103 @@
+//! The first step of segmentation: one policy for a site's clinical networks.
+
+use super::{levels, policy};
+use crate::pages::parts;
+use crate::prelude::*;
+
+pub(in crate::pages) const TITLE: &str = "Contain your clinical networks";
+
+/// A site's clinical networks, and the policy that covers some of its networks already.
+struct Choice<'a> {
+    site: &'a str,
+    networks: Vec<&'a Value>,
+    policy: Option<&'a Value>,
+}
+
+/// The networks and exceptions of a policy at a site.
+fn covered_at<'a>(policy: &'a Value, site: &str) -> Option<&'a Value> {
+    policy["networks"].items().iter().find(|one| one["site"] == site)
+}
+
+impl Choice<'_> {
+    fn form(&self, page: &Page) -> Markup {
+        let covered = self.policy.and_then(|one| covered_at(one, self.site));
+        let prefixes = covered.map_or(&[][..], |one| one["prefixes"].items());
+        let is_listed = |prefix: &&Value| self.networks.iter().any(|one| one["prefix"] == **prefix);
+        let name =
+            self.policy.map_or_else(|| format!("wards-{}", self.site), |one| one["name"].plain());
+        let level = self.policy.map_or("contain", |one| one["level"].text());
+        let exceptions = covered.map(|one| one["except"].plain()).unwrap_or_default();
+        page.form(Link::console("/segmentation/networks"), html! {
+            (ui::hidden("name", name))
+            (ui::hidden("site", self.site))
+            fieldset.choices {
+                legend { "Networks at " (page.site_title(self.site)) }
+                @for one in &self.networks {
+                    @let prefix = one["prefix"].text();
+                    @let label = format!("{} {prefix}", one["name"].text());
+                    (Field::new("network", label.trim()).value(prefix).checkbox(covered.is_none() || prefixes.contains(&one["prefix"])))
+                }
+                @for prefix in prefixes.iter().filter(|one| !is_listed(one)) {
+                    (Field::new("network", prefix.text()).value(prefix.text()).checkbox(true))
+                }
+            }
+            div.fields {
+                (Field::new("except", "Except").value(&exceptions).hint("Fixed addresses of ward computers. They stay unprotected.").text())
+                (Field::new("level", "Level").value(level).hint("Keep a ward with computers at Contain.").select(levels::CHOICES[..2].iter().copied()))
+            }
+            button.primary { "Learn and simulate" }
+        })
+    }
+}
+
+pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
+    let (networks, policies) = futures::try_join!(
+        page.all(Link::api("/networks").with("site", page.site())),
+        page.all(Link::api("/policies")),
+    )?;
+    let sites = page.sites.items().iter().filter(|site| parts::in_view(page, &site["id"]));
+    let choices = sites.map(|site| {
+        let site = site["id"].text();
+        let is_clinical = |one: &&Value| one["site"] == site && one["zone"] == "clinical";
+        Choice {
+            site,
+            networks: networks.items().iter().filter(is_clinical).collect(),
+            policy: policies.items().iter().find(|one| covered_at(one, site).is_some()),
+        }
+    });
+    let choices: Vec<_> =
+        choices.filter(|one| !one.networks.is_empty() || one.policy.is_some()).collect();
+    let next = choices.iter().position(|one| one.policy.is_none());
+    Ok(ui::card(
+        TITLE,
+        html! {
+            p.muted { "One policy closes the usual paths of ransomware for every host in these networks. Its rules also hold for unidentified units, new leases and later arrivals." }
+            @if choices.is_empty() {
+                p { "No network has the zone Clinical yet. " a href=(page.link("/coverage/questions")) { "Answer the questions about your networks" } }
+            }
+            @for (index, choice) in choices.iter().enumerate() {
+                @if next == Some(index) { (choice.form(page)) }
+                @else {
+                    @let verb = if choice.policy.is_some() { "Change" } else { "Contain" };
+                    details { summary { (verb) " the networks at " (page.site_title(choice.site)) } (choice.form(page)) }
+                }
+            }
+        },
+    ))
+}
+
+/// Learns and simulates, and leads to the approval.
+pub(super) async fn learn(page: Page, form: Form) -> Reply {
+    let (name, site) = (parts::name(&form)?, form.get("site"));
+    if form.all("network").is_empty() {
+        return Err(Failure::invalid("Tick at least one network."));
+    }
+    let mut request = parts::filled(&form, &["site", "level"]);
+    request["networks"] = json!(form.all("network"));
+    request["except"] = json!(parts::words(form.get("except")));
+    let draft = page.send("POST", policy::api(name).join("learn"), &request).await?;
+    let trial = json!({ "site": site, "revision": draft["revision"] });
+    page.send("POST", policy::api(name).join("simulate"), &trial).await?;
+    let approval = Link::console("/policies").join(name).join("approve").with("site", site);
+    page.done(approval, "Learned and simulated. Nothing is blocked yet.")
+}
