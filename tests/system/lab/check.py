@@ -77,7 +77,7 @@ def run_periods(bed: Testbed, root: Path, settle: int) -> list[str]:
         print(f"\nStarting period {period}")
         hospital = Hospital(bed, root, period)
         began = time.monotonic()
-        # Only `boundary` is meant to survive new leases.
+        # Of the class policies, only `boundary` is meant to survive new leases.
         with levels.enforcing(plans[0]) if plans else nullcontext():
             operate(hospital)
             if period == PERIODS[-1]:
@@ -102,12 +102,14 @@ def run_periods(bed: Testbed, root: Path, settle: int) -> list[str]:
             faults += incident.play(hospital, settle)
         hospital.shut_down()
     stop(tcpdump)
-    faults += [fault for plan in plans for fault in run_behind(plan, Hospital(bed, root, PERIODS[0]), settle)]
+    for plan in plans:
+        leases = PERIODS[-1] if plan.level == levels.BY_NETWORK else PERIODS[0]
+        faults += run_behind(plan, Hospital(bed, root, leases), settle)
     return faults + sharing.report_balancers(bed)
 
 
 def run_behind(plan: levels.Plan, hospital: Hospital, settle: int) -> list[str]:
-    """Restarts every program behind the rules of one level, with the leases that the rules were learned on."""
+    """Restarts every program behind the rules of one level."""
     print(f"\nStarting behind the rules of the level {plan.level}")
     faults = []
     with levels.enforcing(plan):

@@ -7,11 +7,13 @@ from pathlib import Path
 
 from hospital import Hospital, in_parallel
 from lab import Testbed, attempt, run
-from truth import BY_NAME, OFFICE, VLANS, WARD, ipv6_prefix
+from truth import BY_NAME, CLINICAL, OFFICE, VLANS, WARD, ipv6_prefix
 
 LEVELS = ("boundary", "contain", "peers", "services")
 # Behind these, the jobs must also survive a failover.
 TOLERANT = ("boundary", "contain")
+# One policy for the clinical network has this level, so it must also survive new leases.
+BY_NETWORK = "contain"
 COVERED = ("ct01", "mr01", "us01", "ecg01", "mon01", "chem01")
 # An office PC that never uses a medical device.
 STRANGER = "pc02"
@@ -34,14 +36,19 @@ def policy(level: str, host: str) -> str:
     return f"{level}-{host}"
 
 
+def selectors(level: str) -> dict[str, str]:
+    """The flags of `policies learn` for each policy of a level."""
+    if level == BY_NETWORK:
+        return {level: f"--site local --network 10.20.{CLINICAL}.0/24 --network {ipv6_prefix(CLINICAL)}/64"}
+    return {policy(level, host): f"--class {BY_NAME[host].classes[0]}" for host in COVERED}
+
+
 def learn(bed: Testbed, level: str) -> Plan:
-    """One policy for the class of each covered host."""
+    """One policy for the clinical network, or one for the class of each covered host."""
     rules, warnings = [], []
-    for host in COVERED:
-        name = policy(level, host)
-        bed.ask(f"policies learn {name} --class {BY_NAME[host].classes[0]} --level {level}")
-        warnings += bed.ask(f"policies simulate {name}")["warnings"]
-        bed.ask(f"policies approve {name}")
+    for name, flags in selectors(level).items():
+        bed.ask(f"policies learn {name} {flags} --level {level}")
+        warnings += bed.approve(name)["warnings"]
         rules.append(run(bed.command(f"policies export {name} --site local --format nftables --enforce")))
         # An approved policy raises violations, which the scorecard would count.
         bed.ask(f"policies withdraw {name} --site local")

@@ -40,7 +40,7 @@ def permits(entries: list[str], packet: Packet) -> bool:
 def named_lists(text: str) -> list[list[str]]:
     """The IPv4 lists of `cisco-acl`: that for packets from the devices, then that for packets to them."""
     bodies = re.findall(r"^ip access-list extended \w+\n((?: .*\n)+)", text, re.MULTILINE)
-    return [[line.strip() for line in body.splitlines()] for body in bodies]
+    return [[line.strip() for line in body.splitlines() if not line.startswith(" remark ")] for body in bodies]
 
 
 def enforcing(form: str, text: str, devices: list[str]) -> Filter:

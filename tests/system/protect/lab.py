@@ -69,6 +69,15 @@ class Testbed:
     def ask(self, arguments: str) -> Any:
         return json.loads(run(self.command(f"{arguments} -o json")))
 
+    def approve(self, name: str) -> Any:
+        result = self.ask(f"policies simulate {name}")
+        self.ask(f"policies approve {name}")
+        if any(site["life_support"] for site in result["sites"]):
+            engineer = self.ask("credentials create --role clinical-engineer --for engineer")
+            (self.data / "engineer-token").write_text(engineer["token"])
+            run(self.command(f"policies approve {name}", "engineer-token"))
+        return result
+
 
 class Lab(Testbed):
     def __init__(self, folder: Path) -> None:
@@ -137,15 +146,6 @@ class Lab(Testbed):
 
     def export(self, name: str, form: str, flags: str = "--enforce") -> str:
         return run(self.command(f"policies export {name} --site local --format {form} {flags}"))
-
-    def approve(self, name: str) -> Any:
-        result = self.ask(f"policies simulate {name}")
-        self.ask(f"policies approve {name}")
-        if any(site["life_support"] for site in result["sites"]):
-            engineer = self.ask("credentials create --role clinical-engineer --for engineer")
-            (self.data / "engineer-token").write_text(engineer["token"])
-            run(self.command(f"policies approve {name}", "engineer-token"))
-        return result
 
     @contextmanager
     def nftables(self, name: str, flags: str = "--enforce") -> Iterator[None]:

@@ -1,6 +1,6 @@
 """On random hospitals and at every level, nftables must give each flow the verdict of its cell in the reach table.
 
-Each flow that it blocks must then be in the list of blocked calls.
+That holds for class policies and for network policies. Each flow that it blocks must then be in the list of blocked calls.
 """
 
 import itertools
@@ -14,11 +14,15 @@ import frames
 import packets
 import pcap
 from frames import Address
-from lab import Lab
+from lab import Lab, attempt, run
 from packets import ROUTER_MAC, End, Filter, Packet
 
 SEEDS = [31, 32, 33]
 LEVELS = ["contain", "boundary", "peers", "services"]
+SUBNET_0 = ["10.20.0.0/24", "fd20::/64"]
+NETWORKS = f"--site local --network {','.join(SUBNET_0)} --except 10.20.0.14,fd20::14"
+POLICIES = {level: f"--class lab-analyser --level {level}" for level in LEVELS}
+POLICIES |= {f"network-{level}": f"{NETWORKS} --level {level}" for level in LEVELS[:2]}
 FLOWS = 400
 DAYS = 3
 ZONES = ["clinical", "server", "server", "office", "guest", "vpn"]
@@ -54,8 +58,11 @@ class Hospital:
     devices: list[Address] = field(default_factory=list)
     # IPv6 addresses that the devices have not used yet: from the MAC address, and at random.
     unused: list[Address] = field(default_factory=list)
+    # A unit that joins subnet 0 after the approval.
+    newcomers: list[Address] = field(default_factory=lambda: [ip_address("10.20.0.77"), ip_address("fd20::77")])
 
     def __post_init__(self) -> None:
+        self.macs |= dict.fromkeys(self.newcomers, "00:1b:21:20:00:77")
         for subnet, number in itertools.product(range(len(ZONES)), range(11, 15)):
             mac = f"00:1b:21:20:{subnet:02x}:{number:02x}"
             own = [ip_address(f"10.20.{subnet}.{number}")]
@@ -75,7 +82,7 @@ class Hospital:
         return Flow(self.dice.random() < 0.5, device, peer, protocol, self.dice.choice(ports))
 
     def others(self) -> list[Address]:
-        return [one for one in self.macs if one not in self.devices + self.unused]
+        return [one for one in self.macs if one not in self.devices + self.unused + self.newcomers]
 
     def capture(self, lab: Lab, days: list[list[Packet]], announced: list[Address], end: float) -> None:
         captured = []
@@ -131,6 +138,22 @@ def unlisted(lab: Lab, policy: str, flows: list[Flow]) -> list[Flow]:
     return [flow for flow in flows if not is_listed(flow)]
 
 
+def check_listings(lab: Lab, policy: str) -> None:
+    """Only nft's listing of the rules in force confirms a loaded policy."""
+
+    def confirm() -> int:
+        listing = lab.write("listing.txt", run("nft list ruleset"))
+        return attempt(lab.command(f"policies confirm {policy} --site local --format nftables --loaded {listing}")).returncode
+
+    [table] = run("nft list tables").splitlines()
+    rules = lab.export(policy, "nftables")
+    for fault in (f"add {table} {{ flags dormant; }}", f"flush {table}"):
+        run("nft -f -", fault)
+        assert confirm() == 6, f"{policy} is confirmed after: nft {fault}"
+        run("nft -f -", rules)
+        assert confirm() == 0
+
+
 def check_hospital(lab: Lab, router: Filter, seed: int) -> None:
     hospital = Hospital(random.Random(seed))
     dice, known = hospital.dice, hospital.devices + hospital.others()
@@ -146,26 +169,30 @@ def check_hospital(lab: Lab, router: Filter, seed: int) -> None:
     neighbours = [one + 100 for one in hospital.others()]
     peers = hospital.others() + neighbours + ELSEWHERE + [one for one in hospital.devices if one.version == 4]
     flows = usual + [hospital.flow(hospital.devices * 2 + hospital.unused, peers, PORTS) for _ in range(FLOWS)]
-    assert all(hospital.passes(router, flow) for flow in flows), "blocked without rules"
+    newcomers = [hospital.flow(hospital.newcomers, peers, PORTS) for _ in range(FLOWS // 4)]
+    assert all(hospital.passes(router, flow) for flow in flows + newcomers), "blocked without rules"
     blocked = {}
-    for level in LEVELS:
-        lab.ask(f"policies learn {level} --class lab-analyser --level {level}")
-        table = lab.approve(level)["sites"][0]["reach"]
-        with lab.nftables(level):
-            verdicts = {flow: hospital.passes(router, flow) for flow in flows}
+    for policy, flags in POLICIES.items():
+        lab.ask(f"policies learn {policy} {flags}")
+        table = lab.approve(policy)["sites"][0]["reach"]
+        own = flows + newcomers if policy.startswith("network") else flows
+        with lab.nftables(policy):
+            verdicts = {flow: hospital.passes(router, flow) for flow in own}
+            check_listings(lab, policy)
         wrong = [(flow, passes) for flow, passes in verdicts.items() if passes != is_open(table, flow)]
-        assert not wrong, f"seed {seed}, {level}: {len(wrong)} verdicts differ from their cells, as {wrong[:5]}"
-        blocked[level] = [flow for flow, passes in verdicts.items() if not passes]
-        assert {flow.peer.version for flow in blocked[level]} == {4, 6} and len(blocked[level]) < len(verdicts)
-        lab.ask(f"policies confirm {level} --site local --format nftables")
+        assert not wrong, f"seed {seed}, {policy}: {len(wrong)} verdicts differ from their cells, as {wrong[:5]}"
+        blocked[policy] = [flow for flow, passes in verdicts.items() if not passes]
+        assert {flow.peer.version for flow in blocked[policy]} == {4, 6} and len(blocked[policy]) < len(verdicts)
 
     calls = [flow.packets()[0] for flow in dict.fromkeys(itertools.chain(*blocked.values()))]
     time.sleep(2 + len(calls) // 200)
-    hospital.capture(lab, [calls], known + hospital.unused, time.time())
-    for level, own in blocked.items():
-        missing = unlisted(lab, level, own)
-        assert not missing, f"seed {seed}, {level}: {len(missing)} of {len(own)} are not listed, as {missing[:5]}"
-    counts = ", ".join(f"{level} {len(own)}" for level, own in blocked.items())
+    hospital.capture(lab, [calls], known + hospital.unused + hospital.newcomers, time.time())
+    for policy, own in blocked.items():
+        # A network policy is for routers, which never see a call within the subnet.
+        routed = [flow for flow in own if not (policy.startswith("network") and is_among(flow.peer, SUBNET_0))]
+        missing = unlisted(lab, policy, routed)
+        assert not missing, f"seed {seed}, {policy}: {len(missing)} of {len(own)} are not listed, as {missing[:5]}"
+    counts = ", ".join(f"{policy} {len(own)}" for policy, own in blocked.items())
     print(f"seed {seed}: of {len(flows)} flows, each has its cell's verdict; blocked and listed: {counts}")
 
 
