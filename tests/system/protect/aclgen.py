@@ -8,6 +8,8 @@ from xml.etree import ElementTree
 
 from lab import Lab, attempt
 
+STAMP = r"wardmesh-[0-9a-f]{16}"
+
 
 def render(lab: Lab, text: str) -> tuple[dict[str, str], str]:
     """Returns the rendered files by suffix, and the log."""
@@ -23,7 +25,9 @@ def render(lab: Lab, text: str) -> tuple[dict[str, str], str]:
 def stateless(lab: Lab, text: str) -> None:
     files, log = render(lab, text)
     for term in re.findall(r"- name: (.*)", text):
-        assert re.search(rf"remark {term}\n (permit|deny)", files[".acl"]), f"{term} was left out: {log}"
+        rule = rf"remark {term}\n( remark wardmesh-.*\n)? (permit|deny)"
+        assert re.search(rule, files[".acl"]), f"{term} was left out: {log}"
+    assert set(re.findall(STAMP, text)) == set(re.findall(STAMP, files[".acl"])), "a stamp was left out"
 
 
 def applying(terms: list[Any], target: str, text: str) -> list[Any]:

@@ -48,7 +48,8 @@ def cisco_preceding(_: Lab, text: str) -> None:
     assert len(bodies) == 2 and any(bodies) and "access-list" not in text
     for entries in ([line.strip() for line in body.splitlines()] for body in bodies):
         parse_ipv4(entries)
-        assert all(f" host {DEVICE[0]} " in f"{entry} " for entry in entries), entries
+        rules = [entry for entry in entries if not entry.startswith("remark ")]
+        assert all(f" host {DEVICE[0]} " in f"{rule} " for rule in rules), rules
 
 
 def parse_downloadable(entries: list[str]) -> None:
