@@ -33,6 +33,9 @@ pub(super) const DRIFT: &str = "policy-drift";
 pub(super) const INTERRUPTION: &str = "policy-interruption";
 const RETIREMENT: &str = "policy-retirement";
 
+/// Ends the key of a finding about outages.
+const OUTAGE: &str = ", outage";
+
 /// The first apply version with documents.
 const DOCUMENTS_VERSION: u16 = 4;
 
@@ -73,13 +76,27 @@ struct Unanswered {
     scans: BTreeSet<Flow>,
 }
 
+/// The keys of a deployment's findings about cuts and about outages.
+fn interruption_keys(policy: &str, site: &SiteId) -> [AlertKey; 2] {
+    ["", OUTAGE]
+        .map(|suffix| AlertKey::new(INTERRUPTION, Some(site.clone()), &format!("{policy}{suffix}")))
+}
+
+/// Whether an alert tells nothing beyond a finished finding about cuts, which in release 0.5.0 also held the outages.
+fn is_finished_outage(state: &State, tenant: &TenantId, alert: &Alert) -> bool {
+    let policy = alert.key.key.strip_suffix(OUTAGE).filter(|_| alert.key.rule == INTERRUPTION);
+    let former = policy.map(|policy| AlertKey::new(INTERRUPTION, alert.key.site.clone(), policy));
+    let finding = former.and_then(|key| state.finding_of(tenant, &key));
+    finding.is_some_and(|one| !one.status.is_pending() && alert.at <= one.last_seen)
+}
+
 /// The pending findings about deployments that were withdrawn.
 pub fn withdrawn(state: &State, tenant: &TenantId) -> Vec<AlertKey> {
     let mut keys = Vec::new();
     for Revision { name, .. } in state.latest_policies(tenant).iter().map(Arc::as_ref) {
         for rollout in state.rollouts(tenant, name).iter().filter(|one| one.deployment.is_none()) {
             keys.extend(Cause::ALL.map(|cause| cause.key(name, &rollout.site)));
-            keys.push(AlertKey::new(INTERRUPTION, Some(rollout.site.clone()), name));
+            keys.extend(interruption_keys(name, &rollout.site));
         }
     }
     keys.retain(|key| state.finding_of(tenant, key).is_some_and(|one| one.status.is_pending()));
@@ -188,7 +205,7 @@ impl Watched {
                     one.is_cut()
                         || one.is_interruption() && !cuts.contains(&one.conversation.flow())
                 });
-                report.add_interruption(deployed, history, &Vec::from_iter(own));
+                report.add_interruption(deployed, history, own.collect());
             }
             let Some(reason) = obsolete else { continue };
             let title = format!(
@@ -283,17 +300,27 @@ impl Compiled<'_> {
 }
 
 impl Report {
-    fn add_interruption(&mut self, deployed: &Deployed, history: &History<'_>, calls: &[Call<'_>]) {
+    fn add_interruption(
+        &mut self,
+        deployed: &Deployed,
+        history: &History<'_>,
+        calls: Vec<Call<'_>>,
+    ) {
         let site = history.site;
-        if let Some(alert) = interruption(deployed, calls, site) {
-            self.alerts.push(alert);
-            return;
-        }
+        let name = &deployed.policy.name;
         let replies = history.conversations.iter().map(|one| one.totals.last_reply);
-        self.ended.push(Ended {
-            key: AlertKey::new(INTERRUPTION, Some(site.id.clone()), &deployed.policy.name),
-            as_of: replies.chain([deployed.deployment.at]).max(),
-        });
+        let as_of = replies.chain([deployed.deployment.at]).max();
+        // An open finding about a cut must not hide a later outage.
+        let (cuts, outages): (Vec<_>, Vec<_>) = calls.into_iter().partition(Call::is_cut);
+        for (key, calls) in interruption_keys(name, &site.id).into_iter().zip([cuts, outages]) {
+            match interruption(deployed, &calls, site) {
+                Some(mut alert) => {
+                    alert.key = key;
+                    self.alerts.push(alert);
+                }
+                None => self.ended.push(Ended { key, as_of }),
+            }
+        }
     }
 
     /// Drops what would change no finding, and what the cluster cannot store.
@@ -312,7 +339,9 @@ impl Report {
         });
         self.coverage.retain(|_| state.apply_version() >= DOCUMENTS_VERSION);
         self.alerts.retain_mut(|alert| {
-            let Some(finding) = state.finding_of(tenant, &alert.key) else { return true };
+            let Some(finding) = state.finding_of(tenant, &alert.key) else {
+                return !is_finished_outage(state, tenant, alert);
+            };
             let known: Devices =
                 state.devices_of(finding).into_iter().map(|id| state.whole_of(id)).collect();
             let mut is_new =

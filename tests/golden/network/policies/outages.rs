@@ -156,6 +156,19 @@ fn repeated_calls_without_an_answer_are_an_outage_until_the_next_answer() {
 }
 
 #[test]
+fn an_outage_has_its_own_finding_beside_a_cut() {
+    let mut ward = monitored();
+    ward.call(flow(GATEWAY, MONITOR, "tcp", 445), true);
+    ward.roll_out("p", json!({"site": "a", "networks": ["10.1.4.0/24"]}));
+    ward.call(flow("10.1.0.12", MONITOR, "tcp", 445), false);
+    (0..2).for_each(|_| ward.retry(GATEWAY, 2_580));
+    let findings = ward.about_policies();
+    for start in ["critical policy-interruption The deployed", "high policy-interruption Allowed"] {
+        assert!(findings.iter().any(|one| one.starts_with(start)), "{findings:#?}");
+    }
+}
+
+#[test]
 fn a_server_that_never_answered_is_no_outage() {
     let mut ward = monitored();
     (0..4).for_each(|_| ward.retry("10.1.0.99", 2_581));
