@@ -113,6 +113,13 @@ fn single_peers(deployed: &Deployed) -> BTreeMap<IpAddr, DeviceId> {
     hosts.filter_map(|ip| Some((ip, *resolution.owners.get(&ip)?))).collect()
 }
 
+/// A host's name, or its MAC address if it is named only by `ip`.
+fn name_beside(site: &Site, device: DeviceId, ip: IpAddr) -> String {
+    let name = site.name(device);
+    let mac = site.host(device).and_then(|host| host.mac()).filter(|_| name == ip.to_string());
+    mac.map_or(name, |mac| mac.to_string())
+}
+
 fn moves(deployed: &Deployed, site: &Site) -> BTreeMap<IpAddr, Move> {
     let deployment = &deployed.deployment;
     let devices = &deployment.resolution.devices;
@@ -127,8 +134,8 @@ fn moves(deployed: &Deployed, site: &Site) -> BTreeMap<IpAddr, Move> {
         let is_lease = site.host(device).is_none_or(is_dhcp_client);
         let is_grave = if is_peer { !is_lease } else { is_trapped && is_allow_list };
         let effect = if is_trapped { ", which is now under these rules" } else { "" };
-        let heir = if is_trapped { site.described_at(ip) } else { site.name(now.id) };
-        let text = format!("{ip} passed from {} to {heir}{effect}", site.name(device));
+        let heir = if is_trapped { site.described_at(ip) } else { name_beside(site, now.id, ip) };
+        let text = format!("{ip} passed from {} to {heir}{effect}", name_beside(site, device, ip));
         let severity = if is_grave { Severity::Medium } else { Severity::Low };
         moves.insert(ip, Move { device, is_peer, is_news: true, severity, text });
     }
