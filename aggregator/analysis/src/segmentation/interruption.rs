@@ -18,6 +18,7 @@ use super::needs::{self, Need, has_alarms};
 use super::outage;
 use super::roles::Derived;
 use super::ruleset::{addresses_of, effective_entries};
+use super::selection::may_be_equipment;
 use super::services::next_ports;
 use super::site::{Devices, Site};
 use super::traffic::{Conversation, History};
@@ -37,6 +38,7 @@ pub(super) enum Ground {
     UsedByClass,
     NeededByClass,
     UsedByNeighbours,
+    WorkedBefore,
 }
 
 impl Ground {
@@ -46,6 +48,7 @@ impl Ground {
             Self::UsedByClass => "the devices use this service with other hosts",
             Self::NeededByClass => "such devices may need this service",
             Self::UsedByNeighbours => "the peer's network uses this service or these devices",
+            Self::WorkedBefore => "it worked before the rules, and the host may be equipment",
         }
     }
 }
@@ -220,6 +223,8 @@ struct Judge<'h> {
     used: BTreeSet<(Direction, Protocol, Ports)>,
     /// The internal hosts with which they have used any, by subnet.
     peers: BTreeMap<Prefix, BTreeSet<IpAddr>>,
+    /// The peers and ports that worked before the rules with hosts that may be equipment, apart from logons.
+    worked: BTreeSet<(Direction, IpAddr, u16)>,
     /// Also those that were answered with `not-needed`, because an answer can be wrong.
     needs: Vec<&'static Need>,
     /// The devices with alarms or life support.
@@ -251,8 +256,16 @@ impl<'h> Judge<'h> {
         for one in uses().filter(|one| one.is_clinical() && !one.peer.external) {
             peers.entry(history.site.subnet_of(one.peer_ip())).or_default().insert(one.peer_ip());
         }
+        let worked = history.conversations.iter().filter(|one| {
+            history.networks().is_some()
+                && one.answered
+                && one.totals.first <= deployed.deployment.at
+                && !administration::is_logon(one.protocol, one.port)
+                && may_be_equipment(history.site, one.device)
+        });
         Self {
             history,
+            worked: worked.map(|one| (one.direction, one.peer.ip, one.port)).collect(),
             care: addresses_of(&Derived::Care.peer(), resolution),
             known: roles
                 .filter_map(|one| resolution.peers.get(&one.peer))
@@ -280,10 +293,13 @@ impl<'h> Judge<'h> {
         let ground = self.ground(call, is_care).or(is_meant.then_some(Ground::UsedByClass));
         // A ward's computer may show the record. One that has only inherited an address is named by `policy-drift`.
         let is_in_ward = self.history.networks().is_some();
+        let has_worked = self.worked.contains(&(call.direction, call.peer.ip, call.port))
+            && may_be_equipment(self.history.site, call.device);
         match ground {
             Some(Ground::CareHost) if call.is_bystander && is_in_ward && !self.is_scan(call) => {
                 Outcome::Cut(Ground::CareHost)
             }
+            _ if has_worked && !self.is_scan(call) => Outcome::Cut(Ground::WorkedBefore),
             _ if call.is_bystander => Outcome::Stopped,
             None if !is_care => Outcome::Stopped,
             _ if self.is_scan(call) => Outcome::Scan,

@@ -48,6 +48,13 @@ pub(super) fn is_equipment(device: &Device) -> bool {
     is_care_host(device) || device.is_presumed_equipment()
 }
 
+/// Whether only a computer's operating system is known of a host, and it calls too few servers to be a person's.
+pub(super) fn may_be_equipment(site: &Site, device: DeviceId) -> bool {
+    site.host(device).is_some_and(|host| {
+        host.value(Field::Class) == Some("computer") && Part::of(built_in(), host) == Part::Open
+    })
+}
+
 impl Selection {
     /// The hosts that a policy, patch or block applies to.
     pub fn of(site: &Site, policy: &Draft) -> Self {
@@ -128,14 +135,8 @@ impl OwnServers {
         selection: &Selection,
         calls: impl Iterator<Item = (End, IpAddr)>,
     ) -> Self {
-        let is_quiet = |id: &DeviceId| {
-            site.host(*id).is_some_and(|host| {
-                host.value(Field::Class) == Some("computer")
-                    && Part::of(built_in(), host) == Part::Open
-            })
-        };
         let inside = selection.others.iter().copied().filter(|_| selection.is_by_network);
-        let quiet: Devices = inside.filter(is_quiet).collect();
+        let quiet: Devices = inside.filter(|id| may_be_equipment(site, *id)).collect();
         if quiet.is_empty() {
             return Self::default();
         }

@@ -185,10 +185,11 @@ fn a_computers_traffic_never_widens_the_rules() {
     }
 }
 
-#[test]
-fn hosts_that_only_show_windows_keep_their_own_server_but_not_the_offices() {
-    const OWN: &str = "10.1.0.40";
-    const SHARED: &str = "10.1.0.41";
+const OWN: &str = "10.1.0.40";
+const SHARED: &str = "10.1.0.41";
+
+/// Three cabinets from 10.1.8.60, with a server of their own and one that also serves the offices.
+fn with_windows_cabinets() -> Cluster {
     let mut ward = zoned();
     for number in 0..3 {
         // Its DHCP request names the vendor class of Windows, and nothing else.
@@ -224,6 +225,26 @@ fn hosts_that_only_show_windows_keep_their_own_server_but_not_the_offices() {
     ward.offline.settle();
     assert_eq!(ward.list("devices?class=computer&ip=10.1.8.0/24").len(), 3);
     ward.roll_out("p", selector("contain"));
+    ward
+}
+
+#[test]
+fn a_cut_of_what_worked_with_a_windows_host_is_reported_unless_it_is_a_logon() {
+    let mut ward = with_windows_cabinets();
+    ward.call(flow(SHARED, "10.1.8.60", "tcp", 3_389), false);
+    ward.call(flow(HELPDESK, "10.1.8.60", "tcp", 445), false);
+    ward.call(flow(SHARED, WARD_PC, "tcp", 445), false);
+    assert_eq!(ward.about_policies(), [""; 0]);
+
+    ward.call(flow(SHARED, "10.1.8.60", "tcp", 445), false);
+    assert!(ward.about_policies()[0].starts_with("high policy-interruption"));
+    let reason = &ward.list("policies/p/blocked")[0]["reason"];
+    assert_eq!(reason, "it worked before the rules, and the host may be equipment");
+}
+
+#[test]
+fn hosts_that_only_show_windows_keep_their_own_server_but_not_the_offices() {
+    let mut ward = with_windows_cabinets();
     assert!(passes(&ward, OWN, "10.1.8.60", 445));
     assert!(!passes(&ward, OWN, "10.1.8.60", 3_389) && !passes(&ward, SHARED, "10.1.8.60", 445));
     assert_eq!(ward.about_policies(), [""; 0]);
