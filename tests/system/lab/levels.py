@@ -39,7 +39,10 @@ def policy(level: str, host: str) -> str:
 def selectors(level: str) -> dict[str, str]:
     """The flags of `policies learn` for each policy of a level."""
     if level == BY_NETWORK:
-        return {level: f"--site local --network 10.20.{CLINICAL}.0/24 --network {ipv6_prefix(CLINICAL)}/64"}
+        # The outpatient clinic is an office network, so its equipment is covered at its fixed address.
+        remote = [f"{BY_NAME[host].address()}/32" for host in COVERED if BY_NAME[host] not in WARD]
+        networks = [f"10.20.{CLINICAL}.0/24", f"{ipv6_prefix(CLINICAL)}/64", *remote]
+        return {level: "--site local " + " ".join(f"--network {network}" for network in networks)}
     return {policy(level, host): f"--class {BY_NAME[host].classes[0]}" for host in COVERED}
 
 
