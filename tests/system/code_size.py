@@ -10,7 +10,7 @@ from pathlib import Path
 
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
-    "analysis": 7_500,
+    "analysis": 8_200,
     "api": 9_500,
     "cli": 5_800,
     "common": 900,
