@@ -39,9 +39,11 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
         div.stack {
             (picture::figures(&review))
             (picture::card(&page, &policy, &review))
-            (parts::patient_safety(policy::SAFETY))
         }
-        (decision(&page, &policy, site, &review))
+        div.stack {
+            (parts::patient_safety(policy::SAFETY))
+            (decision(&page, &policy, site, &review))
+        }
     } };
     policy::frame(&page, &policy, "approve", body)
 }
