@@ -83,7 +83,7 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
 
     await page.goto("/console/segmentation?site=harbour");
     await page.getByLabel("From", { exact: true }).fill("10.20.3.1");
-    await page.getByLabel("To", { exact: true }).fill("10.20.1.200");
+    await page.getByLabel("To", { exact: true }).fill("10.20.2.200");
     await page.getByLabel("Port", { exact: true }).fill("5985");
     await follow(page, "button", "Check");
     await showsAll(page, "No: it is blocked by rule", "deny inbound any tcp 5985-5986");
