@@ -57,7 +57,7 @@ enum Verb {
         /// Leave these addresses or prefixes of the networks uncovered
         #[arg(long, value_name = "PREFIX", value_delimiter = ',', requires = "network")]
         except: Vec<String>,
-        /// Choose how much passes beside the learned services [default: services; with --network, contain]
+        /// Choose how much passes beside the learned services, contain if --network is given [default: services]
         #[arg(long, value_parser = ["contain", "boundary", "peers", "services"])]
         level: Option<String>,
         #[command(flatten)]
