@@ -81,6 +81,7 @@ pub(crate) fn routes(world: &World) -> Vec<String> {
             path.replace("/resolve", "/resolve?name={id}").replace("/probes", "/probes?site=a");
         let path = path
             .replace("{name}/review", "{name}/review?site=a")
+            .replace("sites/{id}/reach", "sites/{id}/reach?from=10.20.3.1&to=10.20.1.2&port=445")
             .replace("/impact", &format!("/impact?of={}&at=2026-01-05T08:00:00Z", ids[0].1))
             .replace("/models/review", "/models/review?model=Helix+64")
             .replace("/models/products", "/models/products?model=Helix+64")
