@@ -152,8 +152,8 @@ fn every_node_answers_every_route() {
         });
     }
     for path in &routes {
-        // Like the rules themselves, probes and reviews are never derived from stale state.
-        if path.contains("/probes") || path.contains("/review?site=") {
+        // Like the rules themselves, probes, reviews and reach are never derived from stale state.
+        if ["/probes", "/review?site=", "/reach?from="].iter().any(|part| path.contains(part)) {
             refuses_without_leader(&world, left, path, "local");
         } else {
             world.get(left, path, &[("consistency", "local")]);
