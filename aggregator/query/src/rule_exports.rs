@@ -209,7 +209,8 @@ impl QueryApi {
         request: Request,
     ) -> Result<String, Error> {
         let policy = self.policy(asked, name, revision)?;
-        let (enforce, limits) = (request.enforce, request.networks.clone());
+        let enforce = request.enforce;
+        let limits = request.networks.clone();
         let catalogue = self.catalogue(asked).await?;
         let render = move |mut part: Prepared, site: &Site| {
             request.complete(&mut part, site, &catalogue)?;

@@ -304,7 +304,8 @@ pub(super) fn render_dacl(export: &Export<'_>) -> Result<String, String> {
     let size =
         |pairs: &[String]| pairs.iter().map(|pair| pair.len() + ATTRIBUTE_OVERHEAD).sum::<usize>();
     let pairs = fitting(pairs, |pairs| pairs.len() <= most && size(pairs) <= DACL_BYTES_MAX);
-    let (count, bytes) = (pairs.len(), size(&pairs));
+    let count = pairs.len();
+    let bytes = size(&pairs);
     if count > most || bytes > DACL_BYTES_MAX {
         return Err(format!(
             "the downloadable ACL needs {count} entries and {bytes} bytes, and the limits are {most} (--max-entries) \

@@ -122,13 +122,12 @@ fn new_leases_units_and_classes_change_no_export_and_raise_nothing() {
     let mut draw = Draw::new(90);
     for level in ["contain", "boundary"] {
         let mut ward = deployed(level);
-        let (rules, findings) = (ward.nftables("p"), ward.about_policies());
+        let rules = ward.nftables("p");
+        let findings = ward.about_policies();
         for _ in 0..sized(10, 60) {
             // Few addresses and units, so that they change hands.
-            let (unit, address) = (
-                draw.below(6) as u8,
-                Ipv4Addr::new(10, 1, [4, 5, 8][draw.below(3)], 21 + draw.below(2) as u8),
-            );
+            let unit = draw.below(6) as u8;
+            let address = Ipv4Addr::new(10, 1, [4, 5, 8][draw.below(3)], 21 + draw.below(2) as u8);
             let start = ward.offline.state().at().plus(Duration::from_hours(3));
             let mut exchange = Exchange::new(start);
             exchange.place(End::Client, MacAddress([0x00, 0x1b, 0x21, 0, 0, unit]), address, 64);
@@ -310,7 +309,8 @@ fn the_cut_of_a_later_unidentified_unit_is_listed_and_reported() {
 #[test]
 fn a_failed_check_only_reports_and_ends_with_its_cause() {
     let mut ward = deployed("contain");
-    let (rules, listing) = (ward.nftables("p"), ward.listing("p"));
+    let rules = ward.nftables("p");
+    let listing = ward.listing("p");
     let dormant = listing.replacen(" {\n", " {\n\tflags dormant\n", 1);
     for faulty in ["", &dormant] {
         assert_eq!(ward.check_loaded("p", faulty).0, 409);

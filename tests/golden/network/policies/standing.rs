@@ -128,7 +128,8 @@ pub(super) fn assert_only(findings: &[String], parts: &[&str]) {
 fn a_network_policy_covers_pumps_that_move_and_arrive() {
     let mut ward = hospital();
     ward.roll_out("p", json!({"site": "a", "networks": CLINICAL}));
-    let (rules, before) = (ward.nftables("p"), ward.status("p"));
+    let rules = ward.nftables("p");
+    let before = ward.status("p");
     assert_eq!(ward.later("pumps-move-and-arrive"), [""; 0]);
     let after = ward.status("p");
     assert_eq!(after["covered_devices"], before["covered_devices"].as_u64().unwrap() + 1);
@@ -224,7 +225,8 @@ fn only_the_equipments_own_listing_with_the_stamp_passes_the_check() {
     let mut ward = hospital();
     ward.ok("POST policies/p/learn", json!({"class": "infusion-pump", "level": "contain"}));
     ward.approve_twice("p");
-    let (first, stamp) = (ward.listing("p"), ward.status("p")["stamp"].take());
+    let first = ward.listing("p");
+    let stamp = ward.status("p")["stamp"].take();
     assert!(first.contains(&format!("counter comment {stamp}")), "{first}");
     assert_eq!(ward.check_loaded("p", "").0, 409);
     assert!(ward.check_loaded("p", &ward.nftables("p")).1.contains("this is the export"));
@@ -263,7 +265,8 @@ fn the_last_complete_approval_stays_exportable_until_the_next_or_a_withdrawal() 
         ward.list("figures").into_iter().find(|one| one["key"] == "contained").unwrap()["value"]
             .take()
     };
-    let (first, listing) = (ward.nftables("p"), ward.listing("p"));
+    let first = ward.nftables("p");
+    let listing = ward.listing("p");
     let combined = "GET sites/a/rules?format=nftables&enforce=true";
     let assert_unchanged = |ward: &mut Cluster| {
         assert_eq!(ward.nftables("p"), first);

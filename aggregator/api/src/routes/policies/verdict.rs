@@ -151,6 +151,7 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
         None => "Yes: no rules of Wardmesh are in force for either host.".to_owned(),
     };
     let passes = deciding.is_none_or(|one| one.passes);
-    let (from, to) = (client.to_string(), server.to_string());
+    let from = client.to_string();
+    let to = server.to_string();
     Ok(Json(ReachAnswer { from, to, passes, answer, verdicts }).into_response())
 }

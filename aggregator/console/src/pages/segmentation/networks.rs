@@ -88,7 +88,8 @@ pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
 
 /// Learns and simulates, and leads to the approval.
 pub(super) async fn learn(page: Page, form: Form) -> Reply {
-    let (name, site) = (parts::name(&form)?, form.get("site"));
+    let name = parts::name(&form)?;
+    let site = form.get("site");
     if form.all("network").is_empty() {
         return Err(Failure::invalid("Tick at least one network."));
     }
