@@ -97,7 +97,7 @@ impl Deployed {
     }
 
     /// Whether the latest listing lacked the rules.
-    pub(super) fn is_missing(&self) -> bool {
+    pub fn is_missing(&self) -> bool {
         self.check.as_ref().is_some_and(|check| check.is_missing)
     }
 

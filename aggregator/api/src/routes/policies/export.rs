@@ -18,7 +18,7 @@ operations! {
     GET "/api/v1/policies/{name}/probes" => list_probes: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
-fn required<T>(name: &str, value: Option<T>) -> Result<T, Problem> {
+pub(super) fn required<T>(name: &str, value: Option<T>) -> Result<T, Problem> {
     value.ok_or_else(|| Problem::parameter(name, "is required"))
 }
 

@@ -6,6 +6,7 @@ use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::verdict::{Connection, Decision};
 use wardmesh_domain::state::segmentation::{Protocol, Revision};
 
+use super::export::required;
 use crate::routes::prelude::*;
 
 operations! {
@@ -61,9 +62,7 @@ impl ReachVerdict {
         let deployed = view.deployments(name).remove(&site.id).zip(loaded);
         let deployed = deployed.and_then(|(deployed, number)| {
             let state = match () {
-                () if view.rule_check(name, &rollout).is_some_and(|one| one.is_missing) => {
-                    "missing"
-                }
+                () if deployed.is_missing() => "missing",
                 () if !connection.meets(&deployed, site) => "bypassed",
                 () => IN_FORCE,
             };
@@ -98,8 +97,7 @@ async fn address(
     name: &str,
     other: Option<IpAddr>,
 ) -> Result<IpAddr, Problem> {
-    let text =
-        asked.parameters().one(name)?.ok_or_else(|| Problem::parameter(name, "is required"))?;
+    let text = required(name, asked.parameters().one(name)?)?;
     if let Ok(ip) = text.trim().parse() {
         return Ok(ip);
     }
@@ -122,7 +120,7 @@ async fn address(
     responses((status = 200, body = ReachAnswer)))]
 async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
-    let port = parameters.read("port")?.ok_or_else(|| Problem::parameter("port", "is required"))?;
+    let port = required("port", parameters.read("port")?)?;
     let protocol = parameters.read("protocol")?.unwrap_or(Protocol::TCP);
     if !protocol.has_ports() {
         return Err(Problem::parameter("protocol", "must be tcp or udp"));
