@@ -223,7 +223,7 @@ struct Judge<'h> {
     used: BTreeSet<(Direction, Protocol, Ports)>,
     /// The internal hosts with which they have used any, by subnet.
     peers: BTreeMap<Prefix, BTreeSet<IpAddr>>,
-    /// The peers and ports that worked before the rules with hosts that may be equipment, apart from logons.
+    /// The peers and ports that worked before the rules with hosts that may be equipment.
     worked: BTreeSet<(Direction, IpAddr, u16)>,
     /// Also those that were answered with `not-needed`, because an answer can be wrong.
     needs: Vec<&'static Need>,
@@ -256,16 +256,13 @@ impl<'h> Judge<'h> {
         for one in uses().filter(|one| one.is_clinical() && !one.peer.external) {
             peers.entry(history.site.subnet_of(one.peer_ip())).or_default().insert(one.peer_ip());
         }
-        let worked = history.conversations.iter().filter(|one| {
-            history.networks().is_some()
-                && one.answered
-                && one.totals.first <= deployed.deployment.at
-                && !administration::is_logon(one.protocol, one.port)
-                && may_be_equipment(history.site, one.device)
-        });
+        let worked = history
+            .conversations
+            .iter()
+            .filter(|one| one.totals.first <= deployed.deployment.at && history.may_be_care(one));
         Self {
             history,
-            worked: worked.map(|one| (one.direction, one.peer.ip, one.port)).collect(),
+            worked: worked.map(|one| (one.direction, one.peer_ip(), one.port)).collect(),
             care: addresses_of(&Derived::Care.peer(), resolution),
             known: roles
                 .filter_map(|one| resolution.peers.get(&one.peer))
@@ -293,7 +290,7 @@ impl<'h> Judge<'h> {
         let ground = self.ground(call, is_care).or(is_meant.then_some(Ground::UsedByClass));
         // A ward's computer may show the record. One that has only inherited an address is named by `policy-drift`.
         let is_in_ward = self.history.networks().is_some();
-        let has_worked = self.worked.contains(&(call.direction, call.peer.ip, call.port))
+        let has_worked = self.worked.contains(&(call.direction, call.peer_ip(), call.port))
             && may_be_equipment(self.history.site, call.device);
         match ground {
             Some(Ground::CareHost) if call.is_bystander && is_in_ward && !self.is_scan(call) => {

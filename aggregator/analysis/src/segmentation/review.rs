@@ -182,7 +182,8 @@ fn labelled(site: &Site, ip: IpAddr) -> String {
     }
 }
 
-/// The doubtful hosts that have talked to the devices or that the rules admit, and the doubtful internet peers.
+/// The doubtful hosts that have talked to the devices or that the rules admit, the doubtful internet peers,
+/// and the hosts that lose care if they are equipment.
 fn decisions(reach: &Reach, history: &History<'_>) -> BTreeMap<IpAddr, String> {
     let site = history.site;
     let admitted = reach.callers();
@@ -215,6 +216,16 @@ fn decisions(reach: &Reach, history: &History<'_>) -> BTreeMap<IpAddr, String> {
                 site.name(one.device)
             );
             all.insert(one.peer.ip, text);
+        }
+    }
+    for one in history.conversations.iter().filter(|one| history.may_be_care(one)) {
+        let is_routed = !site.share_subnet(one.address, one.peer.ip);
+        if is_routed && !reach.passes(one.direction, one.service(), one.peer_ip()) {
+            let text = format!(
+                "may be equipment, and would lose {}: label its class, and learn again",
+                one.describe()
+            );
+            all.extend(site.addresses(one.device).first().map(|ip| (*ip, text)));
         }
     }
     all

@@ -1,6 +1,6 @@
 //! The hosts whose traffic a policy is about: devices by their identity, and any host by its address.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use wardmesh_common::id::DeviceId;
@@ -13,7 +13,7 @@ use wardmesh_store::rollups::End;
 use super::addresses::AddressSet;
 use super::networks::{Bound, is_network_policy};
 use super::site::{Devices, Site};
-use crate::host_kinds::{is_a, is_care_host};
+use crate::host_kinds::{is_a, is_care_host, is_office_host};
 use crate::summary::built_in;
 
 /// Fewer hosts are no fleet.
@@ -52,6 +52,14 @@ pub(super) fn is_equipment(device: &Device) -> bool {
 pub(super) fn may_be_equipment(site: &Site, device: DeviceId) -> bool {
     site.host(device).is_some_and(|host| {
         host.value(Field::Class) == Some("computer") && Part::of(built_in(), host) == Part::Open
+    })
+}
+
+/// Whether a host is known to be a person's computer, or calls as many servers as one.
+pub(super) fn is_personal(site: &Site, device: DeviceId) -> bool {
+    site.host(site.whole_of(device)).is_some_and(|host| {
+        !is_care_host(host)
+            && (is_office_host(host) || Part::of(built_in(), host) == Part::Talkative)
     })
 }
 
@@ -129,10 +137,11 @@ impl Selection {
 pub(super) struct OwnServers(BTreeMap<IpAddr, Devices>);
 
 impl OwnServers {
-    /// `calls` has each client with its server.
+    /// `calls` has each client with its server. `managers` log on to people's computers.
     pub(super) fn of(
         site: &Site,
         selection: &Selection,
+        managers: &BTreeSet<IpAddr>,
         calls: impl Iterator<Item = (End, IpAddr)>,
     ) -> Self {
         let inside = selection.others.iter().copied().filter(|_| selection.is_by_network);
@@ -145,7 +154,8 @@ impl OwnServers {
             clients.entry(server).or_default().extend(client.device.map(|id| site.whole_of(id)));
         }
         clients.retain(|server, _| {
-            site.holder(*server).is_some_and(|host| !is_a(host, "domain-controller"))
+            !managers.contains(server)
+                && site.holder(*server).is_some_and(|host| !is_a(host, "domain-controller"))
         });
         clients.retain(|_, all| {
             let count = all.len();

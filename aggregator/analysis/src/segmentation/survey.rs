@@ -1,7 +1,6 @@
 //! Who calls each internal service of a site, whatever its class.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use wardmesh_common::net::Transport;
@@ -45,10 +44,10 @@ impl Survey {
         }
     }
 
-    /// Each client with its server's address and port.
-    pub(super) fn calls(&self) -> impl Iterator<Item = (End, IpAddr, u16)> {
+    /// Each client with its server and port.
+    pub(super) fn calls(&self) -> impl Iterator<Item = (End, End, u16)> {
         self.0.iter().flat_map(|((server, _, port), calls)| {
-            calls.callers.iter().map(|client| (*client, server.ip, *port))
+            calls.callers.iter().map(|client| (*client, *server, *port))
         })
     }
 

@@ -20,7 +20,7 @@ use super::care::Care;
 use super::outage::{Silence, Silences};
 use super::reach::Service;
 use super::sample;
-use super::selection::{OwnServers, Selection};
+use super::selection::{OwnServers, Selection, is_personal, may_be_equipment};
 use super::services::{INFRASTRUCTURE, is_group};
 use super::site::{Devices, Site};
 use super::survey::Survey;
@@ -34,6 +34,9 @@ const SCAN_TARGETS_MIN: usize = 16;
 
 /// In a shorter history, no peer counts as late.
 const LATE_AFTER: Duration = Duration::from_hours(48);
+
+/// A logon on this many days is a part of the work with a host, and no visit of a technician.
+const ROUTINE_DAYS_MIN: usize = 3;
 
 const HOUR_MILLIS: u64 = 3_600_000;
 
@@ -93,6 +96,8 @@ pub struct Conversation {
     /// 0 for a protocol without ports.
     pub port: u16,
     pub answered: bool,
+    /// The client connected, and sent no data.
+    is_probe: bool,
     pub totals: Totals,
     /// The reason not to learn from it.
     pub(super) distrust: Option<Distrust>,
@@ -146,6 +151,7 @@ pub struct History<'a> {
     pub(crate) conversations: Vec<Conversation>,
     traffic: &'a Traffic,
     pub(super) scanners: BTreeSet<IpAddr>,
+    managers: BTreeSet<IpAddr>,
     /// The sites whose care networks count too.
     pub(super) others: &'a [Site],
     care: Arc<OnceLock<Care>>,
@@ -229,24 +235,35 @@ impl Traffic {
         targets.into_iter().filter(|(_, counts)| scans(*counts)).map(|(ip, _)| ip).collect()
     }
 
-    /// The client and the server of each answered connection, apart from the services that any computer uses.
-    fn calls(&self) -> impl Iterator<Item = (End, IpAddr)> {
+    /// The client, the server and the port of each connection that was served.
+    fn calls(&self) -> impl Iterator<Item = (End, End, u16)> {
         let own = self
             .totals
             .keys()
             .filter(|key| key.answered && !key.is_probe && key.protocol.has_ports());
-        let own = own.map(|key| (key.initiator, key.responder.ip, key.port));
-        let all = own.chain(self.survey.calls()).filter(|(.., port)| {
-            !INFRASTRUCTURE.contains(port)
-                && !administration::is_ransomware_path(Protocol::TCP, *port)
+        own.map(|key| (key.initiator, key.responder, key.port)).chain(self.survey.calls())
+    }
+
+    /// The hosts that log on to people's computers, such as a help desk or a management server.
+    fn managers(&self, site: &Site) -> BTreeSet<IpAddr> {
+        let logons = self.calls().filter(|(_, server, port)| {
+            administration::is_logon(Protocol::TCP, *port)
+                && server.device.is_some_and(|id| is_personal(site, id))
         });
-        all.map(|(client, server, _)| (client, server))
+        logons.map(|(client, ..)| client.ip).collect()
     }
 
     pub fn history<'a>(&'a self, site: &'a Site, selection: Selection) -> History<'a> {
         let scanners = self.scanners();
+        let managers = selection.networks().map(|_| self.managers(site)).unwrap_or_default();
+        // Any computer uses the other services.
+        let telling = self.calls().filter(|(.., port)| {
+            !INFRASTRUCTURE.contains(port)
+                && !administration::is_ransomware_path(Protocol::TCP, *port)
+        });
+        let telling = telling.map(|(client, server, _)| (client, server.ip));
+        let servers = OwnServers::of(site, &selection, &managers, telling);
         let mut conversations = Vec::new();
-        let servers = OwnServers::of(site, &selection, self.calls());
         let included = |end: End| {
             let device = site.whole_of(end.device?);
             selection.includes(device, end.ip).then_some(device)
@@ -270,6 +287,7 @@ impl Traffic {
                     protocol,
                     port,
                     answered,
+                    is_probe,
                     // A connection that began before the period counts as one flow.
                     totals: Totals { flows: totals.flows.max(1), ..totals.clone() },
                     distrust: None,
@@ -285,7 +303,7 @@ impl Traffic {
                 one.distrust = match () {
                     () if has_computer => Some(Distrust::Computer),
                     () if is_doubtful => Some(Distrust::ProvisionalUnit),
-                    () => distrust(site, &one, is_probe, &scanners),
+                    () => distrust(site, &one, &scanners),
                 };
                 conversations.push(one);
             }
@@ -298,6 +316,7 @@ impl Traffic {
             conversations,
             traffic: self,
             scanners,
+            managers,
             others: &[],
             care: Arc::default(),
         }
@@ -305,12 +324,7 @@ impl Traffic {
 }
 
 /// The reason not to learn from a conversation that lies in its peer or its traffic.
-fn distrust(
-    site: &Site,
-    one: &Conversation,
-    is_probe: bool,
-    scanners: &BTreeSet<IpAddr>,
-) -> Option<Distrust> {
+fn distrust(site: &Site, one: &Conversation, scanners: &BTreeSet<IpAddr>) -> Option<Distrust> {
     if let Some(rule) = site.suspicions.rule_about(one) {
         return Some(Distrust::Finding(rule.to_owned()));
     }
@@ -318,7 +332,7 @@ fn distrust(
     Some(match () {
         () if !one.is_outbound() && scanners.contains(&one.peer.ip) => Distrust::Scan,
         () if one.peer.device.is_some_and(is_provisional) => Distrust::Provisional,
-        () if is_probe && !one.is_outbound() && !is_balancer(site, one.peer) => Distrust::Probe,
+        () if one.is_probe && !one.is_outbound() && !is_balancer(site, one.peer) => Distrust::Probe,
         () if one.protocol == Protocol::TCP && !one.answered => Distrust::Unanswered,
         () if one.peer_now.is_none() => Distrust::NewOwner,
         () => return None,
@@ -439,6 +453,18 @@ impl<'a> History<'a> {
             || self.selection.is_bystander(self.site, one.device)
     }
 
+    /// Whether a conversation that a network policy does not learn would be care if its host were equipment.
+    pub(super) fn may_be_care(&self, one: &Conversation) -> bool {
+        let is_visit = administration::is_logon(one.protocol, one.port)
+            && one.totals.days.len() < ROUTINE_DAYS_MIN;
+        self.networks().is_some()
+            && one.answered
+            && !one.is_probe
+            && !is_visit
+            && !self.managers.contains(&one.peer.ip)
+            && may_be_equipment(self.site, one.device)
+    }
+
     /// The covered networks, or else the addresses of the subjects.
     pub(super) fn addresses(&self) -> AddressSet {
         let own =
@@ -473,6 +499,7 @@ impl<'a> History<'a> {
             selection: Arc::clone(&self.selection),
             conversations,
             scanners: self.scanners.clone(),
+            managers: self.managers.clone(),
             care: Arc::clone(&self.care),
             ..*self
         }

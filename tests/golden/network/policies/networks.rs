@@ -187,7 +187,12 @@ fn a_computers_traffic_never_widens_the_rules() {
 const OWN: &str = "10.1.0.40";
 const SHARED: &str = "10.1.0.41";
 
-/// Three cabinets from 10.1.8.60, with a server of their own and one that also serves the offices.
+const MANAGER: &str = "10.1.0.43";
+const VIEWER: &str = "10.1.3.40";
+const CABINET: &str = "10.1.8.60";
+
+/// Three cabinets from 10.1.8.60. They have a server of their own, one that also serves the offices, and one that
+/// manages the ward's computers. Staff work with the first by VNC.
 fn with_windows_cabinets() -> Cluster {
     let mut ward = zoned();
     for number in 0..3 {
@@ -214,12 +219,18 @@ fn with_windows_cabinets() -> Cluster {
         ward.ingest(sensor, &Sensor::Current.read(capture(exchange.frames()).path()));
 
         let cabinet = address.to_string();
-        for server in [OWN, SHARED] {
+        for server in [OWN, SHARED, MANAGER] {
             ward.call(flow(&cabinet, server, "tcp", 8_530), true);
             ward.call(flow(server, &cabinet, "tcp", 445), true);
             ward.call(flow(server, &cabinet, "tcp", 3_389), true);
         }
         ward.call(flow(&format!("10.1.3.{}", 60 + number), SHARED, "tcp", 8_530), true);
+    }
+    ward.call(flow(MANAGER, WARD_PC, "tcp", 5_985), true);
+    for _ in 0..3 {
+        let tomorrow = ward.offline.state().at().plus(Duration::from_hours(24));
+        ward.offline.advance(tomorrow);
+        ward.call(flow(VIEWER, CABINET, "tcp", 5_900), true);
     }
     ward.offline.settle();
     assert_eq!(ward.list("devices?class=computer&ip=10.1.8.0/24").len(), 3);
@@ -228,29 +239,48 @@ fn with_windows_cabinets() -> Cluster {
 }
 
 #[test]
-fn a_cut_of_what_worked_with_a_windows_host_is_reported_unless_it_is_a_logon() {
+fn a_cut_of_what_worked_with_a_windows_host_is_reported_unless_it_is_maintenance() {
     let mut ward = with_windows_cabinets();
-    ward.call(flow(SHARED, "10.1.8.60", "tcp", 3_389), false);
-    ward.call(flow(HELPDESK, "10.1.8.60", "tcp", 445), false);
+    ward.call(flow(SHARED, CABINET, "tcp", 3_389), false);
+    ward.call(flow(HELPDESK, CABINET, "tcp", 445), false);
     ward.call(flow(SHARED, WARD_PC, "tcp", 445), false);
+    ward.call(flow(MANAGER, CABINET, "tcp", 445), false);
     assert_eq!(ward.about_policies(), [""; 0]);
 
-    ward.call(flow(SHARED, "10.1.8.60", "tcp", 445), false);
+    ward.call(flow(SHARED, CABINET, "tcp", 445), false);
     assert!(ward.about_policies()[0].starts_with("high policy-interruption"));
     let reason = &ward.list("policies/p/blocked")[0]["reason"];
     assert_eq!(reason, "it worked before the rules, and the host may be equipment");
 }
 
 #[test]
+fn the_approval_asks_about_a_windows_host_that_would_lose_its_daily_use_and_naming_it_ends_the_cut()
+{
+    let mut ward = with_windows_cabinets();
+    let decisions = ward.review()["decisions"].to_string();
+    assert!(decisions.contains(CABINET) && decisions.contains("may be equipment"), "{decisions}");
+    ward.call(flow(VIEWER, CABINET, "tcp", 5_900), false);
+    assert!(ward.about_policies()[0].starts_with("high policy-interruption"));
+
+    for number in 60..63 {
+        ward.relabel(&format!("ip=10.1.8.{number}"), json!({"class": "medical-device"}));
+    }
+    ward.roll_out("p", selector("contain"));
+    assert!(passes(&ward, VIEWER, CABINET, 5_900) && passes(&ward, SHARED, CABINET, 445));
+    assert!(!ward.review()["decisions"].to_string().contains("may be equipment"));
+}
+
+#[test]
 fn hosts_that_only_show_windows_keep_their_own_server_but_not_the_offices() {
     let mut ward = with_windows_cabinets();
-    assert!(passes(&ward, OWN, "10.1.8.60", 445));
-    assert!(!passes(&ward, OWN, "10.1.8.60", 3_389) && !passes(&ward, SHARED, "10.1.8.60", 445));
+    assert!(passes(&ward, OWN, CABINET, 445));
+    assert!(!passes(&ward, OWN, CABINET, 3_389) && !passes(&ward, SHARED, CABINET, 445));
+    assert!(!passes(&ward, MANAGER, CABINET, 445));
     assert_eq!(ward.about_policies(), [""; 0]);
 
     // A new server of one such host is cut off, and that is reported.
-    ward.call(flow("10.1.8.60", "10.1.0.42", "tcp", 5_150), true);
-    ward.call(flow("10.1.0.42", "10.1.8.60", "tcp", 445), false);
+    ward.call(flow(CABINET, "10.1.0.42", "tcp", 5_150), true);
+    ward.call(flow("10.1.0.42", CABINET, "tcp", 445), false);
     assert!(ward.about_policies()[0].starts_with("high policy-interruption"));
 }
 
