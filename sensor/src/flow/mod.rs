@@ -7,7 +7,7 @@
 //! Pure: time is an argument, and it never goes back. Bounded in flows and in bytes held; what a
 //! limit costs is counted. Nothing depends on the order of a hash.
 
-use wardmesh_common::net::is_public;
+use wardmesh_common::net::is_global;
 use wardmesh_common::time::Timestamp;
 
 use crate::decode::{Ip, Packet, Segment};
@@ -269,7 +269,7 @@ impl FlowTable {
         // Within a proxy's tunnel, the first name is the one that the proxy was asked for.
         if flow.side(sender) == Side::Originator
             && let Some(event) = sink.events.get(reported)
-            && (flow.name.is_none() || is_public(&ip.destination))
+            && (flow.name.is_none() || is_global(&ip.destination))
             && let Some(name) = PeerName::requested(event)
         {
             flow.name = Some(name);

@@ -8,7 +8,7 @@ use wardmesh_common::calls::is_web;
 use wardmesh_common::domain_name::owned_domain;
 use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::map::HashKey;
-use wardmesh_common::net::is_public;
+use wardmesh_common::net::is_global;
 use wardmesh_common::time::Timestamp;
 
 use super::lru::LruMap;
@@ -40,7 +40,7 @@ impl PeerName {
 
     /// The name that a client asks a public server or a web server for.
     pub(super) fn requested(event: &Event) -> Option<Self> {
-        let is_internal = !is_public(&event.peer?.ip?);
+        let is_internal = !is_global(&event.peer?.ip?);
         if is_internal && !is_to_web_port(event) {
             return None;
         }
@@ -57,7 +57,7 @@ impl PeerName {
     /// The attribute that names a flow's server.
     pub(super) fn attribute(&self, server: Option<IpAddr>) -> Attribute {
         attribute(
-            if server.as_ref().is_some_and(is_public) { "peer.name" } else { REQUESTED_NAME },
+            if server.as_ref().is_some_and(is_global) { "peer.name" } else { REQUESTED_NAME },
             &**self.0,
         )
     }
@@ -86,7 +86,7 @@ impl Names {
 
     /// Learns from a DNS response to `client`.
     pub(super) fn learn(&mut self, client: IpAddr, response: &[u8], now: Timestamp) {
-        let Some((name, servers)) = resolved(response, is_public) else { return };
+        let Some((name, servers)) = resolved(response, is_global) else { return };
         let Some(name) = PeerName::new(&name) else { return };
         for server in servers {
             if let Some(forwarded) = &mut self.forwarded {
@@ -123,7 +123,7 @@ impl Names {
         server: IpAddr,
         now: Timestamp,
     ) -> Option<PeerName> {
-        if !is_public(&server) {
+        if !is_global(&server) {
             return None;
         }
         [Some(client), None].into_iter().find_map(|client| {
@@ -141,7 +141,7 @@ impl Names {
             return;
         };
         if event.kind == EventKind::Flow {
-            let name = match is_public(&server) {
+            let name = match is_global(&server) {
                 true => self.of(client, server, now),
                 false if is_to_web_port(event) => {
                     self.known.get(&pair(server, Some(client))).map(|known| known.0.clone())

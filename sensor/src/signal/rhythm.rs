@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use wardmesh_common::event::{Event, Party};
 use wardmesh_common::map::HashKey;
-use wardmesh_common::net::{Transport, ip_text, is_global, is_public};
+use wardmesh_common::net::{Transport, ip_text, is_global};
 use wardmesh_common::time::Timestamp;
 
 use super::memory::Memory;
@@ -78,7 +78,7 @@ pub(super) struct Rhythm {
 
 /// The name of an internet host that an event calls, directly or through a proxy.
 pub(super) fn destination(event: &Event) -> Option<&str> {
-    let is_outbound = event.peer?.ip.is_some_and(|ip| is_public(&ip));
+    let is_outbound = event.peer?.ip.is_some_and(|ip| is_global(&ip));
     let named = event.attributes.iter().find(|one| match &*one.key {
         "tls.sni" | "quic.sni" | "http.host" => is_outbound,
         "signal.object" => event.values("signal.behaviour") == ["proxied"],
