@@ -138,6 +138,8 @@ pub(super) enum Layout {
 pub(super) struct Hospital {
     /// DHCP names a secondary DNS server.
     pub(super) has_two_resolvers: bool,
+    /// People's web pages depend on the time too. Captures in a row would otherwise repeat each visit, as a beacon does.
+    pub(super) has_varied_browsing: bool,
     pub(super) layout: Layout,
     addresses: Allocator,
     /// The site's name.
@@ -156,6 +158,7 @@ impl Hospital {
         let mut hospital = Self {
             layout,
             has_two_resolvers: false,
+            has_varied_browsing: false,
             addresses: Allocator::new(),
             site: site.to_owned(),
             seed,
@@ -178,6 +181,7 @@ impl Hospital {
 
     /// Adds the fleets after all other devices, which keep their addresses and their traffic.
     pub(super) fn add_fleets(&mut self) {
+        self.has_varied_browsing = true;
         let named_pumps = self.devices.iter().filter(|device| device.role == Role::Pump).count();
         self.fleet_servers = self.devices.len();
         for fleet in Fleet::ALL {

@@ -2,6 +2,7 @@
 
 use super::dns;
 use super::hospital::{Device, Hospital};
+use super::rng::Rng;
 use super::tls::{self, Client, HTTPS};
 use super::wire::Script;
 
@@ -9,8 +10,10 @@ use super::wire::Script;
 const SERVERS_PER_PAGE: usize = 4;
 
 pub(super) fn web_page(script: &mut Script<'_>, hospital: &Hospital, pc: &Device) {
+    let mut by_time = Rng::keyed(&[script.now()]);
     for _ in 0..SERVERS_PER_PAGE {
-        let server = script.rng.between(100, 250) as u8;
+        let chance = if hospital.has_varied_browsing { &mut by_time } else { &mut script.rng };
+        let server = chance.between(100, 250) as u8;
         fetch(
             script,
             hospital,
