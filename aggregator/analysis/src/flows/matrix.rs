@@ -1,6 +1,6 @@
 //! Traffic between groups of hosts: by class, zone, VLAN or site.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{BuildHasher, Hash};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::networks::Network;
 use wardmesh_store::rollups::{Counts, End, Row};
 
-use super::services::Services;
+use super::services::{Services, is_smb_administration, is_windows_transport};
 use super::{Host, TOTALS_MAX};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,6 +91,8 @@ pub struct Cell {
     pub responders: usize,
     pub services: Services,
     pub is_answered: bool,
+    /// Its clients and servers of SMB and RPC.
+    windows_pairs: HashSet<[u32; 2]>,
     /// By the numbers of both ends' home sites, and of the site that saw it.
     seen: BTreeMap<([u32; 2], u32), Counts>,
 }
@@ -148,6 +150,8 @@ pub struct Matrix {
     last_site: Option<(SiteId, u32)>,
     ends: HashTable<(Sighting, Numbered)>,
     key: HashKey,
+    /// The clients and servers of admin shares and service control.
+    administered: HashSet<[u32; 2]>,
     /// For each host, the sorted cells that count it, each with whether it responded there.
     counted: Vec<Vec<(u32, bool)>>,
 }
@@ -169,6 +173,10 @@ impl Matrix {
             .1;
         let [from, to] =
             [row.initiator, row.responder].map(|end| self.number((site, end, row.vlan), &place));
+        if is_smb_administration(row) {
+            self.administered.insert([from.host, to.host]);
+            return;
+        }
         let position = *self.positions.entry([from.group, to.group]).or_insert_with(|| {
             self.cells.push(Cell::default());
             self.cells.len() as u32 - 1
@@ -184,8 +192,14 @@ impl Matrix {
             }
         }
         cell.services.add(row);
+        cell.windows_pairs.extend(is_windows_transport(row).then_some([from.host, to.host]));
         cell.is_answered |= row.is_answered();
         cell.seen.entry(([from.home, to.home], site)).or_default().add(&row.counts);
+    }
+
+    /// The services of a cell with which a host is controlled from another.
+    pub fn administration(&self, cell: &Cell) -> Vec<String> {
+        cell.services.administration(!self.administered.is_disjoint(&cell.windows_pairs))
     }
 
     /// Each cell with the names of its groups.

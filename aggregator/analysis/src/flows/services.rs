@@ -30,6 +30,18 @@ type Service = (Transport, Option<u16>);
 #[derive(Clone, Debug, Default)]
 pub struct Services(BTreeMap<Service, (u64, Option<Arc<str>>)>);
 
+/// Whether a row is a sensor's report that a host used an admin share or controlled services.
+pub fn is_smb_administration(row: &Row) -> bool {
+    matches!(row.behaviour(), Some("admin-share" | "service-control"))
+}
+
+/// Whether a flow can carry those.
+pub(super) fn is_windows_transport(row: &Row) -> bool {
+    row.transport == Transport::Tcp
+        && matches!(row.port, Some(135 | 139 | 445))
+        && row.is_answered()
+}
+
 impl Services {
     pub fn add(&mut self, row: &Row) {
         let (bytes, protocol) = self.0.entry((row.transport, row.port)).or_default();
@@ -60,10 +72,11 @@ impl Services {
         })
     }
 
-    /// Those with which a host is controlled from another.
-    pub fn administration(&self) -> Vec<String> {
+    /// Those with which a host is controlled from another. Only a sensor's report tells that of SMB and RPC.
+    pub fn administration(&self, with_smb: bool) -> Vec<String> {
         self.names_where(|port, protocol| {
-            matches!(protocol, "rdp" | "vnc" | "ssh" | "telnet")
+            with_smb && matches!(port, Some(135 | 139 | 445))
+                || matches!(protocol, "rdp" | "vnc" | "ssh" | "telnet")
                 || matches!(port, Some(22 | 23 | 3_389 | 5_900 | 5_985 | 5_986))
         })
     }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use wardmesh_analysis::flows::dependents::Dependents;
 use wardmesh_analysis::flows::matrix::{Axis, Matrix};
-use wardmesh_analysis::flows::services::Services;
-use wardmesh_store::rollups::{Counts, Query};
+use wardmesh_analysis::flows::services::{Services, is_smb_administration};
+use wardmesh_store::rollups::{Counts, Query, Row};
 
 use super::span;
 use super::view::{HostView, Hosts, direction};
@@ -74,7 +74,7 @@ struct CellView {
     patient_data_in_clear: Vec<String>,
     /// The services that are TLS on a port of DICOM or HL7.
     encrypted_patient_data: Vec<String>,
-    /// The services of remote administration, such as RDP and SSH.
+    /// The services of remote administration, such as RDP, SSH, and SMB with an admin share or service control.
     administration: Vec<String>,
     #[serde(flatten)]
     totals: TotalsView,
@@ -125,15 +125,16 @@ async fn scan_matrix(
     meta: Meta,
 ) -> Result<ScannedMatrix, Error> {
     let key = api.view_of(&principal).hash_key();
-    let folding = api.fold_traffic(
-        &principal,
-        query.clone(),
-        Matrix::new(key),
-        move |matrix, row, caller| {
+    let extent = query.clone();
+    let (matrix, scanned) = aside(move || {
+        let mut matrix = Matrix::new(key);
+        let is_wanted = |row: &Row| row.behaviour().is_none() || is_smb_administration(row);
+        let scanned = api.scan_traffic(&principal, extent, is_wanted, |row, caller| {
             matrix.add(row, |end| caller.place_of(axis, row, end));
-        },
-    );
-    let (matrix, scanned) = folding.await?;
+        });
+        scanned.map(|scanned| (matrix, scanned))
+    })
+    .await??;
     let cells = matrix.cells().map(|([from, to], cell)| CellView {
         from: from.to_string(),
         to: to.to_string(),
@@ -142,7 +143,7 @@ async fn scan_matrix(
         answered: cell.is_answered,
         patient_data_in_clear: cell.services.patient_data_in_clear(),
         encrypted_patient_data: cell.services.encrypted_patient_data(),
-        administration: cell.services.administration(),
+        administration: matrix.administration(cell),
         totals: TotalsView::of(&cell.services, &cell.counts()),
     });
     Ok(ScannedMatrix { cells: cells.collect(), meta: searched(meta, &query, &scanned)? })
