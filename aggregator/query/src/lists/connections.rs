@@ -6,13 +6,14 @@ use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use wardmesh_analysis::flows::TOTALS_MAX;
 use wardmesh_analysis::flows::matrix::{Axis, Place};
 use wardmesh_analysis::flows::services::CLINICAL;
+use wardmesh_analysis::flows::{Host, TOTALS_MAX};
 use wardmesh_analysis::lists::{Cell, Mistake, Row, Schema, Term, Test, Type, key_of};
 use wardmesh_analysis::local_time::local;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::Transport;
+use wardmesh_common::time::Timestamp;
 use wardmesh_store::rollups::{self, End, Grain, Query};
 
 use super::{Job, ListQuery, Want};
@@ -77,7 +78,7 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Connection|
     "sent" "Sent by the client" Bytes => row.sum.counts.bytes;
     "received" "Sent by the server" Bytes => row.sum.counts.peer_bytes;
     "time" "Seen" Time => row.sum.counts.last;
-    "first_seen" "First seen in the period" Time => row.sum.counts.first;
+    "first_seen" "First seen" Time => row.sum.counts.first;
     "hour" "Hour of the day" Number => Cell::from_iter((0..24_u16).filter(|hour| row.hours & 1 << hour != 0));
     "weekday" "Weekday" Choice(WEEKDAYS) => Cell::from_iter((0..7).filter(|day| row.weekdays & 1 << day != 0).map(|day| WEEKDAYS[day]));
     "from" "From the group" Keyword => groups(Cell::Empty, &row.from);
@@ -360,7 +361,64 @@ async fn sum(
         sums.wanted = Some(std::mem::take(&mut sums.found).into_keys().collect());
         sums.early.retain(|one| !one.is_gathered());
     }
-    Ok(scan(&api, &requester, extent, sums).await?.found.into_values().collect())
+    let Sums { query, found, .. } = scan(&api, &requester, extent.clone(), sums).await?;
+    let mut all = Vec::from_iter(found.into_values());
+    if query.uses("first_seen") && extent.since.is_some() {
+        let earlier = Query { since: None, until: extent.since, grain: Grain::Day, ..extent };
+        date_back(&api, &requester, earlier, &mut all).await?;
+    }
+    Ok(all)
+}
+
+/// A connection over time: its hosts may have had other addresses.
+#[derive(PartialEq, Eq, Hash)]
+struct Relation {
+    site: SiteId,
+    client: Host,
+    server: Result<Arc<str>, Host>,
+    transport: Transport,
+    port: Option<u16>,
+}
+
+impl Relation {
+    /// By the server's address or device, and by its name on the internet.
+    fn all_of(row: &rollups::Row) -> impl Iterator<Item = Self> {
+        let name = row.peer_name.clone().filter(|_| row.responder.external);
+        name.map(Ok).into_iter().chain([Err(Host::from(&row.responder))]).map(|server| Self {
+            site: row.site.clone(),
+            client: Host::from(&row.initiator),
+            server,
+            transport: row.transport,
+            port: row.port,
+        })
+    }
+}
+
+/// Moves the first packet of connections back to that in the `earlier` traffic.
+async fn date_back(
+    api: &QueryApi,
+    requester: &Requester,
+    mut earlier: Query,
+    all: &mut [Connection],
+) -> Result<(), Error> {
+    let devices: Option<HashSet<_>> =
+        all.iter().map(|one| one.devices().first().copied()).collect();
+    earlier.devices = devices.filter(|ids| ids.len() <= INDEXED_DEVICES_MAX).map(Vec::from_iter);
+    let relations = all.iter().flat_map(|one| Relation::all_of(&one.sum));
+    let firsts: HashMap<_, Option<Timestamp>> = relations.map(|one| (one, None)).collect();
+    let add = |firsts: &mut HashMap<_, Option<Timestamp>>, row: &rollups::Row, _: &View<'_>| {
+        for relation in Relation::all_of(row) {
+            if let Some(first) = firsts.get_mut(&relation) {
+                *first = Some(first.map_or(row.counts.first, |known| known.min(row.counts.first)));
+            }
+        }
+    };
+    let (firsts, _) = api.fold_traffic(&requester.principal, earlier, firsts, add).await?;
+    for one in all {
+        let known = Relation::all_of(&one.sum).filter_map(|relation| firsts[&relation]);
+        one.sum.counts.first = known.fold(one.sum.counts.first, Ord::min);
+    }
+    Ok(())
 }
 
 async fn scan(
@@ -397,6 +455,7 @@ pub(super) async fn job(
             query.context.zone.iana_name(),
             extent.grain,
             needs_places,
+            query.uses("first_seen"),
             parts(query),
             is_watch(query)
         )

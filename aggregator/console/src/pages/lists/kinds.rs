@@ -101,6 +101,10 @@ pub(crate) static CONNECTIONS: Kind = Kind {
     origin: "Only traffic that reached a sensor counts.",
     shortcuts: &[
         ("Medical devices to the internet", "client.category:medical internet:outbound"),
+        (
+            "New internet destinations",
+            "client.category:medical internet:outbound first_seen:<7d time:<7d",
+        ),
         ("Patient data in clear", "clear_patient_data:yes"),
         ("Remote administration at night", "port:22,23,3389,5900 -hour:6..21 time:<7d"),
     ],
