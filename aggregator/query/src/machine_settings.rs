@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use ipnet::IpNet;
 use wardmesh_common::wording::has_private_key;
@@ -15,6 +16,13 @@ use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
 const AUDIT: &str = "setup";
+
+/// The audit log's words for the steps that set up the recovery file.
+const FIRST_RECIPIENT: &str = "keep a recovery file";
+const DOWNLOAD: &str = "download the recovery file";
+
+/// The first download belongs to the set-up for this long.
+const SET_UP_WITHIN: Duration = Duration::from_hours(24);
 
 fn invalid(cause: impl Into<String>) -> Error {
     Error::new(ErrorKind::InvalidBody, cause.into())
@@ -123,6 +131,9 @@ impl QueryApi {
     ) -> Result<(), Error> {
         let setting = change.setting();
         let is_of_recovery = matches!(change, MachineChange::Recovery { .. });
+        let machine = self.machine()?;
+        let is_first = is_of_recovery
+            && aside(move || machine.status().recovery_recipients.is_empty()).await?;
         match self.commit_change(asked, change).await {
             Ok(about) => self.note(asked, AUDIT, about).await?,
             Err(refusal) => {
@@ -130,7 +141,9 @@ impl QueryApi {
                 return Err(refusal);
             }
         }
-        if is_of_recovery {
+        if is_first {
+            self.note(asked, AUDIT, FIRST_RECIPIENT.to_owned()).await?;
+        } else if is_of_recovery {
             self.report_recovery_access(asked, "changed the recipient of the recovery file")
                 .await?;
         }
@@ -165,14 +178,28 @@ impl QueryApi {
         aside(move || machine.status()).await
     }
 
+    /// Whether the caller has just chosen the first recipient of the recovery file, and nobody has downloaded it since.
+    fn is_setting_up_recovery(&self, asked: &Requester) -> bool {
+        let state = self.backend.state();
+        let recent = state.deeds(&asked.principal.tenant, None);
+        let mut recent = recent.take_while(|deed| state.at().since(deed.at) <= SET_UP_WITHIN);
+        let latest = recent.find(|deed| {
+            deed.what == AUDIT && [FIRST_RECIPIENT, DOWNLOAD].contains(&deed.about.as_str())
+        });
+        latest.is_some_and(|deed| deed.about == FIRST_RECIPIENT && deed.by == asked.principal.name)
+    }
+
     /// The encrypted recovery file. It is returned only after the audit entry and the finding are stored.
     pub async fn download_recovery_file(&self, asked: &Requester) -> Result<Vec<u8>, Error> {
         let machine = self.machine()?;
-        self.demand_second_factor(asked, "download the recovery file")?;
+        self.demand_second_factor(asked, DOWNLOAD)?;
         let file = aside(move || machine.recovery_file()).await?;
         let file = file.map_err(|cause| Error::new(ErrorKind::Refused, cause))?;
-        self.note(asked, AUDIT, "download the recovery file".to_owned()).await?;
-        self.report_recovery_access(asked, "downloaded the recovery file").await?;
+        let is_set_up = self.is_setting_up_recovery(asked);
+        self.note(asked, AUDIT, DOWNLOAD.to_owned()).await?;
+        if !is_set_up {
+            self.report_recovery_access(asked, "downloaded the recovery file").await?;
+        }
         Ok(file)
     }
 }

@@ -113,10 +113,12 @@ fn the_recovery_file_needs_a_second_factor_and_each_access_is_a_finding() {
     assert_eq!(server.post("setup/recovery-file", &json!({})).status, 403);
     fs::write(machine.path("downloaded"), person.set_up(&server, "recovery-file", &[]).bytes)
         .unwrap();
-    assert_eq!(
-        server.ask("findings list --rule recovery-file-access").as_array().unwrap().len(),
-        2
-    );
+    let accesses =
+        || server.ask("findings list --rule recovery-file-access").as_array().unwrap().len();
+    assert_eq!(accesses(), 0);
+    person.set_up(&server, "recovery-file", &[]);
+    person.set_up(&server, "recovery", &[("recipient", &key)]);
+    assert_eq!(accesses(), 2);
     server.ask("snapshot save backup");
     machine.run(
         "serve --data new --restore backup --recovery downloaded --identity key --no-start",
