@@ -113,6 +113,18 @@ pub fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// `a`, `a and b`, or `a, b, c and 2 more`.
+#[doc(hidden)]
+pub fn listed(items: &[String], named_max: usize) -> String {
+    match items {
+        _ if let Some((first, rest @ [_, ..])) = items.split_at_checked(named_max) => {
+            format!("{} and {} more", first.join(", "), rest.len())
+        }
+        [before @ .., last] if !before.is_empty() => format!("{} and {last}", before.join(", ")),
+        _ => items.concat(),
+    }
+}
+
 /// A size in binary units: `1.5 MiB`.
 #[doc(hidden)]
 pub fn bytes(count: u64) -> String {

@@ -19,6 +19,7 @@ mod hospital;
 mod identity;
 mod inside;
 mod intrusion;
+mod mailbox;
 mod modalities;
 mod netbox;
 mod policies;

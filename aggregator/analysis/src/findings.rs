@@ -18,10 +18,14 @@ use wardmesh_domain::state::incident_title::ACTOR_SEPARATOR;
 pub use wardmesh_domain::state::incident_title::began;
 use wardmesh_domain::state::profile::Category;
 
+pub(crate) use self::account::NO_DEPENDENTS;
+pub use self::account::{Account, Advice, DEPENDENTS, SOURCE_DEPENDENTS};
 pub use self::timeline::Step;
 use crate::guides;
+use crate::host_kinds::class_noun;
 use crate::summary::primary_ip;
 
+mod account;
 mod timeline;
 
 /// The member of `detail` that lists the techniques that occurred, if the rule covers more.
@@ -45,6 +49,9 @@ pub struct Host {
     pub medical: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attachment: Option<String>,
+    /// Its kind in words, such as `office PC`. Empty outside the inventory.
+    #[serde(skip)]
+    pub noun: String,
 }
 
 impl Host {
@@ -60,6 +67,7 @@ impl Host {
             class: device.value(Field::Class).map(str::to_owned),
             medical: device.category() == Some(Category::Medical),
             attachment: None,
+            noun: class_noun(device),
         }
     }
 
@@ -75,6 +83,17 @@ impl Host {
             format!("{place} (at {:.16}Z{caveat})", place.last_seen.to_string())
         });
         Self { attachment, ..Self::of(device) }
+    }
+
+    /// One end of a finding's traffic, with the address that it had then.
+    fn at(end: Endpoint, known: Option<Self>) -> Self {
+        let mac = end.mac.filter(|_| known.is_some() || end.ip.is_none());
+        let known = known.unwrap_or_default();
+        Self {
+            ip: end.ip.map(|ip| ip.to_string()).or(known.ip),
+            mac: mac.map(|mac| mac.to_string()).or(known.mac),
+            ..known
+        }
     }
 
     /// Its name, or else its address.
@@ -117,6 +136,8 @@ pub struct FindingFacts {
     pub truncated: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<Step>,
+    #[serde(flatten)]
+    pub account: Account,
 }
 
 /// Whether it is a campaign or an incident.
@@ -150,16 +171,7 @@ impl FindingFacts {
         device: impl Fn(DeviceId) -> Option<Cow<'a, Device>>,
     ) -> Self {
         let host = |id| device(id).map(|device| Host::attached(state, &device));
-        let end = |end: Endpoint| {
-            let known = end.device.and_then(host);
-            let mac = end.mac.filter(|_| known.is_some() || end.ip.is_none());
-            let known = known.unwrap_or_default();
-            Host {
-                ip: end.ip.map(|ip| ip.to_string()).or(known.ip),
-                mac: mac.map(|mac| mac.to_string()).or(known.mac),
-                ..known
-            }
-        };
+        let end = |end: Endpoint| Host::at(end, end.device.and_then(host));
         let facts = traffic(state, finding);
         let source = facts.source.map(end);
         let title = with_actors(state, finding, |actor| end(actor).label());
@@ -178,6 +190,8 @@ impl FindingFacts {
             || reached.iter().filter(|device| device.category() == Some(Category::Medical));
         Self {
             title,
+            account: Account::of(state, finding, &device),
+            timeline: timeline::of(state, finding, &end),
             source,
             peer: facts.peer.map(end),
             transport: facts.transport.map(|transport| transport.to_string()),
@@ -185,7 +199,6 @@ impl FindingFacts {
             ports: facts.ports,
             protocol: facts.protocol,
             techniques: techniques(state, finding),
-            timeline: timeline::of(state, finding, &end),
             device_count,
             named_devices: affected
                 .iter()
@@ -223,24 +236,6 @@ fn with_actors(state: &State, finding: &Finding, label: impl Fn(Endpoint) -> Str
     Vec::from_iter(finding.title.split(ACTOR_SEPARATOR).map(named)).join(ACTOR_SEPARATOR)
 }
 
-/// An incident's title with the name of its gravest step's target in place of the address.
-fn with_target(
-    state: &State,
-    finding: &Finding,
-    title: &str,
-    name: impl Fn(DeviceId) -> Option<String>,
-) -> String {
-    let parts = if finding.rule == INCIDENT { state.campaign_parts(finding) } else { Vec::new() };
-    let step = state.gravest_step(parts.iter().map(|part| &**part));
-    let named = step.and_then(|step| {
-        let target = traffic(state, step).peer?;
-        let (first, _) = title.split_once(ACTOR_SEPARATOR).unwrap_or((title, ""));
-        let before = first.strip_suffix(&format!(" {}", target.address()?))?;
-        Some(format!("{before} {}{}", name(target.device?)?, &title[first.len()..]))
-    });
-    named.unwrap_or_else(|| title.to_owned())
-}
-
 /// The title that people read in the console, the CLI, the report and mail: with names in place of identifiers.
 ///
 /// `is_whole` is false if the reader sees only a part of the finding, and `device` shows what the reader may see.
@@ -264,12 +259,12 @@ pub fn display_title<'a>(
                 subject().as_deref().unwrap_or("A device")
             )
         }
-        _ => {
-            let title = with_actors(state, finding, |actor| {
-                actor.device.and_then(name).or_else(|| actor.address()).unwrap_or_default()
-            });
-            with_target(state, finding, &title, name)
+        (INCIDENT, true) if let Some(title) = account::title(state, finding, &device) => {
+            return title;
         }
+        _ => with_actors(state, finding, |actor| {
+            actor.device.and_then(name).or_else(|| actor.address()).unwrap_or_default()
+        }),
     };
     with_site_names(state, &finding.cause.tenant, &title)
 }

@@ -1,5 +1,6 @@
 //! The kinds of host that segmentation and detection both tell apart, by a device's record.
 
+use wardmesh_common::wording::{counted, label};
 use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::profile::Category;
@@ -56,5 +57,32 @@ pub(crate) fn noun(device: &Device) -> &'static str {
         () if device.category() == Some(Category::Building) => "building device",
         () if device.value(Field::Class).is_none() => "unidentified host",
         () => "host",
+    }
+}
+
+/// A host's class as a noun within a sentence: `CT scanner`, `infusion pump`.
+pub(crate) fn class_noun(device: &Device) -> String {
+    let class = match device.value(Field::Class) {
+        None if device.is_presumed_equipment() => "unidentified-device",
+        None => "unidentified-host",
+        Some("workstation") => "office-pc",
+        Some("pacs") => "image-archive",
+        Some("ehr") => "health-record-server",
+        Some("storage") => "storage-server",
+        Some("nurse-call") => "nurse-call-system",
+        Some("medical-device-reporter" | "hl7-sender") => "clinical-system",
+        Some(class) => class,
+    };
+    // The label begins with a capital letter, which an acronym keeps.
+    let noun = label(&format!("a-{class}")).split_off(2);
+    let is_method = is_a(device, "imaging-modality") && !class.ends_with("scanner");
+    if is_method && class != "imaging-modality" { noun + " system" } else { noun }
+}
+
+/// `1 CT scanner`, `2 imaging modalities`.
+pub(crate) fn plural(count: usize, noun: &str) -> String {
+    match noun.strip_suffix("ty") {
+        Some(stem) if count != 1 => format!("{count} {stem}ties"),
+        _ => counted(count as u64, noun),
     }
 }

@@ -8,6 +8,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Spell;
 use wardmesh_domain::state::hunts::{Gap, Search, SearchReport};
 use wardmesh_domain::state::indicator_hits::{IndicatorHit, spanning};
+use wardmesh_domain::state::indicator_terms::Terms;
 use wardmesh_domain::state::v1::hunts::{HITS_MAX, Progress};
 use wardmesh_store::{EventPage, EventRef, StoredEvent};
 
@@ -28,6 +29,8 @@ pub struct Scan {
     /// The results since the last report, apart from the hits.
     report: SearchReport,
     hits: BTreeMap<(Ioc, SiteId), IndicatorHit>,
+    /// The gravest terms that each of those indicators has met.
+    terms: BTreeMap<Ioc, Terms>,
     size: usize,
     /// The last place that was looked at.
     position: EventRef,
@@ -47,6 +50,7 @@ impl Scan {
             search,
             matcher: Matcher::new(list),
             hits: BTreeMap::new(),
+            terms: BTreeMap::new(),
             size: 0,
             position: EventRef::default(),
             covered: None,
@@ -133,12 +137,11 @@ impl Scan {
         let at = stored.event.observed_at;
         self.report.events += 1;
         self.earliest = Some(self.earliest.map_or(at, |earliest| earliest.min(at)));
-        for ioc in self
-            .matcher
-            .matches(observed)
-            .into_iter()
-            .filter(|ioc| self.matcher.is_valid(ioc, at, now))
-        {
+        for ioc in self.matcher.matches(observed) {
+            let Some(terms) = self.matcher.terms(&ioc, &stored.event, now) else { continue };
+            if self.terms.get(&ioc).is_none_or(|known| terms.severity() > known.severity()) {
+                self.terms.insert(ioc.clone(), terms);
+            }
             let period = Spell { from: at, to: at, evidence: stored.reference };
             let key = (ioc, stored.site.clone());
             let is_counted =
@@ -195,9 +198,15 @@ impl Scan {
         let SearchReport { hunt, is_live, .. } = self.report;
         let next = SearchReport { hunt, is_live, after: self.position, ..SearchReport::default() };
         self.size = 0;
+        let all_terms = std::mem::take(&mut self.terms);
+        let hits = std::mem::take(&mut self.hits).into_iter().map(|((ioc, _), mut hit)| {
+            let terms = all_terms.get(&ioc).filter(|terms| **terms != Terms::default());
+            hit.indicator.extend(terms.map(|terms| format!(" {terms}")));
+            hit
+        });
         SearchReport {
             through: (!is_done).then_some(self.position),
-            hits: std::mem::take(&mut self.hits).into_values().collect(),
+            hits: hits.collect(),
             ..std::mem::replace(&mut self.report, next)
         }
     }

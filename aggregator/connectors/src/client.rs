@@ -134,6 +134,16 @@ impl Client {
         tenant: &TenantId,
         settings: &Settings,
     ) -> Result<Self, String> {
+        Self::trying(environment, tenant, settings, None)
+    }
+
+    /// The same with a secret that its file does not hold yet.
+    pub fn trying(
+        environment: &Environment,
+        tenant: &TenantId,
+        settings: &Settings,
+        secret: Option<String>,
+    ) -> Result<Self, String> {
         let read = |name: &Option<String>| {
             name.as_ref().map(|name| environment.secret(tenant, name)).transpose()
         };
@@ -144,8 +154,8 @@ impl Client {
         let mut trust = environment.trust(settings.ca.as_deref())?;
         trust.destinations.refuses_link_local = true;
         let login = take_login(&mut url).map(|login| Credential::basic(&login));
-        let credential =
-            read(&settings.secret_file)?.map(|secret| Credential::of(settings, secret)).or(login);
+        let secret = if secret.is_some() { secret } else { read(&settings.secret_file)? };
+        let credential = secret.map(|secret| Credential::of(settings, secret)).or(login);
         let (accept, timeout) = match settings.source {
             Source::NetBox | Source::List => ("*/*", TIMEOUT),
             Source::Taxii => ("application/taxii+json;version=2.1", TIMEOUT),

@@ -35,13 +35,6 @@ pub fn check(settings: &Settings) -> Result<(), String> {
             settings.source.has_tickets() && url.as_ref().is_none_or(|url| url.query().is_some()),
             "a ticket system needs --url, without a query",
         ),
-        (
-            settings.source == Source::Taxii
-                && url.as_ref().is_some_and(|url| {
-                    url.path().trim_end_matches('/').split_once("/collections/").is_none()
-                }),
-            "type taxii needs the URL of one collection: https://HOST/ROOT/collections/ID/",
-        ),
         (!is_list && settings.sheet.is_some(), "--sheet applies only to type list"),
         (
             settings.columns.len() > 40

@@ -8,12 +8,16 @@ use url::Url;
 use wardmesh_common::time::Timestamp;
 
 use crate::client::Client;
+use crate::sinks::formats::line;
 
 /// Objects that one request asks for. A server may send fewer.
 const PAGE_OBJECTS: usize = 1_000;
 
 /// Pages in one sync. The next one goes on from there.
 const PAGES_MAX: usize = 10_000;
+
+/// The API roots of a server whose collections are offered.
+const ROOTS_MAX: usize = 20;
 
 /// The place of a page.
 struct Place {
@@ -94,4 +98,56 @@ pub fn read(
         }
     }
     Err(format!("the collection has more than the {PAGES_MAX} pages that one sync reads"))
+}
+
+/// A collection that the client may read.
+#[derive(Debug)]
+pub struct Collection {
+    /// One line of its title.
+    pub title: String,
+    /// The URL for a connector.
+    pub url: Url,
+}
+
+/// The readable collections, if the client's URL is one of discovery, an API root or its list (sections 4.1, 4.2 and 5.1).
+///
+/// API roots on other servers are left out, so that the secret goes nowhere else.
+pub fn collections(client: &Client) -> Vec<Collection> {
+    if client.url.path().trim_end_matches('/').contains("/collections/") {
+        return Vec::new();
+    }
+    let get = |url: &Url| {
+        client.json("GET", url, None).map(|answer| answer.into_body()).unwrap_or_default()
+    };
+    let below = |url: &Url, name: &str| {
+        let mut url = url.clone();
+        url.set_query(None);
+        url.path_segments_mut().ok()?.pop_if_empty().extend([name, ""]);
+        Some(url)
+    };
+    let own = get(&client.url);
+    let lists = match own["api_roots"].as_array() {
+        Some(roots) => {
+            let roots = roots.iter().filter_map(|root| client.url.join(root.as_str()?).ok());
+            let here = roots.filter(|root| root.origin() == client.url.origin());
+            here.take(ROOTS_MAX).filter_map(|root| below(&root, "collections")).collect()
+        }
+        None if own["versions"].is_array() => Vec::from_iter(below(&client.url, "collections")),
+        None if own["collections"].is_array() => vec![client.url.clone()],
+        None => Vec::new(),
+    };
+    let mut all = Vec::new();
+    for list in lists {
+        let answer = get(&list);
+        let readable = answer["collections"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter(|one| one["can_read"] == true);
+        all.extend(readable.filter_map(|one| {
+            let title = line(one["title"].as_str().unwrap_or_default(), 100);
+            Some(Collection { title, url: below(&list, one["id"].as_str()?)? })
+        }));
+    }
+    all
 }

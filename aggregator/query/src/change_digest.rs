@@ -1,12 +1,13 @@
-//! The daily digest of harmless changes, which mail and chat get instead of a message for each.
+//! The daily digest, which mail and chat get instead of a message for each harmless change, or each finding below their lowest severity.
 
+use std::cmp::Reverse;
 use std::time::Duration;
 
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::findings::{Finding, Severity};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::notices::{Notice, Occasion};
 use wardmesh_domain::state::sinks::{Format, Settings, Sink, Topic};
@@ -26,7 +27,7 @@ const REMEMBERED: Duration = Duration::from_hours(48);
 fn wants_digest(Settings { format, filter, .. }: &Settings) -> bool {
     matches!(format, Format::Text | Format::Slack | Format::Teams)
         && filter.topics.contains(&Topic::Findings)
-        && filter.min_severity <= Severity::Low
+        && (filter.min_severity <= Severity::Low || filter.topics.contains(&Topic::Digest))
 }
 
 /// Sends each sink the changes of the last whole UTC day, once.
@@ -56,29 +57,39 @@ pub(crate) async fn deliver(api: &QueryApi) -> Result<(), Error> {
 fn notice(api: &QueryApi, tenant: TenantId, sink: &Settings, day: Timestamp) -> Option<Notice> {
     let reader = Principal { sites: sink.filter.sites.clone(), ..Principal::system(tenant) };
     let state = api.pinned(&reader);
+    let is_change =
+        |one: &Finding| one.severity == Severity::Low && one.detail.contains_key(CHANGE);
+    let is_held_back =
+        |one: &Finding| (Severity::Low..sink.filter.min_severity).contains(&one.severity);
     let changes = state.findings().filter(|one| {
-        one.severity == Severity::Low
+        (is_change(one) || is_held_back(one))
             && [one.raised_at, one.changed_at].iter().any(|at| floor(*at, DAY) == day)
-            && one.detail.contains_key(CHANGE)
             && state.status_of(one).is_pending()
     });
-    let changes: Vec<_> = changes.collect();
-    let count = counted(changes.len() as u64, "change");
+    let mut changes: Vec<_> = changes.collect();
+    changes.sort_by_key(|one| Reverse(one.severity));
+    let severity = changes.first()?.severity;
+    let total = changes.len() as u64;
+    let (count, advice) = match changes.iter().all(|one| is_change(one)) {
+        true => (counted(total, "change") + " in the network", "None of them needs action."),
+        false => (counted(total, "lesser finding"), "They were not sent on their own."),
+    };
     let lines = changes.iter().take(LINES_MAX).enumerate();
     let lines = lines.map(|(at, one)| (format!("{CHANGE}.{at:02}"), state.display_title(one)));
     let listed = match changes.len() > LINES_MAX {
         true => format!("The first {LINES_MAX} are listed. "),
         false => String::new(),
     };
-    let summary = ("summary".to_owned(), format!("{listed}None of them needs action."));
-    (!changes.is_empty()).then(|| Notice {
+    let summary = ("summary".to_owned(), format!("{listed}{advice}"));
+    Some(Notice {
         occasion: Occasion::Scheduled,
         id: CHANGE_DIGEST.to_owned(),
-        title: format!("{count} in the network on {:.10}", time(day)),
-        severity: Severity::Low,
+        title: format!("{count} on {:.10}", time(day)),
+        severity,
         sites: reader.sites.clone().unwrap_or_default(),
         sink: Some(sink.name.clone()),
-        path: "/findings?severity=low".to_owned(),
+        path: if severity == Severity::Low { "/findings?severity=low" } else { "/findings" }
+            .to_owned(),
         facts: lines.chain([summary]).collect(),
     })
 }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use wardmesh_connectors::client::Client;
+use wardmesh_domain::state::CONNECTOR;
 use wardmesh_domain::state::connectors::{Connector, Source, Synced};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::networks::Network;
@@ -13,9 +14,6 @@ use crate::{Error, QueryApi, ToSchema, aside};
 mod inventory;
 pub mod threat_feed;
 mod tickets;
-
-/// The start of the name under which a connector acts.
-const AUTHOR: &str = "connector:";
 
 /// The examples of each kind in a result.
 const NAMED_MAX: usize = 20;
@@ -68,6 +66,20 @@ pub struct SyncResult {
     changes: Vec<String>,
     /// What was skipped, and up to 20 reasons for refused rows and rejected changes.
     remarks: Vec<String>,
+    /// In the preview of a TAXII discovery URL or API root, its readable collections.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    collections: Vec<Offer>,
+}
+
+/// A readable TAXII collection.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[schema(as = FeedCollection)]
+struct Offer {
+    /// Its title.
+    title: String,
+    /// The URL to give a connector.
+    url: String,
 }
 
 impl SyncResult {
@@ -102,6 +114,7 @@ impl SyncResult {
             .map(|(count, what)| format!("{what}: {count}"))
             .collect();
         let summary = match source {
+            _ if !self.collections.is_empty() => "choose a collection".to_owned(),
             _ if counts.is_empty() && source.has_tickets() => {
                 "no ticket to make or follow".to_owned()
             }
@@ -143,7 +156,7 @@ impl Sync {
     fn new(api: QueryApi, connector: Connector, is_preview: bool) -> Self {
         let principal = Principal {
             tenant: connector.tenant.clone(),
-            ..Principal::admin(&format!("{AUTHOR}{}", connector.settings.name))
+            ..Principal::admin(&format!("{CONNECTOR}{}", connector.settings.name))
         };
         Self {
             api,

@@ -135,11 +135,11 @@ struct Add {
     #[arg(long, value_name = "FILTER", allow_hyphen_values = true, help_heading = "Tickets")]
     #[serde(skip_serializing_if = "Option::is_none")]
     work: Option<String>,
-    /// Make a ticket for each such finding, such as 'rule:incident'
+    /// Make a ticket for each such finding, such as 'severity:>=high'
     #[arg(long, value_name = "FILTER", allow_hyphen_values = true, help_heading = "Tickets")]
     #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<String>,
-    /// Set a further field of each ticket, as text or JSON (repeatable)
+    /// Set a further field of each ticket, as text or JSON; high:NAME is for one severity (repeatable)
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment, help_heading = "Tickets")]
     #[serde(skip)]
     field: Vec<(String, String)>,

@@ -182,7 +182,9 @@ impl Cluster {
 
     /// Runs the connectors that are due, as a leader does.
     pub(super) fn sync_connectors(&self) {
-        self.runtime.block_on(self.offline.sync_connectors());
+        // An offline node has no events, and a feed's hunt would wait for them between its tries.
+        let runtime = Builder::new_current_thread().enable_time().start_paused(true).build();
+        runtime.unwrap().block_on(self.offline.sync_connectors());
     }
 
     pub(super) fn list(&self, path: &str) -> Vec<Value> {

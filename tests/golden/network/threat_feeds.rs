@@ -1,12 +1,16 @@
-//! The pages of a TAXII collection, and the finding of an indicator that much of the fleet matches.
+//! The pages of a TAXII collection, and the findings of its indicators.
 
 use serde_json::{Value, json};
-use wardmesh_common::id::TenantId;
+use wardmesh_analysis::hunts::{Scan, end_of};
+use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
+use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_common::wire::Lane;
 use wardmesh_domain::correlate::Spell;
 use wardmesh_domain::state::hunts::{NewSearch, Options, SearchReport};
 use wardmesh_domain::state::indicator_hits::IndicatorHit;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_store::{EventPage, StoredEvent};
 
 use super::cluster::Cluster;
 use super::stand_in::{StandIn, reply};
@@ -108,4 +112,166 @@ fn a_widespread_indicator_is_one_finding_that_one_answer_hides() {
         cluster.post("exceptions", &json!({"rule": "indicator-seen", "subject": finding["subject"], "reason": "Our resolver"}));
         assert_eq!(cluster.alarms(), [""; 0]);
     }
+}
+
+/// A TAXII collection with one page of objects, which a test can replace.
+pub(super) fn follow(cluster: &Cluster, objects: Value) -> StandIn<Value> {
+    let server = StandIn::start(objects, |objects, _| reply("200 OK", json!({"objects": objects})));
+    let url = format!("{}/api1/collections/c", server.url);
+    cluster.post("connectors", &json!({"name": "isac", "type": "taxii", "url": url}));
+    cluster.sync_connectors();
+    server
+}
+
+impl Cluster {
+    /// Matches ingested events against the feed, as the leader does with its archive.
+    pub(super) fn watch(&mut self, events: &[Event]) {
+        let tenant = TenantId::default_tenant();
+        let site: SiteId = "a".parse().unwrap();
+        let sensor = self.offline.sensor(&site).unwrap();
+        let state = self.offline.state();
+        let search = state.searches(&tenant).remove(0);
+        let list = state.indicators_of(&search).into_owned();
+        let mut scans = [Scan::of_watch(search, &list).unwrap()];
+        let through = end_of(state.applied());
+        let stored = events.iter().map(|event| StoredEvent {
+            reference: through,
+            site: site.clone(),
+            sensor,
+            epoch: 1,
+            lane: Lane::Bulk,
+            seq: 1,
+            received_at: state.at(),
+            interface: "eth0".to_owned(),
+            device: event
+                .device
+                .ip
+                .and_then(|ip| state.holder_of(&tenant, &site, ip, event.observed_at)),
+            event: event.clone(),
+        });
+        let page = EventPage { events: stored.collect(), next: None, history_from: 0 };
+        Scan::read(&mut scans, &page, (through, state.at()), |_| None);
+        drop(state);
+        self.offline.apply(Intent::ReportSearch(scans[0].take_report(false)).into_action(tenant));
+    }
+
+    /// The feed's finding after some hosts have called an address under a name.
+    fn call_listed(&mut self, hosts: u8, address: &str, port: u16, name: &str) -> Option<Value> {
+        let events = Vec::from_iter((1..=hosts).flat_map(|host| {
+            let mut events = Traffic::local(&format!("10.20.1.{host}"), "10.20.1.99")
+                .tcp(9_100, b"x", b"y")
+                .events();
+            let mut call = events.iter().find(|one| one.kind == EventKind::Flow).unwrap().clone();
+            call.peer = Some(Peer { mac: None, ip: address.parse().ok(), port: Some(port) });
+            call.service.as_mut().unwrap().port = Some(port);
+            call.attributes
+                .push(Attribute { key: "tls.sni".into(), values: vec![name.to_owned()] });
+            events.push(call);
+            events
+        }));
+        self.replay("a", &events);
+        self.watch(&events);
+        self.list("findings?rule=indicator-seen").pop()
+    }
+}
+
+fn indicator(pattern: &str, mut further: Value) -> Value {
+    further["type"] = "indicator".into();
+    further["id"] = "indicator--1".into();
+    further["pattern"] = pattern.into();
+    further
+}
+
+#[test]
+fn an_indicator_matches_only_as_widely_as_its_pattern_and_its_confidence_bounds_the_severity() {
+    let url = "[url:value = 'https://files.example/x/a.ps1']";
+    let shared = "[url:value = 'https://raw.githubusercontent.com/x/y/main/a.ps1']";
+    let port =
+        "[network-traffic:dst_ref.value = '198.18.7.1' AND network-traffic:dst_port = '8443']";
+    let ports =
+        "[network-traffic:dst_port IN (80, 8443) AND network-traffic:dst_ref.value = '198.18.7.1']";
+    let with_file = "[file:name = 'rclone.exe' AND domain-name:value = 'files.example']";
+    let either = "[file:name = 'rclone.exe' OR domain-name:value = 'files.example']";
+    let address = "[ipv4-addr:value = '198.18.7.1']";
+    for (pattern, further, (hosts, port, name), expected) in [
+        (url, json!({}), (1, 443, "files.example"), "medium path"),
+        (url, json!({}), (3, 443, "files.example"), "low path"),
+        (url, json!({}), (1, 443, "pump-updates.files.example"), ""),
+        (shared, json!({}), (1, 443, "raw.githubusercontent.com"), "low path"),
+        ("[url:value = 'https://files.example/']", json!({}), (1, 443, "files.example"), "high"),
+        (port, json!({}), (1, 443, ""), ""),
+        (port, json!({}), (1, 8_443, ""), "high"),
+        (ports, json!({}), (1, 8_443, ""), "high"),
+        (with_file, json!({}), (1, 443, "files.example"), "medium file:name"),
+        (either, json!({}), (1, 443, "a.files.example"), "high"),
+        ("[hostname:value = 'c2.bad.example']", json!({}), (1, 443, "c2.bad.example"), "high"),
+        (address, json!({"indicator_types": ["benign"]}), (1, 443, ""), ""),
+        (address, json!({"confidence": 0}), (1, 443, ""), "low"),
+        (address, json!({"confidence": 50}), (1, 443, ""), "medium"),
+        (address, json!({"confidence": 85}), (3, 443, ""), "high"),
+        ("[ipv4-addr:value = '10.20.1.1']", json!({}), (1, 443, ""), ""),
+        ("[ipv4-addr:value = '0.0.0.0/0']", json!({}), (1, 443, ""), ""),
+    ] {
+        let mut cluster = Cluster::new();
+        let _feed = follow(&cluster, json!([indicator(pattern, further.clone())]));
+        let found = cluster.call_listed(hosts, "198.18.7.1", port, name).unwrap_or_default();
+        let words = [&found["severity"], &found["detail"]["not_compared"]]
+            .map(|one| one.as_str().unwrap_or_default());
+        assert_eq!(words.join(" ").trim(), expected, "{pattern} {further}: {port} {name}");
+    }
+}
+
+#[test]
+fn a_finding_names_its_feed_threat_and_marking_and_follows_the_latest_version() {
+    let version = |day: u8, is_revoked: bool| {
+        let further = json!({
+            "name": "Loader\nserver", "confidence": 90, "modified": format!("2026-01-0{day}T00:00:00Z"), "revoked": is_revoked,
+            "object_marking_refs": ["marking-definition--f88d31f6-486f-44da-b317-01333bde0b82"],
+        });
+        json!([indicator("[ipv4-addr:value = '198.18.7.1']", further), {"type": "indicator", "id": "2", "pattern": "[ipv4-addr:value = '10.20.1.7']"}])
+    };
+    let mut cluster = Cluster::new();
+    let feed = follow(&cluster, version(1, false));
+    let (_, preview) = cluster.request_as(None, "POST connectors/isac/test", &json!({}));
+    assert!(preview.contains("10.20.1.7 (a private or reserved address)"), "{preview}");
+    let found = cluster.call_listed(1, "198.18.7.1", 443, "").unwrap();
+    let detail = json!({"kind": "address", "feed": "isac", "threat": "Loader server", "confidence": "90 of 100", "marking": "TLP:AMBER"});
+    assert_eq!(found["detail"], detail);
+    assert!(found["title"].to_string().contains("(Loader server)"), "{found}");
+
+    *feed.state() = version(2, true);
+    cluster.sync_connectors();
+    let found = &cluster.list("findings?rule=indicator-seen")[0];
+    assert!(found["title"].to_string().contains("its feed has withdrawn it"), "{found}");
+    *feed.state() = version(3, false);
+    cluster.sync_connectors();
+    assert_eq!(cluster.call_listed(2, "198.18.7.1", 443, "").unwrap()["detail"], detail);
+}
+
+#[test]
+fn the_preview_of_a_discovery_url_offers_its_readable_collections() {
+    let server = StandIn::start((), |(), request| match request.target.as_str() {
+        "/taxii2/" => {
+            reply("200 OK", json!({"api_roots": ["/api1/", "http://127.0.0.1:9/other/"]}))
+        }
+        "/api1/collections/" => {
+            let collections = [("c", true), ("d", false)]
+                .map(|(id, can_read)| json!({"id": id, "title": "Health", "can_read": can_read}));
+            reply("200 OK", json!({"collections": collections}))
+        }
+        _ => reply("404 Not Found", "{}"),
+    });
+    let cluster = Cluster::new();
+    cluster.post(
+        "connectors",
+        &json!({"name": "isac", "type": "taxii", "url": format!("{}/taxii2/", server.url)}),
+    );
+    let (_, preview) = cluster.request_as(None, "POST connectors/isac/test", &json!({}));
+    let preview: Value = serde_json::from_str(&preview).unwrap();
+    assert_eq!(
+        preview["collections"],
+        json!([{"title": "Health", "url": format!("{}/api1/collections/c/", server.url)}])
+    );
+    cluster.sync_connectors();
+    assert!(cluster.list("connectors")[0]["error"].to_string().contains("1 readable collection"));
 }

@@ -18,8 +18,9 @@ use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;
 use crate::inspected::capture;
 
-mod desk;
+pub(super) mod desk;
 mod lists;
+mod mail;
 mod tickets;
 
 /// A Monday, 00:00 UTC.

@@ -94,10 +94,16 @@ fn a_secret_that_passes_its_test_is_stored_in_its_file_alone() {
     assert!(received.join().unwrap().contains("new-token"));
     assert_eq!(machine.read("data/sink-secrets/desk"), "new-token");
     assert!(!is_stored(&machine.path("data/node"), "new-token"));
+
+    let feed = json!({"name": "isac", "type": "taxii", "url": "https://127.0.0.1:1/api1/collections/c/", "secret": "feed-token"});
+    let answer = server.post("connectors", &feed);
+    assert_eq!(answer.status, 201, "{}", answer.text());
+    assert_eq!(machine.read("data/sink-secrets/connector-isac"), "feed-token");
+    assert!(!is_stored(&machine.path("data/node"), "feed-token"));
 }
 
 #[test]
-fn the_recovery_file_needs_a_second_factor_and_each_access_is_a_finding() {
+fn the_recovery_file_needs_a_second_factor_and_each_access_after_its_set_up_is_a_finding() {
     let machine = Machine::new();
     let server = machine.serve(LISTEN);
     let person = Person::enrol(&server);

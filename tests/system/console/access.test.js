@@ -308,6 +308,8 @@ scenario("a clinic is set up in the browser", async () => {
   await step("mail", { ...mail, "SMTP user": "clinic", "SMTP password": PASSWORD }, "Save and send a test", 502);
   assert.deepEqual(readdirSync(`${directory}/clinic/sink-secrets`), []);
   await step("mail", mail, "Save and send a test");
+  const [sink] = (await read("sinks")).data;
+  assert.deepEqual([sink.min_severity, sink.topics.includes("digest")], ["medium", true]);
   await step("backups", { Folder: `${directory}/clinic-backups` }, "Back up now and daily");
   for (const id of ["site", "networks", "scanners", "mail", "backups"]) await done(id);
   const stored = readdirSync(`${directory}/clinic/node`, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());

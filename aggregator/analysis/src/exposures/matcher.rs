@@ -549,6 +549,21 @@ impl Assessed<'_> {
         exposure.standing.is_open().then(urgency)
     }
 
+    /// The urgency of the action for an exposure's product, which is that of its most urgent flaw.
+    pub fn product_urgency(&self, exposure: &Rated<'_>) -> Option<Urgency> {
+        let leading = self.leading();
+        let own = leading.iter().filter(|one| one.part.name == exposure.part.name);
+        own.filter_map(|one| self.urgency(one)).min()
+    }
+
+    /// That action in words, if it is an update that closes the exposure.
+    pub fn advised_update(&self, exposure: &Rated<'_>) -> Option<String> {
+        let product = &exposure.part.name;
+        let update = self.update(product)?;
+        let is_closed = !update.stays_open.contains(&exposure.hit.advisory);
+        is_closed.then(|| format!("Update {product} to {}", update.version))
+    }
+
     pub fn criticality(&self) -> Term {
         match self.equipment {
             Equipment::Seen(device) => priority::critical(device),

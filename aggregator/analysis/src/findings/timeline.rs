@@ -11,7 +11,8 @@ use wardmesh_domain::state::finding_devices::Role;
 use wardmesh_domain::state::findings::Finding;
 use wardmesh_domain::state::steps::{AMOUNT, Action};
 
-use super::{Host, began, traffic};
+use super::account::{DEPENDENTS, SOURCE_DEPENDENTS, by_kind, by_name, dependents, name_server};
+use super::{Host, began, site_name, traffic};
 
 /// The last words of an action that only lead to its target.
 const PREPOSITIONS: [&str; 6] = [" on a share of", " from", " of", " on", " to", " with"];
@@ -38,6 +39,11 @@ pub struct Step {
     pub protocol: Option<String>,
     pub amounts: BTreeMap<String, u64>,
     pub gravest: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dependents: Option<String>,
+    /// The step as a title: its hosts by their kinds, its site, and then their names.
+    #[serde(skip)]
+    pub headline: String,
 }
 
 fn amounts(part: &Finding) -> BTreeMap<String, u64> {
@@ -49,11 +55,12 @@ fn amounts(part: &Finding) -> BTreeMap<String, u64> {
 }
 
 impl Step {
-    fn of(state: &State, part: &Finding, host: &dyn Fn(Endpoint) -> Host) -> Self {
+    pub(super) fn of(state: &State, part: &Finding, host: &dyn Fn(Endpoint) -> Host) -> Self {
         let facts = traffic(state, part);
         let action = Action::of(part).unwrap_or(Action { words: "", has_target: false });
-        let source = facts.source.map(host);
-        let mut target = facts.peer.map(host);
+        let source =
+            facts.source.map(|end| name_server(host(end), dependents(part, SOURCE_DEPENDENTS)));
+        let mut target = facts.peer.map(|end| name_server(host(end), dependents(part, DEPENDENTS)));
         if let Some(domain) =
             state.step_target(part).filter(|name| name.parse::<std::net::IpAddr>().is_err())
             && action.has_target
@@ -67,22 +74,28 @@ impl Step {
         let target_count = amounts.get("addresses").map_or(reached, |count| *count as usize);
         let target_count = target_count.max(target.is_some().into());
 
-        let mut words = Vec::from_iter(source.iter().map(|host| host.short_name().to_owned()));
-        words.push(action.words.to_owned());
-        if let Some(target) = target.as_ref().filter(|_| action.has_target) {
-            words.push(target.short_name().to_owned());
-            words.extend(
-                (target_count > 1)
-                    .then(|| format!("and {}", counted(target_count as u64 - 1, "more host"))),
-            );
-        }
-        let summary = if source.is_some() { words.join(" ") } else { sentence(action.words) };
+        let object = target.as_ref().filter(|_| action.has_target);
+        let words = |noun: fn(&Host) -> String| {
+            let mut words = Vec::from_iter(source.iter().map(noun));
+            words.push(action.words.to_owned());
+            words.extend(object.map(noun));
+            let others = object.and(target_count.checked_sub(1)).filter(|count| *count > 0);
+            words.extend(others.map(|count| format!("and {}", counted(count as u64, "more host"))));
+            sentence(&words.join(" "))
+        };
+        let site = part.sites.first().map(ToString::to_string).unwrap_or_default();
+        let place = site_name(state, &part.cause.tenant, &site).unwrap_or(&site);
+        let known = source.iter().chain(object).filter(|host| !host.noun.is_empty());
+        let names = Vec::from_iter(known.map(Host::short_name)).join(" to ");
+        let names = if names.is_empty() { names } else { format!(" ({names})") };
+        let headline = format!("{} at {place}{names}", words(by_kind));
+        let summary = words(by_name);
         let bare = PREPOSITIONS.iter().find_map(|word| action.words.strip_suffix(word));
         Self {
             at: began(part).to_rfc3339_millis(),
             until: part.last_seen.to_rfc3339_millis(),
             finding: part.id.to_string(),
-            site: part.sites.first().map(ToString::to_string).unwrap_or_default(),
+            site,
             rule: part.rule.clone(),
             severity: part.severity.as_str(),
             status: state.status_of(part).as_str(),
@@ -98,6 +111,8 @@ impl Step {
             protocol: facts.protocol,
             amounts,
             gravest: false,
+            dependents: dependents(part, DEPENDENTS).map(str::to_owned),
+            headline,
         }
     }
 }

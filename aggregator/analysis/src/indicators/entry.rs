@@ -5,6 +5,8 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::{IpNet, Ipv4Subnets};
 use wardmesh_common::indicator::Indicator;
+use wardmesh_common::net::is_global;
+use wardmesh_domain::state::indicator_terms::Terms;
 
 /// Bytes of an entry. Longer text is not even a URL.
 const LENGTH_MAX: usize = 8_192;
@@ -13,6 +15,34 @@ const LENGTH_MAX: usize = 8_192;
 const EXTENSIONS: [&str; 22] = [
     "aspx", "bat", "bin", "csv", "dat", "dll", "doc", "docx", "exe", "html", "js", "json", "lnk",
     "msi", "pdf", "php", "ps1", "sys", "txt", "vbs", "xlsx", "xml",
+];
+
+/// Hosts on which anybody can publish a file, so that a call to one says nothing about a URL there. Model-labelled.
+const SHARED_HOSTS: [&str; 24] = [
+    "1drv.ms",
+    "api.telegram.org",
+    "archive.org",
+    "bit.ly",
+    "bitbucket.org",
+    "cdn.discordapp.com",
+    "cdn.jsdelivr.net",
+    "codeload.github.com",
+    "dl.dropboxusercontent.com",
+    "docs.google.com",
+    "drive.google.com",
+    "drive.usercontent.google.com",
+    "dropbox.com",
+    "firebasestorage.googleapis.com",
+    "gist.githubusercontent.com",
+    "github.com",
+    "gitlab.com",
+    "onedrive.live.com",
+    "pastebin.com",
+    "raw.githubusercontent.com",
+    "s3.amazonaws.com",
+    "sites.google.com",
+    "storage.googleapis.com",
+    "t.me",
 ];
 
 /// A released indicator, or a CIDR range.
@@ -29,6 +59,28 @@ impl Ioc {
             text.parse().ok().map(Self::Network)
         } else {
             text.parse().ok().map(Self::Single)
+        }
+    }
+
+    /// Whether it is an address or a range that includes one.
+    pub(super) fn holds(&self, ip: IpAddr) -> bool {
+        match self {
+            Self::Single(indicator) => *indicator == Indicator::Address(ip),
+            Self::Network(network) => network.contains(&ip),
+        }
+    }
+
+    /// Whether it has no private or reserved address at either end.
+    pub(super) fn is_global(&self) -> bool {
+        let is_routed = |ip: IpAddr| {
+            is_global(&ip) && !matches!(ip, IpAddr::V4(ip) if matches!(ip.octets()[0], 0 | 240..))
+        };
+        match self {
+            Self::Single(Indicator::Address(ip)) => is_routed(*ip),
+            Self::Single(_) => true,
+            Self::Network(network) => {
+                is_routed(network.network()) && is_routed(network.broadcast())
+            }
         }
     }
 
@@ -54,11 +106,30 @@ impl fmt::Display for Ioc {
     }
 }
 
+#[derive(Default)]
 pub(super) struct Parsed {
     /// Several only for an address range.
     pub(super) iocs: Vec<Ioc>,
-    /// A port or path was dropped.
-    pub(super) is_widened: bool,
+    is_url: bool,
+    port: Option<u16>,
+    has_path: bool,
+}
+
+impl Parsed {
+    /// Adds the limits of a URL to its source's terms. Sensors record no path, and a name's look-up shows no port.
+    pub(super) fn narrow(&self, mut terms: Terms) -> Terms {
+        terms.port = self.port.or(terms.port);
+        terms.unseen.extend(self.has_path.then(|| "path".to_owned()));
+        if let [Ioc::Single(Indicator::Domain(name))] = &self.iocs[..] {
+            terms.is_exact = self.is_url;
+            terms.is_shared =
+                self.is_url && SHARED_HOSTS.contains(&name.trim_start_matches("www."));
+        }
+        if !matches!(self.iocs[..], [Ioc::Network(_) | Ioc::Single(Indicator::Address(_)), ..]) {
+            terms.unseen.extend(terms.port.take().map(|_| "port".to_owned()));
+        }
+        terms
+    }
 }
 
 pub(super) fn parse(text: &str) -> Option<Parsed> {
@@ -66,7 +137,7 @@ pub(super) fn parse(text: &str) -> Option<Parsed> {
         return None;
     }
     let text = refang(text);
-    let exact = |iocs| Some(Parsed { iocs, is_widened: false });
+    let exact = |iocs| Some(Parsed { iocs, ..Parsed::default() });
     if let Some((first, last)) =
         text.split_once('-').and_then(|(from, to)| ipv4(from).zip(ipv4(to)))
     {
@@ -84,7 +155,7 @@ pub(super) fn parse(text: &str) -> Option<Parsed> {
     }
     match host(&text) {
         Some(ioc) => exact(vec![ioc]),
-        None => Some(Parsed { iocs: vec![host(host_of_url(&text)?)?], is_widened: true }),
+        None => url(&text),
     }
 }
 
@@ -138,14 +209,21 @@ fn host(text: &str) -> Option<Ioc> {
     is_valid.then_some(Ioc::Single(indicator))
 }
 
-/// The host of a URL with any scheme or none. Without a scheme, an `@` marks an e-mail address and stays in.
-fn host_of_url(text: &str) -> Option<&str> {
+/// A URL with any scheme or none. Without a scheme, an `@` marks an e-mail address and stays in.
+fn url(text: &str) -> Option<Parsed> {
     let after_scheme = text
         .split_once("://")
         .filter(|(scheme, _)| !scheme.contains(['/', ' ', '.']))
         .map(|(_, rest)| rest);
-    let authority = after_scheme.unwrap_or(text).split(['/', '\\', '?', '#']).next()?;
+    let rest = after_scheme.unwrap_or(text);
+    let (authority, path) = rest.split_once(['/', '\\', '?', '#']).unwrap_or((rest, ""));
     let authority = if after_scheme.is_some() { authority.rsplit('@').next()? } else { authority };
-    let without_port = authority.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
-    Some(without_port.map_or(authority, |(host, _)| host))
+    let with_port =
+        authority.rsplit_once(':').and_then(|(name, port)| Some((name, port.parse().ok()?)));
+    Some(Parsed {
+        iocs: vec![host(with_port.map_or(authority, |(name, _)| name))?],
+        is_url: true,
+        port: with_port.map(|(_, port)| port),
+        has_path: !path.is_empty(),
+    })
 }

@@ -8,8 +8,9 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{FeedIndicator, FeedIndicators};
 use wardmesh_domain::state::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
 
+use super::listing::{self, Listing};
 use super::stix::{self, Version};
-use super::{IndicatorList, Remarks, Validity};
+use super::{IndicatorList, Remarks};
 use crate::lists::key_of;
 
 /// The values of one STIX indicator, so that each part fits a document.
@@ -20,6 +21,8 @@ pub struct Feed {
     by_id: BTreeMap<u128, FeedIndicator>,
     /// The values that were read since the limits were last applied.
     untrimmed: usize,
+    /// The cluster stores only the periods of indicators, as before apply version 6.
+    pub lacks_terms: bool,
     pub remarks: Remarks,
     /// The indicators that exceeded the limits: valid ones, and expired or revoked ones.
     pub dropped_valid: u64,
@@ -47,26 +50,20 @@ impl Feed {
             .by_id
             .get(&id)
             .map(|one| Version { is_revoked: one.is_revoked, modified: one.modified });
-        let mut list = IndicatorList {
-            remarks: std::mem::take(&mut self.remarks),
-            ..IndicatorList::default()
-        };
-        if let Some(known) = known.filter(|known| *known > version) {
-            if version.modified > known.modified {
-                list.skip(
-                    pattern,
-                    "an earlier version was revoked; a sync with --allow-removals takes this one",
-                );
-            }
-            self.remarks = list.remarks;
+        if known.is_some_and(|known| known > version) {
             return;
         }
+        let remarks = std::mem::take(&mut self.remarks);
+        let mut list = IndicatorList { remarks, is_feed: true, ..IndicatorList::default() };
         stix::read(object, &mut list);
+        if self.lacks_terms {
+            list.forget_terms();
+        }
         let mut indicator = FeedIndicator::default();
         indicator.modified = version.modified;
         indicator.is_revoked = version.is_revoked;
         indicator.lines = list.lines();
-        if bytes(&indicator) > INDICATOR_BYTES_MAX {
+        if indicator.lines.iter().map(|line| line.len() + 1).sum::<usize>() > INDICATOR_BYTES_MAX {
             list.skip(
                 pattern,
                 &format!("its values exceed the limit of {INDICATOR_BYTES_MAX} bytes"),
@@ -84,10 +81,10 @@ impl Feed {
     /// Keeps the indicators that fit one hunt: the valid ones first, and then the latest.
     pub fn trim(&mut self, now: Timestamp) {
         let is_valid = |one: &FeedIndicator| {
-            one.lines
-                .first()
-                .and_then(|line| Validity::of_line(line))
-                .is_some_and(|(_, validity)| validity.covers(now, now))
+            let first = one.lines.first().and_then(|line| Listing::of_line(line));
+            first.is_some_and(|(_, own)| {
+                own.is_unlimited() || own.terms().any(|terms| listing::is_valid(terms, now, now))
+            })
         };
         let mut all = Vec::from_iter(std::mem::take(&mut self.by_id));
         all.sort_by_cached_key(|(_, one)| Reverse((is_valid(one), one.modified)));
@@ -108,11 +105,14 @@ impl Feed {
     }
 
     /// The hunt's list. A value stays while any indicator has it.
-    pub fn lines(&self) -> Vec<String> {
-        let mut list = IndicatorList::default();
+    pub fn lines(&mut self) -> Vec<String> {
+        let remarks = std::mem::take(&mut self.remarks);
+        let mut list = IndicatorList { remarks, ..IndicatorList::default() };
         for line in self.by_id.values().flat_map(|one| &one.lines) {
             list.add_line(line);
         }
+        list.fit();
+        self.remarks = std::mem::take(&mut list.remarks);
         list.lines()
     }
 
@@ -126,6 +126,10 @@ impl Feed {
     }
 }
 
+/// The least room that an indicator takes in a hunt's list, which may leave out the name of its threat.
 fn bytes(indicator: &FeedIndicator) -> usize {
-    indicator.lines.iter().map(|line| line.len() + 1).sum()
+    let mut list = IndicatorList::default();
+    indicator.lines.iter().for_each(|line| _ = list.add_line(line));
+    list.forget_threats();
+    list.lines().iter().map(|line| line.len() + 1).sum()
 }

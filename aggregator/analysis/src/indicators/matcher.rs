@@ -6,8 +6,10 @@ use ipnet::IpNet;
 use wardmesh_common::event::Event;
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::indicator_terms::Terms;
 
-use super::{Ioc, Validity};
+use super::Ioc;
+use super::listing::{Listing, is_valid};
 
 /// The values of an event that indicators can match, with the addresses in DNS answers and in requests to a web proxy.
 pub fn observables(event: &Event) -> BTreeSet<Indicator> {
@@ -21,22 +23,55 @@ pub fn observables(event: &Event) -> BTreeSet<Indicator> {
     all
 }
 
+/// The way in which an event has an indicator's value.
+struct Sighting {
+    /// It has this very name, and not one below it.
+    is_exact: bool,
+    /// The address was asked of a web proxy.
+    is_proxied: bool,
+    /// The server's port, if the address is an end of the connection.
+    port: Option<u16>,
+}
+
+impl Sighting {
+    fn of(ioc: &Ioc, event: &Event) -> Self {
+        let value = ioc.to_string();
+        let keys = ["dns.query", "http.host", "tls.sni", "quic.sni", "dtls.sni"];
+        let names = keys.into_iter().flat_map(|key| event.values(key));
+        let mut names = names.filter_map(|name| name.split(':').next());
+        let ends = [event.device.ip, event.peer.and_then(|peer| peer.ip)];
+        let is_end = ends.into_iter().flatten().any(|ip| ioc.holds(ip));
+        let port = event.service.as_ref().and_then(|service| service.port);
+        let port = port.or(event.peer.and_then(|peer| peer.port));
+        Self {
+            is_exact: names.any(|name| name.trim_end_matches('.').eq_ignore_ascii_case(&value)),
+            is_proxied: !is_end && !event.values("http.host").is_empty(),
+            port: port.filter(|_| is_end),
+        }
+    }
+
+    fn meets(&self, terms: &Terms) -> bool {
+        (self.is_exact || !terms.is_exact)
+            && terms.port.is_none_or(|port| self.is_proxied || self.port == Some(port))
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Matcher {
     singles: BTreeSet<Indicator>,
     networks: BTreeSet<IpNet>,
     /// The prefix lengths in use, so that an address takes one lookup for each.
     lengths: BTreeSet<u8>,
-    expiring: BTreeMap<Ioc, Validity>,
+    limited: BTreeMap<Ioc, Listing>,
 }
 
 impl Matcher {
     /// Compiles indicators in their canonical form, one a line.
     pub(crate) fn new(list: &str) -> Self {
         let mut matcher = Self::default();
-        for (ioc, validity) in list.lines().filter_map(Validity::of_line) {
-            if !validity.is_unlimited() {
-                matcher.expiring.insert(ioc.clone(), validity);
+        for (ioc, listing) in list.lines().filter_map(Listing::of_line) {
+            if !listing.is_unlimited() {
+                matcher.limited.insert(ioc.clone(), listing);
             }
             match ioc {
                 Ioc::Single(indicator) => _ = matcher.singles.insert(indicator),
@@ -49,8 +84,18 @@ impl Matcher {
         matcher
     }
 
-    pub(crate) fn is_valid(&self, ioc: &Ioc, event: Timestamp, now: Timestamp) -> bool {
-        self.expiring.get(ioc).is_none_or(|validity| validity.covers(event, now))
+    /// The gravest terms of a matching indicator that an event meets, without their period.
+    pub(crate) fn terms(&self, ioc: &Ioc, event: &Event, now: Timestamp) -> Option<Terms> {
+        let Some(listing) = self.limited.get(ioc) else { return Some(Terms::default()) };
+        let sighting = Sighting::of(ioc, event);
+        let met = listing
+            .terms()
+            .filter(|one| is_valid(one, event.observed_at, now) && sighting.meets(one));
+        let mut terms = Terms { period: None, ..met.max_by_key(|one| one.severity())?.clone() };
+        terms
+            .unseen
+            .extend((terms.port.is_some() && sighting.is_proxied).then(|| "port".to_owned()));
+        Some(terms)
     }
 
     /// The listed indicators that match any observed value.

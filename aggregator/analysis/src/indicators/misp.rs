@@ -1,6 +1,7 @@
 //! Attributes in the MISP core format (<https://misp-project.org/datamodels>).
 
 use serde_json::Value;
+use wardmesh_domain::state::indicator_terms::Terms;
 
 use super::IndicatorList;
 
@@ -22,16 +23,16 @@ pub(super) fn read(attribute: &Value, list: &mut IndicatorList) {
     if flag(&attribute["to_ids"]) == Some(false) {
         return list.skip(value, "to_ids is false");
     }
+    let terms = Terms::default();
     match kind.split_once('|').zip(value.split_once('|')) {
         Some((("domain", "ip"), (domain, ip))) => {
-            [domain, ip].into_iter().for_each(|part| list.add_or_skip(part))
+            [domain, ip].into_iter().for_each(|part| list.add_or_skip(part, terms.clone()))
         }
-        Some(((kind, "port"), (host, _))) if TYPES.contains(&kind) => {
-            list.add_or_skip(host);
-            list.widen(value, "matches every port");
+        Some(((kind, "port"), (host, port))) if TYPES.contains(&kind) => {
+            list.add_or_skip(host, Terms { port: port.trim().parse().ok(), ..terms })
         }
         _ if TYPES.contains(&kind) || text("object_relation") == "ja4-fingerprint" => {
-            list.add_or_skip(value)
+            list.add_or_skip(value, terms)
         }
         _ => list.skip(value, &format!("sensors do not record the type {kind:.40}")),
     }

@@ -5,25 +5,29 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use serde::Serialize;
 use serde_json::Value;
-use wardmesh_domain::state::hunts::LIST_ENTRIES_MAX;
+use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
+use wardmesh_domain::state::indicator_terms::Terms;
 
-use self::validity::Validity;
+use self::listing::Listing;
 use super::files;
 
 #[allow(missing_docs)]
 mod entry;
 #[doc(hidden)]
 pub mod feed;
+mod listing;
 mod matcher;
 mod misp;
+mod pattern;
 mod stix;
 #[cfg(test)]
 mod tests;
 mod text;
-mod validity;
 
 #[doc(hidden)]
 pub use entry::Ioc;
@@ -52,9 +56,9 @@ pub struct Remarks {
 /// A set of indicators, collected from any number of sources.
 #[derive(Debug, Default)]
 pub struct IndicatorList {
-    entries: BTreeMap<Ioc, Validity>,
-    /// That of the STIX indicator that is being read.
-    validity: Validity,
+    entries: BTreeMap<Ioc, Listing>,
+    /// A feed knows nothing about the hospital's own addresses, and nobody reviews it.
+    is_feed: bool,
     /// Entries read, with repeats.
     read: usize,
     /// The entries that were skipped or widened.
@@ -106,7 +110,7 @@ impl IndicatorList {
     fn walk(&mut self, value: &Value) {
         match value {
             _ if self.is_too_long() => {}
-            Value::String(text) => self.add_or_skip(text),
+            Value::String(text) => self.add_or_skip(text, Terms::default()),
             Value::Array(items) => stix::latest_versions(items).for_each(|item| self.walk(item)),
             _ if value["type"] == "indicator" || value["pattern"].is_string() => {
                 stix::read(value, self)
@@ -146,31 +150,42 @@ impl IndicatorList {
     }
 
     fn try_add(&mut self, text: &str) -> bool {
-        entry::parse(text).map(|parsed| self.insert(text, parsed)).is_some()
+        entry::parse(text).map(|parsed| self.insert(text, parsed, Terms::default())).is_some()
     }
 
-    fn insert(&mut self, text: &str, parsed: entry::Parsed) {
-        if let Some(host) = parsed.iocs.first().filter(|_| parsed.is_widened) {
-            self.widen(text, &format!("matches all traffic with {host}"));
+    /// `terms` are those of the source. The entry adds its own.
+    fn insert(&mut self, text: &str, parsed: entry::Parsed, terms: Terms) {
+        let Some(first) = parsed.iocs.first() else { return };
+        if self.is_feed && !parsed.iocs.iter().all(Ioc::is_global) {
+            return self.skip(text, "a private or reserved address");
+        }
+        let given = terms.unseen.len();
+        let terms = parsed.narrow(terms);
+        if terms.unseen.len() > given {
+            self.widen(text, &format!("matches all traffic with {first}"));
         }
         self.read += 1;
         for ioc in parsed.iocs {
-            self.include(ioc, self.validity.clone());
+            self.include(ioc, terms.clone().into());
         }
     }
 
-    fn include(&mut self, ioc: Ioc, validity: Validity) {
-        self.entries.entry(ioc).and_modify(|known| known.include(&validity)).or_insert(validity);
+    fn include(&mut self, ioc: Ioc, listing: Listing) {
+        match self.entries.entry(ioc) {
+            Entry::Occupied(known) => known.into_mut().include(listing),
+            Entry::Vacant(place) => _ = place.insert(listing),
+        }
     }
 
     /// Adds a line of [`Self::lines`], if it is one.
     fn add_line(&mut self, line: &str) -> bool {
-        Validity::of_line(line).map(|(ioc, validity)| self.include(ioc, validity)).is_some()
+        Listing::of_line(line).map(|(ioc, listing)| self.include(ioc, listing)).is_some()
     }
 
-    fn add_or_skip(&mut self, text: &str) {
-        if !self.try_add(text) {
-            self.skip(text, "not a network indicator");
+    fn add_or_skip(&mut self, text: &str, terms: Terms) {
+        match entry::parse(text) {
+            Some(parsed) => self.insert(text, parsed, terms),
+            None => self.skip(text, "not a network indicator"),
         }
     }
 
@@ -203,20 +218,53 @@ impl IndicatorList {
         self.entries.keys().map(ToString::to_string).collect()
     }
 
-    /// The same, each with its valid periods. [`Self::add`] reads such a line.
+    /// The same, each with its terms. [`Self::add`] reads such a line.
     #[doc(hidden)]
     pub fn lines(&self) -> Vec<String> {
-        self.entries.iter().map(|(ioc, validity)| format!("{ioc}{validity}")).collect()
+        self.entries.iter().map(|(ioc, listing)| format!("{ioc}{listing}")).collect()
     }
 
-    /// Drops the valid periods, with a remark, for a cluster that cannot store them.
+    /// Drops the names of the threats, with a remark, if the list is too long with them.
+    #[doc(hidden)]
+    pub fn fit(&mut self) {
+        if self.lines().iter().map(|line| line.len() + 1).sum::<usize>() > LIST_BYTES_MAX {
+            self.forget_threats();
+            self.skip("the names of the threats", "the list would exceed 7 MiB");
+        }
+    }
+
+    fn forget_threats(&mut self) {
+        for listing in self.entries.values_mut() {
+            *listing = listing.map(|terms| Terms { threat: String::new(), ..terms.clone() });
+        }
+    }
+
+    /// Keeps only the valid periods, with a remark, for a cluster that cannot store other terms.
+    #[doc(hidden)]
+    pub fn forget_terms(&mut self) {
+        let is_lost = |terms: &Terms| {
+            terms.unseen.is_empty()
+                && (terms.port.is_some() || terms.is_exact || terms.severity() < Severity::High)
+        };
+        let how = "matches every port and subdomain, and is high: upgrade the cluster";
+        self.forget(Terms::period_only, is_lost, how);
+    }
+
+    /// Drops the valid periods too.
     #[doc(hidden)]
     pub fn forget_periods(&mut self) {
-        let limited = self.entries.iter_mut().filter_map(|(ioc, validity)| {
-            (!std::mem::take(validity).is_unlimited()).then(|| ioc.to_string())
+        self.forget_terms();
+        let how = "matches after valid_until too: upgrade the cluster";
+        self.forget(|_| Terms::default(), |terms| terms.period.is_some(), how);
+    }
+
+    fn forget(&mut self, keep: fn(&Terms) -> Terms, is_lost: fn(&Terms) -> bool, how: &str) {
+        let widened = self.entries.iter_mut().filter_map(|(ioc, listing)| {
+            let before = std::mem::replace(listing, listing.map(keep));
+            before.terms().any(is_lost).then(|| ioc.to_string())
         });
-        for indicator in Vec::from_iter(limited) {
-            self.widen(&indicator, "matches after valid_until too: upgrade the cluster");
+        for indicator in Vec::from_iter(widened) {
+            self.widen(&indicator, how);
         }
     }
 }

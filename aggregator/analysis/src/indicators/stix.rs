@@ -1,39 +1,32 @@
-//! STIX 2 indicators. Each network value in a pattern (STIX 2.1, section 9) is searched for on its own.
+//! STIX 2 indicators (STIX 2.1, section 4.7): their versions, and the terms on which their values are listed.
 
 use std::collections::HashMap;
 
 use serde_json::Value;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::indicator_terms::Terms;
 
-use super::{IndicatorList, Validity};
-
-const HOSTS: [&str; 4] = ["domain-name", "ipv4-addr", "ipv6-addr", "url"];
+use super::{IndicatorList, listing, pattern};
 
 /// A pattern's tokens take up to 32 times its size.
 const PATTERN_BYTES_MAX: usize = 8 << 20;
 
-/// Keywords that make a pattern narrower than its single values.
-const NARROWING: [&str; 5] = ["AND", "FOLLOWEDBY", "REPEATS", "START", "WITHIN"];
+/// The characters of a threat's name that are kept.
+const THREAT_LENGTH_MAX: usize = 100;
 
-#[derive(Debug)]
-enum Token {
-    /// An object path, operator, keyword or number.
-    Word(String),
-    Text(String),
-}
-
-impl Token {
-    fn is_one_of(&self, words: &[&str]) -> bool {
-        matches!(self, Self::Word(word) if words.iter().any(|one| word.eq_ignore_ascii_case(one)))
-    }
-
-    fn path(&self) -> Option<&str> {
-        match self {
-            Self::Word(word) if word.contains(':') && !word.starts_with("t'") => Some(word),
-            _ => None,
-        }
-    }
-}
+/// The marking definitions of TLP 1.0 (STIX 2.1, section 7.2.1.4), TLP 2.0 and OpenCTI, the strictest first.
+const MARKINGS: [(&str, &str); 10] = [
+    ("5e57c739-391a-4eb3-b6be-7d15ca92d5ed", "RED"),
+    ("e828b379-4e03-4974-9ac4-e53a884c97c1", "RED"),
+    ("939a9414-2ddd-4d32-a0cd-375ea402b003", "AMBER+STRICT"),
+    ("826578e1-40ad-459f-bc73-ede076f81f37", "AMBER+STRICT"),
+    ("f88d31f6-486f-44da-b317-01333bde0b82", "AMBER"),
+    ("55d920b0-5e8b-4f79-9ee9-91f868d9b421", "AMBER"),
+    ("34098fce-860f-48ae-8e50-ebd3cc5e41da", "GREEN"),
+    ("bab4a63c-aed9-4cf5-a766-dfca5abac2bb", "GREEN"),
+    ("613f2e26-407d-48c7-9eca-b8e91df99dc9", "WHITE"),
+    ("94868c89-83c2-464b-929b-a1a8aa3c8487", "CLEAR"),
+];
 
 /// Whether an object is an address or name that a bundle merely mentions.
 pub(super) fn is_observable(object: &Value) -> bool {
@@ -44,11 +37,12 @@ fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
 }
 
-/// Of the objects with one ID, the greatest counts: a revocation is final (STIX 2.1, section 3.6).
+/// Of the objects with one ID, the greatest counts. STIX makes a revocation final, but OpenCTI revokes an indicator
+/// when it expires, and takes that back when it is reported again.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Version {
-    pub(super) is_revoked: bool,
     pub(super) modified: Option<Timestamp>,
+    pub(super) is_revoked: bool,
 }
 
 impl Version {
@@ -69,101 +63,72 @@ pub(super) fn latest_versions(objects: &[Value]) -> impl Iterator<Item = &Value>
     })
 }
 
-pub(super) fn read(indicator: &Value, list: &mut IndicatorList) {
-    let until = &indicator["valid_until"];
-    match time(until) {
-        Some(until) => list.validity = Validity::between(time(&indicator["valid_from"]), until),
-        None if until.is_null() => {}
-        None => list.widen(
-            indicator["pattern"].as_str().unwrap_or_default(),
-            "valid_until is unreadable, so it does not expire",
-        ),
+/// The first of an indicator's name and description that says more than its pattern, on one line.
+fn threat(indicator: &Value, pattern: &str) -> String {
+    let texts = ["name", "description"].into_iter().filter_map(|member| indicator[member].as_str());
+    let text = texts.map(str::trim).find(|text| !pattern.contains(text)).unwrap_or_default();
+    let words = text.split(|letter: char| letter.is_whitespace() || letter.is_control());
+    let line = Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ");
+    match line.char_indices().nth(THREAT_LENGTH_MAX) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line,
     }
-    read_pattern(indicator, list);
-    list.validity = Validity::default();
 }
 
-fn read_pattern(indicator: &Value, list: &mut IndicatorList) {
+fn texts<'a>(indicator: &'a Value, member: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    indicator[member].as_array().into_iter().flatten().filter_map(Value::as_str)
+}
+
+fn terms(indicator: &Value, pattern: &str) -> Terms {
+    let from = time(&indicator["valid_from"]);
+    let is_marked = |id: &str| texts(indicator, "object_marking_refs").any(|own| own.ends_with(id));
+    let marking = MARKINGS.iter().find(|(id, _)| is_marked(id));
+    Terms {
+        period: time(&indicator["valid_until"]).map(|until| listing::period(from, until)),
+        confidence: indicator["confidence"].as_f64().map(|own| own.clamp(0.0, 100.0) as u8),
+        marking: marking.map(|(_, level)| (*level).to_owned()).unwrap_or_default(),
+        threat: threat(indicator, pattern),
+        ..Terms::default()
+    }
+}
+
+pub(super) fn read(indicator: &Value, list: &mut IndicatorList) {
     let pattern = indicator["pattern"].as_str().unwrap_or_default();
+    // STIX 2.0 has the types in `labels`.
+    let mut types = texts(indicator, "indicator_types").chain(texts(indicator, "labels"));
     if indicator["revoked"] == true {
         return list.skip(pattern, "revoked");
+    }
+    if types.any(|kind| kind.eq_ignore_ascii_case("benign")) {
+        return list.skip(pattern, "benign");
     }
     if pattern.len() > PATTERN_BYTES_MAX {
         return list.skip(pattern, "the pattern exceeds the limit of 8 MiB");
     }
     let is_stix = indicator["pattern_type"].as_str().is_none_or(|kind| kind == "stix");
-    let Some(tokens) = tokens(pattern).filter(|_| is_stix) else {
+    let Some(branches) = pattern::branches(pattern).filter(|_| is_stix) else {
         return list.skip(pattern, "not a STIX pattern");
     };
-    let (mut used, mut unsupported, mut type_checks) = (0, 0, 0);
-    for comparison in tokens.chunk_by(|_, next| next.path().is_none()) {
-        let [path, operator, rest @ ..] = comparison else { continue };
-        let Some(path) = path.path() else { continue };
-        if path.ends_with("_ref.type") {
-            type_checks += 1;
-        } else if is_searchable(path) && operator.is_one_of(&["=", "==", "IN", "ISSUBSET"]) {
-            for token in rest {
-                let Token::Text(value) = token else { break };
-                list.add_or_skip(value);
-                used += 1;
+    let terms = terms(indicator, pattern);
+    if terms.period.is_none() && !indicator["valid_until"].is_null() {
+        list.widen(pattern, "valid_until is unreadable, so it does not expire");
+    }
+    for branch in &branches {
+        let terms = Terms { unseen: branch.unseen.clone(), ..terms.clone() };
+        let ports =
+            branch.ports.iter().copied().map(Some).chain(branch.ports.is_empty().then_some(None));
+        for port in ports {
+            for value in &branch.values {
+                list.add_or_skip(value, Terms { port, ..terms.clone() });
             }
-        } else {
-            unsupported += 1;
         }
     }
-    if used == 0 {
+    let (used, unused): (Vec<_>, Vec<_>) = branches.iter().partition(|one| !one.values.is_empty());
+    if used.is_empty() {
         list.skip(pattern, "no address, domain, URL, JA4 or certificate hash to search for");
-    } else if tokens.iter().filter(|token| token.is_one_of(&NARROWING)).count() > type_checks {
+    } else if used.iter().any(|one| !one.unseen.is_empty()) {
         list.widen(pattern, "each network value matches alone");
-    } else if unsupported > 0 {
+    } else if !unused.is_empty() {
         list.skip(pattern, "in part: only its network values are searched for");
-    }
-}
-
-fn is_searchable(path: &str) -> bool {
-    let path = path.to_ascii_lowercase().replace('\'', "");
-    match path.split_once(':') {
-        _ if path.ends_with("ja4") => true,
-        Some(("x509-certificate", property)) => {
-            matches!(property, "hashes.sha-256" | "hashes.sha256")
-        }
-        Some(("network-traffic", property)) => {
-            property.ends_with("_ref.value") || property.ends_with("request_header.host")
-        }
-        Some((object, property)) => HOSTS.contains(&object) && property.ends_with("value"),
-        None => false,
-    }
-}
-
-/// Splits a pattern and drops its brackets and commas. `None` if a string does not end.
-fn tokens(pattern: &str) -> Option<Vec<Token>> {
-    let is_operator = |letter| matches!(letter, '=' | '!' | '<' | '>');
-    let (mut tokens, mut word, mut letters) = (Vec::new(), String::new(), pattern.chars());
-    while let Some(letter) = letters.next() {
-        // An index such as `[*]` belongs to its path.
-        let is_gap = letter.is_whitespace()
-            || "(),".contains(letter)
-            || ("[]".contains(letter) && !word.contains(':'));
-        if !word.is_empty() && (is_gap || word.ends_with(is_operator) != is_operator(letter)) {
-            tokens.push(Token::Word(std::mem::take(&mut word)));
-        }
-        match letter {
-            '\'' if word.is_empty() => tokens.push(Token::Text(quoted(&mut letters)?)),
-            '\'' => word.extend(["'", &quoted(&mut letters)?, "'"]),
-            _ if is_gap => {}
-            _ => word.push(letter),
-        }
-    }
-    Some(tokens)
-}
-
-fn quoted(letters: &mut std::str::Chars<'_>) -> Option<String> {
-    let mut text = String::new();
-    loop {
-        match letters.next()? {
-            '\'' => return Some(text),
-            '\\' => text.push(letters.next()?),
-            letter => text.push(letter),
-        }
     }
 }

@@ -61,7 +61,7 @@ fn a_bulletin_gives_two_addresses_and_two_domains() {
         "# from a bulletin\n203.0.113[.]7\none[.]example\nhxxps://two[.]example/a\n203.0.113.8:443\n",
     );
     assert_eq!(values, "203.0.113.7 203.0.113.8 one.example two.example");
-    assert_eq!((remarks.skipped_count, remarks.widened_count), (0, 2));
+    assert_eq!((remarks.skipped_count, remarks.widened_count), (0, 1));
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn misp_events_give_their_detection_attributes() {
     for document in [json!({"response": [event]}), event] {
         let (values, remarks) = read(document.to_string());
         assert_eq!(values, "192.0.2.1 192.0.2.2 203.0.113.7 one.example two.example");
-        assert_eq!((remarks.skipped_count, remarks.widened_count), (2, 1));
+        assert_eq!((remarks.skipped_count, remarks.widened_count), (2, 0));
     }
 }
 
@@ -212,8 +212,10 @@ fn an_expired_indicator_matches_only_its_valid_periods() {
     file.lines().iter().for_each(|line| sent.add(line).unwrap());
     let matcher = Matcher::new(&sent.lines().join("\n"));
     let days = |name, now| {
-        let is_valid =
-            |at: &u8| matcher.is_valid(&Ioc::canonical(name).unwrap(), day(*at), day(now));
+        let is_valid = |at: &u8| {
+            let event = wardmesh_common::event::Event::health(day(*at), Vec::new());
+            matcher.terms(&Ioc::canonical(name).unwrap(), &event, day(now)).is_some()
+        };
         Vec::from_iter([4, 5, 9, 10, 15, 20].into_iter().filter(|at| *at <= now).filter(is_valid))
     };
     assert_eq!(days("a.example", 25), [5, 9, 15]);
@@ -224,23 +226,25 @@ fn an_expired_indicator_matches_only_its_valid_periods() {
 }
 
 #[test]
-fn the_latest_version_counts_and_a_revocation_is_final_in_any_order() {
+fn the_latest_version_counts_in_any_order() {
     let mut objects = [
         version("1", "old", 1, json!({})),
         version("1", "new", 2, json!({})),
-        version("2", "gone", 2, json!({"revoked": true})),
-        version("2", "gone", 3, json!({})),
+        version("2", "back", 2, json!({"revoked": true})),
+        version("2", "back", 3, json!({})),
+        version("4", "gone", 3, json!({"revoked": true})),
+        version("4", "gone", 3, json!({})),
         version("3", "new", 2, json!({"revoked": true})),
     ];
     for _ in 0..objects.len() {
         objects.rotate_left(1);
-        assert_eq!(read(json!({"objects": objects}).to_string()).0, "new.example");
+        assert_eq!(read(json!({"objects": objects}).to_string()).0, "back.example new.example");
         let mut feed = feed::Feed::default();
         for page in objects.chunks(1) {
             feed = feed::Feed::of(feed.parts().into_values());
             feed.read(page, day(5));
         }
-        assert_eq!(feed.lines(), ["new.example"]);
+        assert_eq!(feed.lines(), ["back.example", "new.example"]);
     }
 }
 
@@ -255,4 +259,16 @@ fn a_full_feed_drops_expired_indicators_first_and_counts_them() {
     feed.read(&[version("3", "d", 3, json!({}))], day(5));
     feed.trim(day(5));
     assert_eq!((feed.dropped_valid, feed.lines().join(" ")), (1, "b.example d.example".to_owned()));
+}
+
+#[test]
+fn a_list_that_is_too_long_loses_only_the_names_of_its_threats() {
+    let mut list = IndicatorList::default();
+    (0..70_000).for_each(|number| {
+        list.add(&format!("h{number}.example c50,t{}", "x".repeat(90))).unwrap()
+    });
+    list.fit();
+    assert_eq!((list.lines()[0].as_str(), list.remarks.skipped_count), ("h0.example c50", 1));
+    list.forget_terms();
+    assert_eq!((list.lines()[0].as_str(), list.remarks.widened_count), ("h0.example", 70_000));
 }

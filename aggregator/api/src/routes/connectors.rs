@@ -10,7 +10,7 @@ use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::alerts::Alerts;
 use wardmesh_domain::state::connectors::{Connector, Settings, Source};
 
-use super::sinks::choice;
+use super::sinks::{choice, secret_change, store_secret};
 use crate::routes::prelude::*;
 
 use crate::query::connectors::{self, SyncResult};
@@ -24,7 +24,7 @@ operations! {
 }
 
 /// A source to sync with.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewConnector {
     /// Unique name. Its equipment list is named `connector-NAME`.
@@ -38,6 +38,8 @@ struct NewConnector {
     url_file: Option<String>,
     /// File in the nodes' secrets directory that holds the token or password.
     secret_file: Option<String>,
+    /// Under `serve`, the new content of `secret_file`, which is `connector-NAME` by default. It goes into no log.
+    secret: Option<String>,
     /// User for HTTP basic authentication.
     username: Option<String>,
     /// PEM certificates to trust in addition to the system's.
@@ -66,9 +68,9 @@ struct NewConnector {
     issue_type: Option<String>,
     /// A filter of `/lists/work-units`. Each item with such an open unit gets a ticket.
     work: Option<String>,
-    /// A filter of `/lists/findings`, such as `rule:incident`. Each such pending finding gets a ticket.
+    /// A filter of `/lists/findings`, such as `severity:>=high`. Each such pending finding gets a ticket.
     findings: Option<String>,
-    /// Further fields of each ticket. A value that starts with `{` or `[` is JSON.
+    /// Further fields of each ticket. A value that starts with `{` or `[` is JSON. A name such as `high:urgency` is for one severity.
     #[serde(default)]
     fields: BTreeMap<String, String>,
     /// Replace a connector of the same name.
@@ -234,10 +236,14 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 #[describe(tag = "devices", operation_id = "add_connector",
     request_body = NewConnector,
     responses((status = 201, body = ConnectorView)))]
-async fn add(api: Api, asked: Asked, Body(new): Body<NewConnector>) -> Reply {
+async fn add(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
-    let (invalid, replaces) =
-        (|cause: String| Problem::new(&kinds::INVALID_BODY, cause), new.replace);
+    let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
+    let replaces = new.replace;
+    let secret = new.secret.take();
+    if secret.is_some() {
+        new.secret_file.get_or_insert_with(|| format!("connector-{}", new.name));
+    }
     let settings = read(&api, &asked, new).map_err(invalid)?;
     if let Some(refusal) = api
         .view(&asked)
@@ -247,16 +253,26 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewConnector>) -> Reply {
         return Err(refusal.into());
     }
     api.check_ticket_filters(&asked, &settings).await?;
-    let (name, environment, tenant) =
-        (settings.name.clone(), api.backend.delivery(), asked.principal.tenant.clone());
-    let settings =
-        aside(move || Client::new(&environment, &tenant, &settings).map(|_| Box::new(settings)))
-            .await?
-            .map_err(invalid)?;
+    let change = secret
+        .clone()
+        .map(|value| secret_change(&api, &asked, settings.secret_file.clone(), value));
+    let change = change.transpose()?;
+    let name = settings.name.clone();
+    let environment = api.backend.delivery();
+    let tenant = asked.principal.tenant.clone();
+    let checked = aside(move || {
+        Client::trying(&environment, &tenant, &settings, secret).map(|_| Box::new(settings))
+    });
+    let settings = checked.await?.map_err(invalid)?;
+    let undo = match find(&api, &asked, &name) {
+        Ok(former) => Intent::AddConnector((Box::new(former.settings), true)),
+        Err(_) => Intent::RemoveConnector(name.clone()),
+    };
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::AddConnector((settings, replaces))).await?;
     decided(receipt, "connector", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
+    store_secret(&api, &asked, change, undo).await?;
     Ok(applied_at(
         index,
         (StatusCode::CREATED, Json(ConnectorView::of(&api, &find(&api, &asked, &name)?)))

@@ -1,6 +1,7 @@
 //! `/hunts`: searches of archived and new events for indicators of compromise (IOCs).
 
 use wardmesh_analysis::files;
+use wardmesh_analysis::indicators::IndicatorList;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::hunts::{NewSearch, Search};
 
@@ -62,11 +63,16 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     responses((status = 202, body = HuntView)))]
 async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let permit = crate::query::hunts::permit(&api)?;
-    let has_periods = api.view(&asked).needs_feature(Feature::FeedsAndTickets).is_none();
+    let has = |feature| api.view(&asked).needs_feature(feature).is_none();
+    let forget: fn(&mut IndicatorList) = match () {
+        () if has(Feature::IndicatorTerms) => |_| {},
+        () if has(Feature::FeedsAndTickets) => IndicatorList::forget_terms,
+        () => IndicatorList::forget_periods,
+    };
     let read = aside(move || {
         let request: NewHunt = files::json(&bytes)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
-        request.list(has_periods).map(|list| (request, list, permit))
+        request.list(forget).map(|list| (request, list, permit))
     });
     let (request, (list, mut remarks), permit) = read.await??;
     let options = request.options(&api.view(&asked), asked.principal.sites.as_deref())?;

@@ -4,6 +4,7 @@ use wardmesh_common::clock;
 use wardmesh_connectors::sinks::message::Message;
 use wardmesh_connectors::sinks::settings;
 use wardmesh_connectors::sinks::transport::Sender;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::sinks::{AddSink, Filter, Format, Settings, Sink, SinkType, Topic};
@@ -251,8 +252,10 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
     let secret = new.secret.take();
     let is_tested = new.test || secret.is_some();
     let add = read(&api, &asked, new).map_err(invalid)?;
-    let change =
-        secret.clone().map(|value| secret_change(&api, &asked, &add, value)).transpose()?;
+    let change = secret
+        .clone()
+        .map(|value| secret_change(&api, &asked, add.settings.secret_file.clone(), value))
+        .transpose()?;
     let trial = secret.map(|text| text.trim().to_owned());
     if is_tested {
         deliver_test(&api, &asked, add.settings.clone(), trial.clone()).await.map_err(
@@ -268,20 +271,31 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
         Err(_) => Intent::RemoveSink(add.settings.name.clone()),
     };
     let stored = store(&api, &asked, add, trial).await?;
-    if let Some(change) = change
-        && let Err(refusal) = api.change_machine(&asked, change).await
-    {
-        api.decide(&asked, "its secret was not stored".to_owned(), undo).await?;
-        return Err(refusal.into());
-    }
+    store_secret(&api, &asked, change, undo).await?;
     Ok(stored)
 }
 
-/// The change that stores a new sink's secret.
-fn secret_change(
+/// Stores the secret of a sink or a connector that was just saved. If that fails, `undo` takes the settings back.
+pub(super) async fn store_secret(
     api: &Api,
     asked: &Asked,
-    add: &AddSink,
+    change: Option<MachineChange>,
+    undo: Intent,
+) -> Result<(), Problem> {
+    if let Some(change) = change
+        && let Err(refusal) = api.change_machine(asked, change).await
+    {
+        api.decide(asked, "its secret was not stored".to_owned(), undo).await?;
+        return Err(refusal.into());
+    }
+    Ok(())
+}
+
+/// The change that stores a secret in a file.
+pub(super) fn secret_change(
+    api: &Api,
+    asked: &Asked,
+    file: Option<String>,
     value: String,
 ) -> Result<MachineChange, Problem> {
     api.machine()?;
@@ -291,11 +305,7 @@ fn secret_change(
     if value.contains(char::is_control) {
         return Err(Problem::field("/secret", "expected one line"));
     }
-    let name = add
-        .settings
-        .secret_file
-        .clone()
-        .ok_or_else(|| Problem::field("/secret", "needs secret_file"))?;
+    let name = file.ok_or_else(|| Problem::field("/secret", "needs secret_file"))?;
     Ok(MachineChange::Secret { name, value })
 }
 
@@ -373,6 +383,12 @@ async fn store(api: &Api, asked: &Asked, add: AddSink, trial_secret: Option<Stri
     }
     if add.settings.filter.topics.contains(&Topic::Assignments) {
         api.check_version(asked, asked.principal.write_documents(Vec::new()))?;
+    }
+    let has_digest = add.settings.filter.topics.contains(&Topic::Digest);
+    if let Some(refusal) =
+        api.view(asked).needs_feature(Feature::DigestTopic).filter(|_| has_digest)
+    {
+        return Err(refusal.into());
     }
     let name = add.settings.name.clone();
     let mut sender =

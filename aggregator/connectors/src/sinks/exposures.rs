@@ -8,7 +8,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use siphasher::sip::SipHasher13;
 use wardmesh_analysis::cmms::units::{Inputs, Units};
-use wardmesh_analysis::exposures::{Assessed, Catalogue, Equipment, Matcher, Rated, Standing};
+use wardmesh_analysis::exposures::{
+    Assessed, Catalogue, Equipment, Matcher, Rated, Standing, Urgency,
+};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::announced::{Announced, ExposureDelta, NewExposure, Unit};
 use wardmesh_domain::state::findings::Severity;
@@ -20,6 +22,19 @@ const CVES_MAX: usize = 32;
 
 /// Messages in one command, about 3 kB each.
 const COMMAND_MAX: usize = 64;
+
+/// A stored exposure has no field for its urgency, so that begins its remedy.
+const URGENCY_END: &str = " action: ";
+
+/// The urgency and the remedy of an announced exposure. Those of releases before 0.6.0 have no urgency.
+pub(super) fn split_remedy(exposure: &NewExposure) -> (Option<Urgency>, Option<&str>) {
+    let remedy = exposure.remedy.as_deref();
+    let stated = [Urgency::Now, Urgency::Soon, Urgency::Routine].into_iter().find_map(|urgency| {
+        let rest = remedy?.strip_prefix(urgency.as_str())?.strip_prefix(URGENCY_END)?;
+        Some((Some(urgency), Some(rest).filter(|text| !text.is_empty())))
+    });
+    stated.unwrap_or((None, remedy))
+}
 
 /// Each tenant's exposures at its latest assessment, with their first units.
 #[doc(hidden)]
@@ -119,6 +134,8 @@ struct Comparison {
     unmatched: HashMap<u64, HashSet<u64>>,
     current: BTreeMap<u64, NewExposure>,
     began: BTreeMap<u64, NewExposure>,
+    /// The highest urgency among the new units of each group.
+    urgencies: HashMap<u64, Urgency>,
 }
 
 impl Comparison {
@@ -152,7 +169,7 @@ impl Comparison {
                 standing: standing.to_owned(),
                 cves: matched.cves.iter().take(CVES_MAX).cloned().collect(),
                 is_exploited: rated.hit.is_exploited,
-                remedy: matched.remedy.clone(),
+                remedy: assessed.advised_update(rated).or_else(|| matched.remedy.clone()),
                 units: Vec::new(),
             };
             if part.is_folded {
@@ -174,6 +191,10 @@ impl Comparison {
             exposure.units.push(unit.clone());
         }
         if !self.unmatched.get_mut(&group).is_some_and(|units| units.remove(&unit.0)) {
+            if let Some(urgency) = assessed.product_urgency(rated) {
+                let known = self.urgencies.entry(group).or_insert(urgency);
+                *known = urgency.min(*known);
+            }
             self.began
                 .entry(group)
                 .or_insert_with(|| NewExposure { units: Vec::new(), ..exposure.clone() })
@@ -186,6 +207,10 @@ impl Comparison {
         let (mut began, mut ended) = (Vec::new(), Vec::new());
         for (group, mut exposure) in self.began {
             let units = std::mem::take(&mut exposure.units);
+            if let Some(urgency) = self.urgencies.get(&group) {
+                let remedy = exposure.remedy.unwrap_or_default();
+                exposure.remedy = Some(format!("{}{URGENCY_END}{remedy}", urgency.as_str()));
+            }
             began.extend(
                 units.chunks(UNITS_MAX).map(|units| {
                     (group, NewExposure { units: units.to_vec(), ..exposure.clone() })

@@ -3,8 +3,8 @@
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::changes::{Change, Changed};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::changes::{Change, Changed, FindingChange, Transition};
+use wardmesh_domain::state::findings::{Finding, Severity};
 use wardmesh_domain::state::sinks::{Cursor, Filter, Topic};
 use wardmesh_domain::state::steps::CHANGE_DIGEST;
 
@@ -29,7 +29,9 @@ impl Reader {
     pub fn is_at_campaign(&self, state: &State) -> bool {
         let next = state.changes_after(self.cursor.change).next().map(|change| &change.subject);
         match next {
-            Some(Changed::Finding(finding)) => has_parts(&finding.rule),
+            Some(Changed::Finding(finding)) => {
+                has_parts(&finding.rule) || self.worsened(state, finding).is_some()
+            }
             Some(Changed::Audit(number)) if self.filter.topics.contains(&Topic::Assignments) => {
                 let id = state.deed(*number).and_then(|entry| entry.about.parse().ok());
                 id.and_then(|id| state.finding(&self.tenant, id))
@@ -48,6 +50,30 @@ impl Reader {
         let is_wanted = self.filter.topics.contains(&Topic::Assignments);
         super::account_mail::message(self, state, next)
             .or_else(|| is_wanted.then(|| super::assignments::message(self, state, next))?)
+    }
+
+    /// The pending incident that a change of one of its steps makes worse.
+    fn worsened<'a>(&self, state: &'a State, change: &FindingChange) -> Option<&'a Finding> {
+        let is_news = !matches!(change.transition, Transition::Updated | Transition::Resolved)
+            && change.severity > Severity::Low
+            && change.sites.iter().any(|site| self.sees(site));
+        let step = state.finding(&self.tenant, change.id).filter(|_| is_news)?;
+        let incident = state.incident_of(step).filter(|one| state.status_of(one).is_pending())?;
+        state.is_harmful_step(step).then_some(incident)
+    }
+
+    /// The incident's message, if the next entry makes one worse. People get it instead of the step's. Call this before [`Self::step`].
+    pub(super) fn escalation(&self, state: &State) -> Option<Message> {
+        let next = state.changes_after(self.cursor.change).next()?;
+        let Changed::Finding(step) = &next.subject else { return None };
+        let incident =
+            self.worsened(state, step).filter(|_| next.number == self.cursor.change + 1)?;
+        let subject = Changed::Finding(FindingChange::of(incident, Transition::Escalated));
+        let mut message = self.render(state, &Change { subject, ..next.clone() })?;
+        let id = step.id.to_string();
+        let news = message.finding.timeline.iter().find(|one| one.finding == id)?;
+        message.heading = Some(news.headline.clone());
+        Some(message)
     }
 
     /// Moves past one entry, and returns its message if the filter accepts it.

@@ -6,11 +6,12 @@ use data_encoding::HEXLOWER;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use url::form_urlencoded::byte_serialize;
+use wardmesh_analysis::exposures::Urgency;
 use wardmesh_analysis::findings::{self, FindingFacts, Host};
 use wardmesh_analysis::guides;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::documents::{Person, find};
+use wardmesh_domain::documents::{Deadlines, Person, find};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::announced::{NewExposure, Unit};
 use wardmesh_domain::state::audit::Deed;
@@ -21,6 +22,7 @@ use wardmesh_domain::state::findings::{Finding, Severity, Status};
 use wardmesh_domain::state::notices::{Notice, Occasion};
 use wardmesh_domain::state::steps::CHANGE;
 
+use super::exposures::split_remedy;
 use super::feed::Reader;
 
 const DEVICE_IN_USE: &str = "Do not patch, restart, scan or disconnect a medical device without clinical approval: it may be treating a patient.";
@@ -254,6 +256,9 @@ impl Message {
         let noun = if count == 1 { "device" } else { "devices" };
         let place = new.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
         let segment = byte_serialize(advisory.as_bytes()).collect::<String>().replace('+', "%20");
+        let (urgency, remedy) = split_remedy(new);
+        let deadlines = find::<Deadlines>(state, &change.tenant, Deadlines::KEY).ok().flatten();
+        let deadlines = deadlines.map(|one| one.value).unwrap_or_default();
         Self {
             severity: new.severity,
             status: Some(Status::Open),
@@ -267,7 +272,9 @@ impl Message {
                 "state": standing,
                 "cves": new.cves,
                 "known_exploited": new.is_exploited,
-                "remedy": new.remedy,
+                "remedy": remedy,
+                "urgency": urgency.map(Urgency::as_str),
+                "days": urgency.map(|urgency| urgency.days(deadlines)),
                 "device_count": count,
             }),
             first_step: "Ask biomedical engineering to confirm the installed version and plan the manufacturer's fix.".to_owned(),

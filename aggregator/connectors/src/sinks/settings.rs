@@ -95,6 +95,11 @@ pub fn check(settings: &Settings) -> Result<(), String> {
             "Alertmanager cannot receive the topics work and views",
         ),
         (
+            filter.topics.contains(&Topic::Digest)
+                && !(is_digest(*format) && filter.topics.contains(&Topic::Findings)),
+            "the topic digest needs mail or chat, and the topic findings",
+        ),
+        (
             filter.topics.contains(&Topic::Heartbeat) && is_digest(*format),
             "mail and chat cannot receive the heartbeat, which comes every minute",
         ),

@@ -191,10 +191,13 @@ impl Worker {
             };
             let state = state();
             let is_long = self.reader.is_at_campaign(&state);
-            let (personal, message) = unlock_if(is_long, state, |state| {
-                (self.reader.assignment(state), self.reader.step(state))
+            unlock_if(is_long, state, |state| {
+                let personal = self.reader.assignment(state);
+                let escalation = self.queue.is_digest().then(|| self.reader.escalation(state));
+                let message = self.reader.step(state).filter(|one| !is_noise(one));
+                let message = escalation.flatten().map(|one| keep_heading(one, batch)).or(message);
+                batch.extend(message.into_iter().chain(personal));
             });
-            batch.extend(message.filter(|one| !is_noise(one)).into_iter().chain(personal));
         }
         let state = state();
         self.shortfall.set_behind(!self.reader.is_at_end(&state), state.at());
@@ -324,6 +327,15 @@ impl Worker {
         self.progress.failure = Some((since, cause));
         pause
     }
+}
+
+/// A digest has only the latest message about an incident. A lesser step must not replace the headline of a waiting one.
+fn keep_heading(mut message: Message, batch: &[Message]) -> Message {
+    let gravest = message.finding.timeline.iter().find(|step| step.gravest);
+    if let Some(gravest) = gravest.filter(|_| batch.iter().any(|one| one.id == message.id)) {
+        message.heading = Some(gravest.headline.clone());
+    }
+    message
 }
 
 /// People hear of an incident, and not of each finding in it.

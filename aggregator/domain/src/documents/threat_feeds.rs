@@ -32,7 +32,7 @@ impl Kind for FeedCursor {
 pub struct FeedIndicator {
     /// The time of that version.
     pub modified: Option<Timestamp>,
-    /// No later version counts.
+    /// It has no values, and keeps an earlier version from counting.
     pub is_revoked: bool,
     /// Its values, as lines of a hunt's list.
     pub lines: Vec<String>,

@@ -7,6 +7,10 @@ use super::receipt::Receipt;
 use super::storage::record::record;
 use super::{Entry, State};
 
+/// The start of the name under which a connector acts.
+#[doc(hidden)]
+pub const CONNECTOR: &str = "connector:";
+
 /// The author of a decision.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Actor<'a> {

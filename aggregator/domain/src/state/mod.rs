@@ -45,12 +45,14 @@ mod times;
 mod versions;
 mod vulnerabilities;
 
+pub use actor::CONNECTOR;
 pub use actor::{Scope, Scoped};
 pub(crate) use detection::routine::{is_dock, is_virtual};
 pub use detection::{
     alerts, announced, changes, deviations, exceptions, expectations, finding_devices, findings,
-    first_seen, hunts, incident_title, indicator_hits, learning, notes, outages, packet_links,
-    peer_groups, retired_nodes, settings, sinks, steps, suppression_terms, suppressions, usage,
+    first_seen, hunts, incident_title, indicator_hits, indicator_terms, learning, notes, outages,
+    packet_links, peer_groups, retired_nodes, settings, sinks, steps, suppression_terms,
+    suppressions, usage,
 };
 pub use fleet::{dedup, enrolment, retirement, sensors, sites};
 pub use inventory::facts::{DNS_NAME, is_recorded};

@@ -36,6 +36,12 @@ pub enum Feature {
     FeedsAndTickets,
     /// An indicator that matches much of the fleet asks whether it is harmless, and raises no campaign.
     WidespreadIndicators,
+    /// An indicator has a port, a confidence and further terms, which rate its finding. Older nodes cannot read them.
+    IndicatorTerms,
+    /// Sinks may have the topic `digest`. Older nodes cannot read it.
+    DigestTopic,
+    /// A high upload and a beacon make an incident even on one connection.
+    TheftOnControlChannel,
 }
 
 impl Feature {
@@ -52,6 +58,7 @@ impl Feature {
             | Self::FeedsAndTickets
             | Self::WidespreadIndicators
             | Self::StoredFilters => 5,
+            Self::IndicatorTerms | Self::DigestTopic | Self::TheftOnControlChannel => 6,
         }
     }
 }

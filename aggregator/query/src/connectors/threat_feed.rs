@@ -11,9 +11,11 @@ use std::time::Duration;
 
 use wardmesh_analysis::indicators::feed::Feed;
 use wardmesh_analysis::lists::key_of;
+use wardmesh_common::wording::counted;
 use wardmesh_connectors::client::Client;
 use wardmesh_connectors::taxii;
 use wardmesh_domain::documents::{FeedCursor, FeedIndicators};
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::connectors::{Connector, Source};
 use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::hunts::{
@@ -21,7 +23,7 @@ use wardmesh_domain::state::hunts::{
 };
 use wardmesh_domain::state::intents::Intent;
 
-use super::{AUTHOR, NAMED_MAX, Sync, cause};
+use super::{NAMED_MAX, Offer, Sync, cause};
 use crate::access::principal::Principal;
 use crate::consistency::WAIT_DEFAULT;
 use crate::hunts::Runner;
@@ -33,21 +35,26 @@ use crate::{Error, QueryApi, aside};
 /// The hunt outlasts the feed's latest sync by this long.
 const WATCH: Duration = Duration::from_hours(366 * 24);
 
+/// Ends a cursor's source once the indicators are stored with their terms. Until then, the collection is read again.
+const WITH_TERMS: &str = " terms";
+
+/// The collections that a preview lists. Its remark counts all.
+const OFFERED_MAX: usize = 200;
+
 type Parts = BTreeMap<u8, FeedIndicators>;
 
 impl View<'_> {
     /// The name of the connector that a hunt follows.
     pub fn feed_of<'h>(&self, hunt: &'h Search) -> Option<&'h str> {
-        let name = hunt.by.strip_prefix(AUTHOR)?;
+        let name = hunt.feed()?;
         self.connectors()
             .any(|one| one.settings.source == Source::Taxii && one.settings.name == name)
             .then_some(name)
     }
 
     fn hunt_of_feed(&self, name: &str) -> Option<Search> {
-        self.hunts().find(|hunt| {
-            hunt.by.strip_prefix(AUTHOR) == Some(name) && hunt.options.watch_until > Some(self.at())
-        })
+        self.hunts()
+            .find(|hunt| hunt.feed() == Some(name) && hunt.options.watch_until > Some(self.at()))
     }
 
     fn parts_of_feed(&self, name: &str) -> Result<Parts, Error> {
@@ -115,13 +122,17 @@ fn poll(
     let before = view.parts_of_feed(name).map_err(cause)?;
     let stored =
         view.document::<FeedCursor>(name).map_err(cause)?.map(|one| one.value).unwrap_or_default();
+    let lacks_terms = view.needs_feature(Feature::IndicatorTerms).is_some();
     drop(view);
-    let source = format!("{:x}", key_of(client.url().as_str()));
+    let collection = format!("{:x}", key_of(client.url().as_str()));
+    let is_same = stored.source.trim_end_matches(WITH_TERMS) == collection;
+    let source = if lacks_terms { collection } else { collection + WITH_TERMS };
     // A collection announces no deletion, so only a whole read removes an indicator that was not revoked.
-    let starts_again =
-        connector.allows_removals || !stored.source.is_empty() && stored.source != source;
-    let mut cursor = if starts_again { FeedCursor::default() } else { stored.clone() };
+    let starts_again = connector.allows_removals || !stored.source.is_empty() && !is_same;
+    let reads_all = starts_again || stored.source != source;
+    let mut cursor = if reads_all { FeedCursor::default() } else { stored.clone() };
     let mut feed = Feed::of(before.values().filter(|_| !starts_again).cloned());
+    feed.lacks_terms = lacks_terms;
     let mut has_page = false;
     let outcome = taxii::read(client, &mut cursor.added_after, &mut |objects| {
         has_page = true;
@@ -130,7 +141,7 @@ fn poll(
     feed.trim(now);
     let after = feed.parts();
     // A part of the collection must not replace the whole.
-    if connector.allows_removals || !has_page && stored.source != source {
+    if connector.allows_removals || !has_page && !is_same {
         outcome.clone()?;
     }
     cursor.source = source;
@@ -145,8 +156,18 @@ impl Sync {
         let api = self.api.clone();
         let principal = self.requester.principal.clone();
         let connector = self.connector.clone();
-        let Poll { feed, lines, changes, dropped, outcome } =
-            aside(move || poll(&api, &principal, &connector, &client)).await.map_err(cause)??;
+        let (polled, choices) = aside(move || {
+            let polled = poll(&api, &principal, &connector, &client);
+            // A URL from a file may be a secret.
+            let may_offer = polled.is_err() && connector.settings.url.is_some();
+            (polled, if may_offer { taxii::collections(&client) } else { Vec::new() })
+        })
+        .await
+        .map_err(cause)?;
+        if !choices.is_empty() {
+            return self.offer(choices);
+        }
+        let Poll { feed, lines, changes, dropped, outcome } = polled?;
         self.note_remarks(feed, dropped);
         if !self.is_preview {
             for change in changes {
@@ -155,6 +176,25 @@ impl Sync {
         }
         self.hunt_for(lines).await.map_err(cause)?;
         outcome
+    }
+
+    /// A preview lists the collections behind a URL that is none itself.
+    fn offer(&mut self, choices: Vec<taxii::Collection>) -> Result<(), String> {
+        let fault = format!(
+            "the URL is no collection, but leads to {}: add the connector again with the URL of one",
+            counted(choices.len() as u64, "readable collection")
+        );
+        if !self.is_preview {
+            return Err(fault + ". Its preview lists them");
+        }
+        let offered = choices.into_iter().take(OFFERED_MAX);
+        self.result.collections =
+            offered.map(|one| Offer { title: one.title, url: one.url.into() }).collect();
+        self.result.changes.extend(
+            self.result.collections.iter().map(|one| format!("choose {} ({})", one.url, one.title)),
+        );
+        self.fault = Some(fault);
+        Ok(())
     }
 
     fn note_remarks(&mut self, Feed { remarks, dropped_ended, .. }: Feed, dropped_valid: u64) {

@@ -40,21 +40,8 @@ const STEPS: &[Column] = &[
     Column { heading: "BEGAN", cell: |step| at(step, "/at") },
     Column { heading: "FINDING", cell: |step| at(step, "/finding") },
     Column { heading: "SEVERITY", cell: |step| at(step, "/severity") },
-    Column { heading: "ACTING", cell: |step| name(&step["source"]) },
-    Column { heading: "STEP", cell: |step| at(step, "/action") },
-    Column {
-        heading: "REACHED",
-        cell: |step| match (name(&step["target"]), step["target_count"].as_u64().unwrap_or(0)) {
-            (name, ..=1) => name,
-            (name, count) if name.is_empty() => format!("{count} addresses"),
-            (name, count) => format!("{name} and {} more", count - 1),
-        },
-    },
+    Column { heading: "STEP", cell: |step| at(step, "/summary") },
 ];
-
-fn name(host: &Value) -> String {
-    at(host, if host["name"].is_string() { "/name" } else { "/ip" })
-}
 
 const CONNECTIONS: &[Column] = &[
     Column { heading: "START", cell: |one| at(one, "/start") },
@@ -136,11 +123,9 @@ fn summary(finding: &Value, members: &[&str], out: &mut dyn Write) -> io::Result
             }
             "ports" if !items(value).is_empty() => format!("{transport} {}", output::text(value)),
             "detail" => {
-                let others = value
-                    .as_object()
-                    .into_iter()
-                    .flatten()
-                    .filter(|(key, _)| !matches!(key.as_str(), "evidence" | "normal"));
+                let others = value.as_object().into_iter().flatten().filter(|(key, _)| {
+                    !matches!(key.as_str(), "evidence" | "normal") && !key.ends_with("dependents")
+                });
                 output::text(&Value::Object(
                     others.map(|(key, text)| (key.clone(), text.clone())).collect(),
                 ))
@@ -155,6 +140,13 @@ fn summary(finding: &Value, members: &[&str], out: &mut dyn Write) -> io::Result
         (finding["detail"]["evidence"].as_str(), finding["detail"]["normal"].as_str())
     {
         writeln!(out, "\nEVIDENCE\n  {}\n\nNORMAL\n  {}", visible(evidence), visible(normal))?;
+    }
+    let advice = items(&finding["advice"]).iter().map(|one| at(one, "/text"));
+    let account =
+        Vec::from_iter(items(&finding["at_stake"]).iter().map(output::text).chain(advice));
+    if output::is_for_terminal(Format::Table) && !account.is_empty() {
+        writeln!(out)?;
+        account.iter().try_for_each(|sentence| writeln!(out, "{}", visible(sentence)))?;
     }
     if let steps @ [_, ..] = items(&finding["timeline"]) {
         writeln!(out, "\nTIMELINE")?;

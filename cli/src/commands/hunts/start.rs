@@ -53,6 +53,7 @@ impl Start {
     /// Starts the hunt and returns it, with the entries that were skipped or widened.
     pub(super) fn run(&self, access: &Access) -> Result<Value, Failure> {
         let mut list = self.list()?;
+        list.fit();
         let client = access.client();
         let stix = self.stix.as_deref().map(input::json).transpose()?;
         let mut body = json!({"indicators": list.lines(), "stix": stix, "since": self.since, "reason": self.reason});
@@ -61,15 +62,19 @@ impl Start {
             (body["sites"], body["lookup"]) = (json!(self.site), json!(self.lookup));
             (body["watch"], body["expires"]) = (json!(self.watch), json!(self.expires));
         }
-        let mut hunt = match client.post("/api/v1/hunts", &body) {
-            // An older node cannot read an indicator with its valid period.
-            Err(failure) if failure.to_string().contains("is not an IP address") => {
-                list.forget_periods();
+        let mut answer = client.post("/api/v1/hunts", &body);
+        // An older node cannot read an indicator with its terms.
+        for forget in [IndicatorList::forget_terms, IndicatorList::forget_periods] {
+            if answer
+                .as_ref()
+                .is_err_and(|cause| cause.to_string().contains("is not an IP address"))
+            {
+                forget(&mut list);
                 body["indicators"] = json!(list.lines());
-                client.post("/api/v1/hunts", &body)?
+                answer = client.post("/api/v1/hunts", &body);
             }
-            other => other?,
-        };
+        }
+        let mut hunt = answer?;
         let sources = [&json!(list.remarks), &hunt["remarks"]];
         let remarks = ["skipped", "widened"].map(|kind| (kind, report(kind, sources)));
         while (self.wait || (self.lookup && access.output == Format::Table))

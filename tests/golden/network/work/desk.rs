@@ -5,21 +5,21 @@ use serde_json::{Value, json};
 use crate::network::stand_in::{Request, reply};
 
 #[derive(Default)]
-pub(super) struct Desk {
-    pub(super) is_cloud: bool,
+pub(crate) struct Desk {
+    pub(crate) is_cloud: bool,
     /// The fields of each ticket as they were sent. Null once it is deleted.
-    pub(super) tickets: Vec<Value>,
-    pub(super) comments: Vec<String>,
-    pub(super) is_closed: bool,
+    pub(crate) tickets: Vec<Value>,
+    pub(crate) comments: Vec<String>,
+    pub(crate) is_closed: bool,
     /// The answer to every request.
-    pub(super) outage: Option<String>,
+    pub(crate) outage: Option<String>,
     /// The answer to the next creation, which is not carried out.
-    pub(super) refusal: Option<String>,
+    pub(crate) refusal: Option<String>,
     /// The next creation is carried out, and gets no answer.
-    pub(super) hangs_up: bool,
-    pub(super) search_lags: bool,
+    pub(crate) hangs_up: bool,
+    pub(crate) search_lags: bool,
     /// ServiceNow does not know the field, and so drops the condition.
-    pub(super) lacks_correlation: bool,
+    pub(crate) lacks_correlation: bool,
 }
 
 fn is_document(value: &Value) -> bool {
@@ -61,7 +61,7 @@ impl Desk {
         }
     }
 
-    pub(super) fn answer(&mut self, Request { method, target, body }: &Request) -> String {
+    pub(crate) fn answer(&mut self, Request { method, target, body }: &Request) -> String {
         if let Some(outage) = &self.outage {
             return outage.clone();
         }
@@ -105,9 +105,16 @@ impl Desk {
             }
             ("GET", ["issue", _], Some(at)) => self.issue(at),
             ("GET", ["project", "BIO"], _) => json!({}),
-            ("PATCH", ["incident", _], _) | ("POST", ["issue", _, "comment"], _)
+            ("PUT", ["issue", _], Some(at)) => {
+                self.tickets[at]["priority"] = fields["priority"].clone();
+                json!({})
+            }
+            ("PATCH", ["incident", _], Some(at)) | ("POST", ["issue", _, "comment"], Some(at))
                 if body["work_notes"].is_string() || is_rich(&body["body"]) =>
             {
+                if let Some(urgency) = body.get("urgency") {
+                    self.tickets[at]["urgency"] = urgency.clone();
+                }
                 self.comments.push(body.to_string());
                 json!({})
             }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_analysis::findings::{Host, Step, began};
+use wardmesh_analysis::findings::{Advice, Host, Step, began};
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::expectations::is_expectable;
 use wardmesh_domain::state::findings::Finding;
@@ -135,6 +135,14 @@ pub(in crate::routes) struct FindingView {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<IncidentStep>, required = false)]
     timeline: Vec<Step>,
+    /// The medical devices that depend on its hosts, as one sentence for each host.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    at_stake: Vec<String>,
+    /// What to do about the acting hosts of an incident.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<IncidentAdvice>, required = false)]
+    advice: Vec<Advice>,
     /// Whether its behaviour can be marked as expected.
     expectable: bool,
     /// The role, such as `scanner`, that would explain the finding if its source is yours. `/detection/hosts` grants it.
@@ -168,7 +176,7 @@ struct IncidentStep {
     title: String,
     /// Time of its latest event.
     until: String,
-    /// The step in one line, with the inventory's names.
+    /// The step in one line, with the kinds and names of its hosts.
     summary: String,
     /// The act alone, such as `Rewrote many files`.
     action: String,
@@ -190,6 +198,20 @@ struct IncidentStep {
     amounts: BTreeMap<String, u64>,
     /// Whether this is the step that the incident's title names.
     gravest: bool,
+    /// The medical devices that depend on its target, in words.
+    dependents: Option<String>,
+}
+
+/// One piece of advice about an incident.
+#[derive(ToSchema)]
+#[expect(dead_code, reason = "describes `Advice`")]
+struct IncidentAdvice {
+    /// The acting host that it is about.
+    host: Option<FindingHost>,
+    /// Whether that is a known computer outside the clinical networks, on which no medical device was seen to depend.
+    disconnect: bool,
+    /// The advice in words.
+    text: String,
 }
 
 /// One finding of a campaign or an incident.
@@ -302,6 +324,8 @@ impl FindingView {
             resolved_at: time_of(state.handling(finding).and_then(|one| one.resolved_at)),
             verdict: state.handling(finding).and_then(|one| Some(one.verdict?.as_str())),
             timeline: facts.timeline,
+            at_stake: facts.account.at_stake,
+            advice: facts.account.advice,
             expectable: finding.sites.len() == 1 && is_expectable(&finding.rule),
             offered_role,
             involvement: None,

@@ -52,8 +52,11 @@ pub(super) struct NewHunt {
 }
 
 impl NewHunt {
-    /// The canonical indicators, one a line.
-    pub(super) fn list(&self, has_periods: bool) -> Result<(String, Remarks), Problem> {
+    /// The canonical indicators, one a line. `forget` removes what the cluster cannot store.
+    pub(super) fn list(
+        &self,
+        forget: fn(&mut IndicatorList),
+    ) -> Result<(String, Remarks), Problem> {
         let invalid = |cause: String| Problem::field("/indicators", cause);
         let mut list = IndicatorList::default();
         self.indicators.iter().try_for_each(|text| list.add(text)).map_err(invalid)?;
@@ -65,9 +68,8 @@ impl NewHunt {
             .iter()
             .try_for_each(|text| list.add_file(text.as_bytes()))
             .map_err(|cause| Problem::field("/file", cause))?;
-        if !has_periods {
-            list.forget_periods();
-        }
+        forget(&mut list);
+        list.fit();
         let text = list.lines().join("\n");
         match text.len() {
             0 => Err(invalid("at least one indicator is required".to_owned())),

@@ -77,9 +77,11 @@ fn remaining_facts(message: &Message) -> String {
     if message.kind == Kind::Audit {
         return plain(&message.facts);
     }
-    let has_key = |label| {
+    let has_key = |label: &str| {
         matches!(label, "Site" | "First step" | "Patient safety" | "Technique" | "Last seen")
     };
-    let rest = fields(message).into_iter().filter(|(label, _)| !has_key(*label));
+    // A receiver gets each step as a finding.
+    let rest = fields(message).into_iter().skip(message.finding.story().len());
+    let rest = rest.filter(|(label, _)| !has_key(label));
     rest.map(|(label, text)| format!("{label}: {text}")).collect::<Vec<_>>().join(". ")
 }

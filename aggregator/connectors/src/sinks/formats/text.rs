@@ -3,9 +3,8 @@
 use std::cmp::Reverse;
 
 use serde_json::Value;
-use wardmesh_analysis::findings::Host;
+use wardmesh_analysis::findings::{DEPENDENTS, Host, SOURCE_DEPENDENTS};
 use wardmesh_analysis::lists::ROW;
-use wardmesh_common::wording::minute;
 use wardmesh_domain::state::changes::Transition;
 use wardmesh_domain::state::findings::Status;
 use wardmesh_domain::state::steps::CHANGE;
@@ -83,12 +82,18 @@ pub(super) fn headline(message: &Message) -> String {
         _ => "",
     };
     let title = message.heading.as_ref().unwrap_or(&message.title);
-    format!("[{}] {prefix}{}", message.severity.as_str().to_uppercase(), line(title, 300))
+    // A flaw's severity is its CVSS rating, and people need to know when to act.
+    let rank = message.facts["urgency"].as_str().unwrap_or(message.severity.as_str());
+    format!("[{}] {prefix}{}", rank.to_uppercase(), line(title, 300))
 }
 
 /// The labelled lines below a headline, without the link.
-pub(super) fn fields(message: &Message) -> Vec<(&'static str, String)> {
+pub(super) fn fields(message: &Message) -> Vec<(String, String)> {
     let facts = &message.facts;
+    // The story has the dependents.
+    let detail = facts["detail"].as_object().cloned().unwrap_or_default().into_iter();
+    let detail =
+        detail.filter(|(name, _)| ![DEPENDENTS, SOURCE_DEPENDENTS].contains(&name.as_str()));
     let all = [
         ("Change", plain(&facts["change"])),
         ("Progress", plain(&facts["progress"])),
@@ -116,11 +121,22 @@ pub(super) fn fields(message: &Message) -> Vec<(&'static str, String)> {
         ("Advisory", plain(&facts["advisory_title"])),
         ("Vulnerabilities", plain(&facts["cves"])),
         ("Known exploited", if facts["known_exploited"] == true { "yes" } else { "" }.to_owned()),
+        (
+            "Urgency",
+            facts["urgency"].as_str().map_or_else(String::new, |urgency| {
+                format!("{urgency}, within {} days", facts["days"])
+            }),
+        ),
         ("Remedy", plain(&facts["remedy"])),
         ("Last seen", plain(&facts["last_seen"])),
-        ("Detail", plain(&facts["detail"])),
+        ("Detail", plain(&Value::from_iter(detail))),
     ];
-    let given = all.into_iter().filter(|(_, text)| !text.is_empty());
+    let all = message
+        .finding
+        .story()
+        .into_iter()
+        .chain(all.map(|(label, text)| (label.to_owned(), text)));
+    let given = all.filter(|(_, text)| !text.is_empty());
     given.map(|(label, text)| (label, line(&text, FIELD_BYTES_MAX))).collect()
 }
 
@@ -128,12 +144,8 @@ pub(super) fn body(message: &Message) -> String {
     fields(message).iter().map(|(label, text)| format!("{label}: {text}\n")).collect()
 }
 
-/// The lines that only mail has: an incident's timeline, a day's changes, and the rows that entered a view.
+/// The lines that only mail has: a day's changes, and the rows that entered a view.
 fn lists(message: &Message) -> String {
-    let steps = message.finding.timeline.iter().zip(1..).map(|(step, number)| {
-        let time = minute(&step.at).unwrap_or_default();
-        format!("Step {number}: {time}: {}", step.summary)
-    });
     let facts = message.facts.as_object().into_iter().flatten();
     let changes = facts.filter_map(|(name, title)| {
         let bytes_max = match name.split_once('.')?.0 {
@@ -143,7 +155,7 @@ fn lists(message: &Message) -> String {
         };
         Some(line(&format!("- {}", plain(title)), bytes_max))
     });
-    steps.map(|text| line(&text, FIELD_BYTES_MAX)).chain(changes).map(|text| text + "\n").collect()
+    changes.map(|text| text + "\n").collect()
 }
 
 /// The latest message about each subject, the most urgent first.

@@ -14,13 +14,13 @@ struct Kind {
 
 #[rustfmt::skip]
 const KINDS: [Kind; 7] = [
-    Kind { name: "netbox", label: "NetBox", example: "https://netbox.example.org", user: "", secret: "Token file" },
-    Kind { name: "list", label: "List at a URL", example: "https://cmms.example.org/export.csv", user: "User (optional)", secret: "Token or password file" },
-    Kind { name: "servicenow", label: "ServiceNow", example: "https://example.service-now.com", user: "User (optional)", secret: "API key or password file" },
-    Kind { name: "jira", label: "Jira Cloud", example: "https://example.atlassian.net", user: "Account's e-mail address", secret: "Token file" },
-    Kind { name: "jira-data-center", label: "Jira Data Center", example: "https://jira.example.org", user: "", secret: "Token file" },
-    Kind { name: "redmine", label: "Redmine", example: "https://redmine.example.org", user: "", secret: "API key file" },
-    Kind { name: "taxii", label: "TAXII feed", example: "https://example.org/api1/collections/ID/", user: "User (optional)", secret: "Token or password file" },
+    Kind { name: "netbox", label: "NetBox", example: "https://netbox.example.org", user: "", secret: "Token" },
+    Kind { name: "list", label: "List at a URL", example: "https://cmms.example.org/export.csv", user: "User (optional)", secret: "Token or password" },
+    Kind { name: "servicenow", label: "ServiceNow", example: "https://example.service-now.com", user: "User (optional)", secret: "API key or password" },
+    Kind { name: "jira", label: "Jira Cloud", example: "https://example.atlassian.net", user: "Account's e-mail address", secret: "Token" },
+    Kind { name: "jira-data-center", label: "Jira Data Center", example: "https://jira.example.org", user: "", secret: "Token" },
+    Kind { name: "redmine", label: "Redmine", example: "https://redmine.example.org", user: "", secret: "API key" },
+    Kind { name: "taxii", label: "TAXII feed", example: "https://example.org/taxii2/", user: "User (optional)", secret: "Token or password" },
 ];
 
 fn details(result: &Value) -> Markup {
@@ -58,6 +58,7 @@ pub(super) async fn list(page: Page) -> Reply {
                 @if may_edit { (parts::action(&page, link.join("remove"), "Remove", "Remove this connector? Its list, networks and tickets stay. A feed's hunt ends.")) }
             } } }
         });
+    let is_serve = may_edit && page.optional(Link::api("/setup")).await?["machine"].is_object();
     let kind = KINDS.iter().find(|one| one.name == page.query("type")).unwrap_or(&KINDS[0]);
     super::render(
         &page,
@@ -68,7 +69,7 @@ pub(super) async fn list(page: Page) -> Reply {
             @if may_edit {
                 (ui::card("Add a connector", html! {
                     (ui::tabs("Connector types", KINDS.map(|one| (one.label, page.here().with("type", one.name), one.name == kind.name))))
-                    (page.form(Link::console("/admin/connectors"), fields(&page, kind)))
+                    (page.form(Link::console("/admin/connectors"), fields(&page, kind, is_serve)))
                 }))
             }
         },
@@ -86,24 +87,27 @@ fn ticket_fields(kind: &str) -> Markup {
                 (Field::new("issue_type", "Issue type").placeholder("Task").text())
             }
             (Field::new("work", "Work that gets a ticket").placeholder("Only on request").hint("A filter of work units, such as severity:>=high, or * for all.").text())
-            (Field::new("findings", "Findings that get a ticket").placeholder("Only on request").hint("A filter of findings, such as rule:incident.").text())
+            (Field::new("findings", "Findings that get a ticket").placeholder("Only on request").hint("A filter of findings, such as severity:>=high.").text())
         }
-        (Field::new("fields", "Further fields").hint("One NAME=VALUE per line, such as an assignment group. A value can be JSON.").textarea(2))
+        (Field::new("fields", "Further fields").hint("One NAME=VALUE per line, such as an assignment group. A value can be JSON. SEVERITY:NAME=VALUE is for one severity.").textarea(2))
     }
 }
 
-fn fields(page: &Page, kind: &Kind) -> Markup {
+/// `name` and `url` in the page's query are those of a collection that a preview has offered.
+fn fields(page: &Page, kind: &Kind, is_serve: bool) -> Markup {
+    let is_offered = !page.query("url").is_empty();
     let is_list = kind.name == "list";
     let is_inventory = is_list || kind.name == "netbox";
     let has_tickets = !is_inventory && kind.name != "taxii";
     html! {
         (ui::hidden("type", kind.name))
         div.fields {
-            (Field::new("name", "Name").required().text())
-            (Field::new("url", "URL").placeholder(kind.example).text())
+            (Field::new("name", "Name").value(page.query("name")).required().text())
+            (Field::new("url", "URL").value(page.query("url")).placeholder(kind.example).text())
             @if is_list { (Field::new("url_file", "Or a file with the URL").hint("For a URL that holds a secret.").text()) }
             @if !kind.user.is_empty() { (Field::new("username", kind.user).text()) }
-            (Field::new("secret_file", kind.secret).hint("The name of a file in every node's sink-secrets directory.").text())
+            @if is_serve { (Field::new("secret", kind.secret).autocomplete("new-password").hint("Kept in a file on this machine.").input("password")) }
+            @else { (Field::new("secret_file", &format!("{} file", kind.secret)).hint("The name of a file in every node's sink-secrets directory.").text()) }
             (Field::new("every", "Sync every").value(if has_tickets { "5m" } else { "1h" }).select([("5m", "5 minutes"), ("15m", "15 minutes"), ("1h", "Hour"), ("1d", "Day"), ("7d", "Week")]))
             @if is_inventory { (Field::new("site", "Default site").placeholder("None").select(page.site_options())) }
             @else { (Field::new("site", "Only for this site").placeholder("All sites").select(page.site_options())) }
@@ -117,12 +121,13 @@ fn fields(page: &Page, kind: &Kind) -> Markup {
             (Field::new("write_back", "Write Wardmesh's custom fields to NetBox").checkbox(false))
             (Field::new("stage", "Stage the medical devices that NetBox lacks").checkbox(false))
         }
-        details {
+        details open[is_offered] {
             summary { "More options" }
             div.form {
+                @if is_serve { (Field::new("secret_file", "Or the name of a stored secret's file").text()) }
                 @if is_list { (Field::new("sheet", "Worksheet").text()) }
                 (Field::new("ca", "The source's CA certificates (PEM)").textarea(3))
-                (Field::new("replace", "Replace the connector of this name").checkbox(false))
+                (Field::new("replace", "Replace the connector of this name").checkbox(is_offered))
             }
         }
         button.primary { "Add connector" }
@@ -137,6 +142,7 @@ pub(super) async fn add(page: Page, form: Form) -> Reply {
             "type",
             "url",
             "url_file",
+            "secret",
             "secret_file",
             "username",
             "every",
@@ -168,9 +174,14 @@ pub(super) async fn preview(page: Page, Path(name): Path<String>, _: Form) -> Re
     let heading = Heading::new(format!("Preview of {name}"))
         .parent("Connectors", Link::console("/admin/connectors"))
         .lead("Nothing was changed.");
+    let form = Link::console("/admin/connectors").with("type", "taxii").with("name", &name);
     page.render(heading, ui::card(&ui::sentence(result["summary"].text()), html! {
-        (details(&result))
-        (parts::action(&page, Link::console("/admin/connectors").join(name).join("sync"), "Sync now", ""))
+        @if let collections @ [_, ..] = result["collections"].items() {
+            ul { @for one in collections { li { a href=(form.clone().with("url", one["url"].text())) { (one["title"].or(one["url"].text())) } } } }
+        } @else {
+            (details(&result))
+            (parts::action(&page, Link::console("/admin/connectors").join(&name).join("sync"), "Sync now", ""))
+        }
     }))
 }
 

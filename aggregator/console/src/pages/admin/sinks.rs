@@ -21,8 +21,9 @@ const KINDS: [Kind; 5] = [
     Kind { name: "alertmanager", example: "http://alertmanager:9093", formats: &[], secret: Some("Bearer token file") },
 ];
 
-const TOPICS: [(&str, &str, &str); 7] = [
+const TOPICS: [(&str, &str, &str); 8] = [
     ("findings", "Findings", "New and escalated ones"),
+    ("digest", "Daily digest", "Findings below the lowest severity"),
     ("exposures", "Exposures", "Newly vulnerable devices"),
     ("work", "Work", "New and overdue items"),
     ("assignments", "Assignments", "Mail to each owner"),
@@ -35,7 +36,7 @@ fn topics(kind: &str, is_chosen: impl Fn(&str) -> bool) -> Markup {
     html! {
         fieldset.choices {
             legend { "Topics" }
-            @for (topic, label, hint) in TOPICS.into_iter().filter(|(topic, ..)| *topic != "assignments" || kind == "email") {
+            @for (topic, label, hint) in TOPICS.into_iter().filter(|(topic, ..)| !matches!(*topic, "assignments" | "digest") || kind == "email" || is_chosen(topic)) {
                 (Field::new("topics", label).value(topic).hint(hint).checkbox(is_chosen(topic)))
             }
         }

@@ -122,6 +122,7 @@ pub(super) fn main_facts(page: &Page, finding: &Value) -> Markup {
         (ui::fact("Source", host(&finding["source"])))
         (ui::fact("Peer", host(&finding["peer"])))
         (ui::fact("Service", service.trim()))
+        @for sentence in finding["at_stake"].items() { (ui::fact("At stake", sentence.text())) }
         @if finding["reached_count"].number() > 0 {
             dt { "Reached" }
             dd { (ui::plural(finding["reached_count"].number(), "device")) ", " (ui::number(finding["medical_reached_count"].number())) " of them medical" }
@@ -144,7 +145,7 @@ fn facts(page: &Page, finding: &Value) -> Markup {
                 }
             }))
             @if !super::has_parts(finding) {
-                @for (name, value) in finding["detail"].members().filter(|(name, _)| *name != "action" && !name.starts_with("amount.")) { (detail(page, name, value.text())) }
+                @for (name, value) in finding["detail"].members().filter(|(name, _)| *name != "action" && !name.starts_with("amount.") && !name.ends_with("dependents")) { (detail(page, name, value.text())) }
                 @for campaign in finding["linked"].items() {
                     dt { "Part of" } dd { a href=(page.link("/findings").join(campaign.text())) { "A campaign or incident" } }
                 }

@@ -1,7 +1,5 @@
 //! An incident at a glance: the path from the acting hosts to the medical devices, and the three responses.
 
-use std::collections::BTreeSet;
-
 use super::response;
 use crate::prelude::*;
 
@@ -24,15 +22,8 @@ fn identity(host: &Value) -> &str {
     host["device"].or(host["ip"].text())
 }
 
-/// `a`, `a and b`, or `a, b, c, d and 2 more`.
 fn list(items: &[String]) -> String {
-    match items {
-        _ if let Some((first, rest @ [_, ..])) = items.split_at_checked(NAMES_MAX) => {
-            format!("{} and {} more", first.join(", "), rest.len())
-        }
-        [before @ .., last] if !before.is_empty() => format!("{} and {last}", before.join(", ")),
-        _ => items.concat(),
-    }
+    wardmesh_common::wording::listed(items, NAMES_MAX)
 }
 
 fn texts(values: &Value) -> Vec<String> {
@@ -103,7 +94,6 @@ impl<'a> Incident<'a> {
                             details { summary { (ui::plural(folded.len() as u64, "more step")) } (self.bands(&folded)) }
                         }
                     }
-                    (self.dependents())
                 }
             },
         )
@@ -152,34 +142,13 @@ impl<'a> Incident<'a> {
                         span.sr-only { "Reached: " }
                         (node(target))
                         @if count > 1 { small { "and " (ui::plural(count - 1, "more host")) } }
+                        @if let Some(devices) = step["dependents"].as_str() { small.dependents { "Depending on it: " (devices) } }
                     }
                 } @else if count > 0 {
                     div.node.many { span.sr-only { "Tried: " } (ui::plural(count, "address")) }
                 }
             }
         }
-    }
-
-    fn dependents(&self) -> Markup {
-        let groups = self.consequences["dependents"].items();
-        let server = |group: &Value| {
-            let ends = self.rows.iter().flat_map(|row| [&row.step["target"], &row.step["source"]]);
-            let mut named = ends.filter(|host| host["device"] == group["server"]);
-            named.next().map_or("a reached server", ui::device_name).to_owned()
-        };
-        html! { @if !groups.is_empty() {
-            aside.dependents aria-label="Dependent devices" {
-                @for group in groups.iter().take(NAMES_MAX) {
-                    div {
-                        strong { (ui::class_icon(group["class"].text())) " " (ui::label(group["class"].text())) ": " (ui::number(group["count"].number())) }
-                        small { @if group["life_support"].flag() { "Life support. " } "Depend on " (server(group)) }
-                        small { (list(&texts(&group["care_areas"]))) }
-                    }
-                }
-                @if groups.len() > NAMES_MAX { small { "and " (ui::plural((groups.len() - NAMES_MAX) as u64, "more group")) } }
-                small { "Not seen to be reached" }
-            }
-        } }
     }
 
     pub(super) fn responses(&self, work: &Markup, contacts: &Value) -> Markup {
@@ -201,23 +170,16 @@ impl<'a> Incident<'a> {
     }
 
     fn disconnect(&self) -> Markup {
-        let mut seen = BTreeSet::new();
-        let sources = self.rows.iter().map(|row| &row.step["source"]);
-        let actors: Vec<_> =
-            sources.filter(|host| host.is_object() && seen.insert(identity(host))).collect();
-        let cautions = self.consequences["cautions"].items();
-        let has_medical = actors.iter().any(|host| host["medical"].flag());
+        let advice = self.finding["advice"].items();
+        let actors = Vec::from_iter(advice.iter().filter(|one| one["host"].is_object()));
+        let may_disconnect =
+            !actors.is_empty() && actors.iter().all(|one| one["disconnect"].flag());
         html! {
-            h3 { @if cautions.is_empty() && !has_medical { "Disconnect" } @else { "Contain" } " the acting " @if actors.len() == 1 { "host" } @else { "hosts" } }
-            @for caution in cautions.iter().take(NAMES_MAX) { p { (ui::sentence(caution.text())) "." } }
-            @if cautions.is_empty() {
-                p { @if self.is_checked() && !has_medical { "This stops every step. No medical device was seen to depend on it." } @else { "First check what depends on it." } }
-            }
-            dl.facts { @for host in actors.iter().take(NAMES_MAX) {
-                dt { (ui::device_name(host)) }
-                dd { (host["attachment"].as_str().map_or_else(|| host["ip"].text().to_owned(), |place| self.page.prose(place))) }
+            h3 { @if may_disconnect { "Disconnect" } @else { "Contain" } " the acting " @if actors.len() == 1 { "host" } @else { "hosts" } }
+            @for one in advice { p {
+                (one["text"].text())
+                @if let Some(place) = one["host"]["attachment"].as_str() { br; small { "On " (self.page.prose(place)) } }
             } }
-            @if actors.len() > NAMES_MAX { small { "Under Devices, " (ui::number((actors.len() - NAMES_MAX) as u64)) " more are marked as acting." } }
         }
     }
 
@@ -268,6 +230,7 @@ impl<'a> Incident<'a> {
         let cards = Link::console("/guides").join("incident").with("site", site.text());
         html! {
             h3 { @if areas.is_empty() { "Warn the wards" } @else { "Warn " (ui::plural(areas.len() as u64, "care area")) } }
+            @for sentence in self.finding["at_stake"].items() { p { (sentence.text()) } }
             p {
                 @if !areas.is_empty() { (list(&areas)) " should prepare for downtime. " }
                 @if !site.is_string() { "The care areas at stake could not be read. Check the reached devices." }

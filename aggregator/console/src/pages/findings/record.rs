@@ -78,6 +78,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
                 (ui::fact("Status", super::status(&whole)))
                 (ui::fact("Verdict", ui::label(whole["verdict"].text())))
                 (finding::main_facts(&page, &whole))
+                @for advice in whole["advice"].items() { (ui::fact("What to do", advice["text"].text())) }
             } }
             @if !parts.is_empty() { section { h2 { "Timeline" } (timeline) } }
             section {

@@ -144,7 +144,8 @@ async fn connect_mail(page: &Page, form: &Form) -> Result<(), Failure> {
     sink["name"] = MAIL.into();
     sink["type"] = "email".into();
     sink["to"] = json!(parts::words(form.get("to")));
-    sink["topics"] = json!(["findings", "exposures", "assignments"]);
+    sink["topics"] = json!(["findings", "exposures", "assignments", "digest"]);
+    sink["min_severity"] = "medium".into();
     sink["replace"] = true.into();
     sink["test"] = true.into();
     page.send("POST", Link::api("/sinks"), &sink).await.map(drop)

@@ -9,6 +9,7 @@ use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Finding, Severity};
+use crate::correlate::INCIDENT;
 use crate::correlate::has_parts;
 use crate::state::State;
 use crate::state::storage::record::{record, words};
@@ -216,6 +217,7 @@ impl State {
     }
 
     /// The sorted devices for which a finding is open, as a caller limited to some sites sees it.
+    /// An incident is also open for the hosts that the intruder has entered.
     #[doc(hidden)]
     pub fn open_devices(&self, finding: &Finding, sites: Option<&[SiteId]>) -> Vec<DeviceId> {
         if !finding.status.is_pending() || finding.severity == Severity::Informational {
@@ -230,6 +232,9 @@ impl State {
         // A finding that was reopened by hand is open for all its devices.
         let resolved = resolved.filter(|through| *through < finding.last_seen);
         let members = self.members_of(&part, Role::Affected).into_iter();
-        members.filter(|(_, one)| Some(one.last_seen) > resolved).map(|(id, _)| id).collect()
+        let open = members.filter(|(_, one)| Some(one.last_seen) > resolved).map(|(id, _)| id);
+        let steps = if part.rule == INCIDENT { self.campaign_parts(&part) } else { Vec::new() };
+        let entered = steps.iter().flat_map(|step| self.entered_by(step));
+        Vec::from_iter(BTreeSet::from_iter(open.chain(entered)))
     }
 }

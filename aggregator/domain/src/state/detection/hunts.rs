@@ -7,14 +7,14 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::findings::EventRef;
-use super::indicator_hits::IndicatorHit;
+use super::indicator_hits::{IndicatorHit, Match};
 use super::v1::hunts::{self, HUNTS_MAX, Hunt};
-use crate::state::State;
-use crate::state::actor::{Call, Handler, Scope, Scoped};
+use crate::state::actor::{CONNECTOR, Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
+use crate::state::{Feature, State};
 
 mod revision;
 
@@ -63,7 +63,7 @@ record!(Options { sites, since, is_lookup, watch_until });
 pub struct NewSearch {
     #[doc(hidden)]
     pub options: Options,
-    /// Canonical indicators, one a line. From apply version 5, valid periods may follow each.
+    /// Canonical indicators, one a line. From apply version 5, [terms](super::indicator_terms) may follow each.
     #[doc(hidden)]
     pub list: String,
 }
@@ -196,6 +196,11 @@ impl Search {
     pub fn awaits_history(&self, now: Timestamp) -> bool {
         self.state(now) == "running"
             && self.past.is_some_and(|(cursor, _)| cursor == EventRef::default())
+    }
+
+    /// The name of the connector that started it.
+    pub fn feed(&self) -> Option<&str> {
+        self.by.strip_prefix(CONNECTOR)
     }
 
     fn cost(&self) -> [u64; 3] {
@@ -345,6 +350,7 @@ impl State {
 
     fn report_search(&mut self, call: &mut Call<'_>, report: &SearchReport) -> Receipt {
         let hunt = (call.actor.tenant.clone(), report.hunt);
+        let has_terms = self.has(Feature::IndicatorTerms);
         let Some(search) = self.tables.searches.get_mut(&hunt) else { return Receipt::NotFound };
         let cursor = if report.is_live { &mut search.live } else { &mut search.past };
         if cursor.is_none_or(|(at, _)| at != report.after) {
@@ -362,11 +368,12 @@ impl State {
             }
         }
         let mut totals = Vec::with_capacity(report.hits.len());
-        for hit in &report.hits {
+        for reported in &report.hits {
+            let Match { hit, terms } = Match::of(reported, has_terms);
             let mut row = SearchHit { hunt: hunt.clone(), hit: hit.clone() };
             let known = self.tables.search_hits.get(&row.key());
             row.hit.continue_from(known.map(|known| &known.hit));
-            totals.push(IndicatorHit { count: row.hit.count, ..hit.clone() });
+            totals.push(Match { hit: IndicatorHit { count: row.hit.count, ..hit }, terms });
             if known.is_some() || search.hit_count < HITS_MAX {
                 search.hit_count += u32::from(known.is_none());
                 self.tables.search_hits.insert(row);
@@ -375,7 +382,8 @@ impl State {
             }
         }
         if !search.options.is_lookup {
-            self.raise_indicators(call.entry, call.actor.tenant, totals);
+            let feed = search.feed().map(str::to_owned);
+            self.raise_indicators(call.entry, call.actor.tenant, feed.as_deref(), totals);
         }
         Receipt::Accepted
     }

@@ -28,6 +28,8 @@ pub(super) struct Piece<'a> {
     pub(super) ends: Option<[IpAddr; 2]>,
     pub(super) ports: &'a [u16],
     pub(super) last_seen: Timestamp,
+    /// Data was taken, which is evidence of its own even on the intruder's control channel.
+    pub(super) is_theft: bool,
 }
 
 impl Piece<'_> {
@@ -36,7 +38,10 @@ impl Piece<'_> {
             .ends
             .zip(other.ends)
             .is_some_and(|(own, [one, two])| own == [one, two] || own == [two, one]);
-        is_same_pair && self.ports.iter().any(|port| other.ports.contains(port))
+        is_same_pair
+            && !self.is_theft
+            && !other.is_theft
+            && self.ports.iter().any(|port| other.ports.contains(port))
     }
 }
 
@@ -98,6 +103,7 @@ mod tests {
             ends: Some([actor, peer].map(|host| [10, 0, 0, host].into())),
             ports: &[443],
             last_seen: Timestamp::from_parts(hour * 3_600, 0),
+            is_theft: false,
         }
     }
 
@@ -108,6 +114,7 @@ mod tests {
             (piece(Discovery, Medium, [1, 8], 0), Some(High)),
             (piece(CommandAndControl, High, [2, 9], 0), None),
             (piece(Exfiltration, High, [1, 9], 0), None),
+            (Piece { is_theft: true, ..piece(Exfiltration, High, [1, 9], 0) }, Some(High)),
             (piece(Collection, High, [9, 1], 0), None),
             (piece(Discovery, Low, [1, 8], 0), None),
         ] {

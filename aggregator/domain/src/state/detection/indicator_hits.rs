@@ -6,6 +6,7 @@ use wardmesh_common::indicator::Indicator;
 use super::context::Share;
 use super::finding_devices::Member;
 use super::findings::{Cause, Finding, Severity};
+use super::indicator_terms::{NOT_COMPARED, THREAT, Terms};
 use super::suppressions::Scope;
 use super::v1::hunts::{self, Hit};
 use crate::correlate::{CAMPAIGN, INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
@@ -23,14 +24,56 @@ const WIDESPREAD_ONE_IN: u64 = 5;
 const WIDESPREAD_IN_ANY_FLEET: u64 = 250;
 
 /// The key in the detail of such a finding.
-pub(super) const WIDESPREAD: &str = "widespread";
+const WIDESPREAD: &str = "widespread";
+
+/// The keys of the feed that lists the indicator, and of the time at which it stopped.
+const FEED: &str = "feed";
+const WITHDRAWN: &str = "withdrawn";
+
+/// A match that is wider than its pattern shows a host in common use from this many devices on.
+const COMMON_DEVICES_MIN: u32 = 3;
 
 pub(super) fn title(finding: &Finding, devices: usize) -> String {
-    let matched = titles::indicator(&finding.cause.subject, devices, &finding.sites);
-    if finding.detail.contains_key(WIDESPREAD) {
-        matched + ", much of the fleet: is it harmless?"
-    } else {
-        matched
+    let mut title = titles::indicator(&finding.cause.subject, devices, &finding.sites);
+    title.extend(finding.detail.get(THREAT).map(|threat| format!(" ({threat})")));
+    if finding.detail.contains_key(WITHDRAWN) {
+        title += ", but its feed has withdrawn it";
+    } else if finding.detail.contains_key(WIDESPREAD) {
+        title += ", much of the fleet: is it harmless?";
+    }
+    title
+}
+
+/// A hit, with the terms that it met. Its count is its hunt's total so far.
+pub(super) struct Match {
+    pub(super) hit: IndicatorHit,
+    pub(super) terms: Terms,
+}
+
+impl Match {
+    /// From apply version 6, the terms follow the indicator in a report.
+    pub(super) fn of(reported: &IndicatorHit, has_terms: bool) -> Self {
+        let mut hit = reported.clone();
+        let mut terms = Terms::default();
+        if let Some((indicator, word)) = reported.indicator.split_once(' ').filter(|_| has_terms) {
+            indicator.clone_into(&mut hit.indicator);
+            terms = Terms::parse(word).unwrap_or_default();
+        }
+        Self { hit, terms }
+    }
+}
+
+/// Gives a finding the severity and the words of the gravest terms since it was last resolved.
+fn rate(finding: &mut Finding, terms: &Terms, feed: Option<&str>, devices: u32) {
+    if finding.count == 0 || !finding.status.is_pending() || terms.severity() >= finding.severity {
+        finding.severity = terms.severity();
+        terms.describe(&mut finding.detail);
+        finding.detail.remove(FEED);
+        finding.detail.remove(WITHDRAWN);
+        finding.detail.extend(feed.map(|name| (FEED.to_owned(), name.to_owned())));
+    }
+    if finding.detail.contains_key(NOT_COMPARED) && devices >= COMMON_DEVICES_MIN {
+        finding.severity = Severity::Low;
     }
 }
 
@@ -102,21 +145,50 @@ impl IndicatorHit {
 }
 
 impl State {
-    /// Raises or updates a finding for each indicator. A hit's count is its hunt's total so far.
+    /// Raises or updates a finding for each indicator.
     pub(super) fn raise_indicators(
         &mut self,
         entry: &mut Entry,
         tenant: &TenantId,
-        mut hits: Vec<IndicatorHit>,
+        feed: Option<&str>,
+        mut matches: Vec<Match>,
     ) {
-        hits.sort_by(|one, other| one.indicator.cmp(&other.indicator));
-        for of_one in hits.chunk_by(|one, other| one.indicator == other.indicator) {
-            self.raise_indicator(entry, tenant, of_one);
+        matches.sort_by(|one, other| one.hit.indicator.cmp(&other.hit.indicator));
+        for of_one in matches.chunk_by(|one, other| one.hit.indicator == other.hit.indicator) {
+            self.raise_indicator(entry, tenant, feed, of_one);
         }
     }
 
-    fn raise_indicator(&mut self, entry: &mut Entry, tenant: &TenantId, hits: &[IndicatorHit]) {
-        let Some(first) = hits.first() else { return };
+    /// Notes on the pending finding of an indicator that its feed no longer lists it. The traffic was still seen.
+    pub(super) fn withdraw_indicator(&mut self, tenant: &TenantId, feed: &str, indicator: &str) {
+        let cause = Cause {
+            tenant: tenant.clone(),
+            kind: INDICATOR_SEEN.to_owned(),
+            subject: indicator.to_owned(),
+        };
+        let own = self.finding_by_cause(&cause).filter(|one| {
+            one.status.is_pending() && one.detail.get(FEED).is_none_or(|name| name == feed)
+        });
+        let Some(mut finding) = own.cloned() else { return };
+        let devices = self.context_of(&finding).map_or(0, |context| context.device_count);
+        finding.detail.insert(FEED.to_owned(), feed.to_owned());
+        finding.detail.insert(WITHDRAWN.to_owned(), self.core.at.to_string());
+        finding.title = title(&finding, devices as usize);
+        finding.changed_at = self.core.at;
+        finding.revision = finding.revision.saturating_add(1);
+        self.store_finding(finding);
+    }
+
+    fn raise_indicator(
+        &mut self,
+        entry: &mut Entry,
+        tenant: &TenantId,
+        feed: Option<&str>,
+        matches: &[Match],
+    ) {
+        let hits = Vec::from_iter(matches.iter().map(|one| &one.hit));
+        let gravest = matches.iter().rev().max_by_key(|one| one.terms.severity());
+        let Some(Match { hit: first, terms }) = gravest else { return };
         let cause = Cause {
             tenant: tenant.clone(),
             kind: INDICATOR_SEEN.to_owned(),
@@ -134,8 +206,11 @@ impl State {
         let mut next = known.unwrap_or_else(|| {
             Finding::blank(cause, INDICATOR_SEEN, Severity::High, first.period.from, entry.at)
         });
+        if self.has(Feature::IndicatorTerms) {
+            rate(&mut next, terms, feed, context.device_count);
+        }
         let is_later = hits.iter().any(|hit| hit.period.to > next.last_seen);
-        for hit in hits {
+        for hit in &hits {
             // Hunts overlap, so their counts are not added up.
             let share = context
                 .shares
@@ -166,7 +241,7 @@ impl State {
         } else {
             next.detail.remove(WIDESPREAD);
         }
-        let is_widespread = next.detail.contains_key(WIDESPREAD);
+        let is_attack = next.severity >= Severity::High && !next.detail.contains_key(WIDESPREAD);
         next.title = title(&next, context.device_count as usize);
         next.detail.insert("kind".to_owned(), first.kind().to_owned());
 
@@ -186,7 +261,7 @@ impl State {
                 });
             }
         }
-        if !is_widespread {
+        if is_attack {
             self.evaluate_campaign(entry, tenant, &first.indicator);
         }
     }

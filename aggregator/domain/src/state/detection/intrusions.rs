@@ -224,8 +224,13 @@ impl State {
         let is_weak = self.has(Feature::WeighedHarm)
             && finding.severity == Severity::Medium
             && finding.detail.contains_key(RELATION);
+        let tactic = catalogue::find(&finding.rule)?.tactic()?;
+        let is_theft = self.has(Feature::TheftOnControlChannel)
+            && tactic == catalogue::Tactic::Exfiltration
+            && finding.severity >= Severity::High;
         Some(Piece {
-            tactic: catalogue::find(&finding.rule)?.tactic()?,
+            tactic,
+            is_theft,
             severity: if is_weak { Severity::Low } else { finding.severity },
             actor: facts.source.and_then(|source| source.device).map(|id| self.whole_of(id)),
             ends: source.zip(peer).map(Into::into),

@@ -29,6 +29,9 @@ pub mod incident_title;
 mod independence;
 #[allow(missing_docs)]
 pub mod indicator_hits;
+#[doc(hidden)]
+#[allow(missing_docs)]
+pub mod indicator_terms;
 pub(super) mod intrusions;
 pub mod learning;
 #[allow(missing_docs)]

@@ -85,9 +85,11 @@ pub enum Topic {
     Views,
     /// Work and findings that were assigned, by mail to their owners. Since apply version 4.
     Assignments,
+    /// The findings below the sink's lowest severity, in one message a day. Since apply version 6.
+    Digest,
 }
 
-words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit", Heartbeat => "heartbeat", Work => "work", Views => "views", Assignments => "assignments" });
+words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit", Heartbeat => "heartbeat", Work => "work", Views => "views", Assignments => "assignments", Digest => "digest" });
 
 /// The changes that a sink or stream receives.
 #[derive(Clone, Debug, PartialEq, Eq)]

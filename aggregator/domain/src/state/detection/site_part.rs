@@ -72,7 +72,7 @@ impl State {
         part.evidence.sort_unstable();
         let is_visible = |key: &str| match key.strip_prefix("at.") {
             Some(name) => part.sites.iter().any(|site| site.as_str() == name),
-            None => matches!(key, "kind" | "technique" | indicator_hits::WIDESPREAD),
+            None => part.rule == INDICATOR_SEEN || matches!(key, "kind" | "technique"),
         };
         let detail = whole.detail.clone().into_iter();
         part.detail = detail.filter(|(key, _)| is_visible(key)).collect();

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use wardmesh_common::id::DeviceId;
 
 use super::finding_devices::Role;
-use super::findings::Finding;
+use super::findings::{Finding, Severity};
 use super::incident_title::began;
 pub use super::routine::ROUTINE;
 use crate::correlate::catalogue::{self, Tactic};
@@ -71,6 +71,32 @@ impl State {
                 Reverse((began(part), part.id)),
             )
         })
+    }
+
+    /// Whether a step makes its incident worse: it harms a protected host, changes files, takes data or reaches a medical device.
+    #[doc(hidden)]
+    pub fn is_harmful_step(&self, step: &Finding) -> bool {
+        let is_harmful = match catalogue::find(&step.rule).and_then(|rule| rule.tactic()) {
+            None | Some(Tactic::Discovery) => false,
+            Some(Tactic::Collection | Tactic::Exfiltration | Tactic::Impact) => true,
+            Some(_) => step.detail.contains_key(HARM) || self.has_answer_from_medical(step),
+        };
+        is_harmful && step.severity > Severity::Low
+    }
+
+    /// The hosts on which a step gave an intruder a session or ran commands.
+    #[doc(hidden)]
+    pub fn entered_by(&self, step: &Finding) -> Vec<DeviceId> {
+        let least =
+            if step.detail.contains_key(RELATION) { Severity::High } else { Severity::Medium };
+        if step.rule != "remote-administration"
+            || step.severity < least
+            || !self.status_of(step).is_pending()
+        {
+            return Vec::new();
+        }
+        let reached = self.members_of(step, Role::Reached).into_iter();
+        reached.filter(|(_, member)| member.answered).map(|(id, _)| id).collect()
     }
 
     pub(super) fn has_answer_from_medical(&self, finding: &Finding) -> bool {

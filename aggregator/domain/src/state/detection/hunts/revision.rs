@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use wardmesh_common::time::Timestamp;
 
 use super::{BUDGET, EventRef, LIST_BYTES_MAX, SearchList};
-use crate::state::State;
 use crate::state::actor::{Call, Handler, Scope};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
+use crate::state::{Feature, State};
 
 /// A change of a watch's list.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub struct ListRevision {
 
 record!(ListRevision { hunt, removed, lines, watch_until });
 
-/// A line of a hunt's list, without its valid periods.
+/// A line of a hunt's list, without its terms.
 pub fn indicator_of(line: &str) -> &str {
     line.split_once(' ').map_or(line, |(indicator, _)| indicator)
 }
@@ -67,6 +67,9 @@ impl State {
             search.gaps.retain(|gap| gap.from.is_some());
             search.gaps.sort_by_key(|gap| (gap.from, gap.until));
             search.gaps.dedup();
+        }
+        if let Some(feed) = search.feed().filter(|_| self.has(Feature::IndicatorTerms)) {
+            revision.removed.iter().for_each(|one| self.withdraw_indicator(tenant, feed, one));
         }
         self.tables.search_lists.insert(SearchList { hunt: search.key(), list });
         self.tables.searches.insert(search);

@@ -9,7 +9,7 @@ use wardmesh_common::time::Timestamp;
 use crate::correlate::{Incident, Sighted, Spell, Subject, Verdict};
 use crate::state::actor::{Actor, Handler, Scope};
 use crate::state::detection::findings::{Cause, EventRef};
-use crate::state::detection::indicator_hits::IndicatorHit;
+use crate::state::detection::indicator_hits::{IndicatorHit, Match};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::{Record, record};
 use crate::state::storage::table::Entity;
@@ -201,11 +201,9 @@ impl State {
         }
         (hunt.progress, hunt.told_at) = (progress.clone(), at);
         if !self.is_v1() {
-            self.raise_indicators(
-                entry,
-                tenant,
-                progress.hits.iter().map(IndicatorHit::of_v1).collect(),
-            );
+            let matches =
+                progress.hits.iter().map(|hit| Match::of(&IndicatorHit::of_v1(hit), false));
+            self.raise_indicators(entry, tenant, None, matches.collect());
             return Receipt::Accepted;
         }
         let mut hits: Vec<_> = progress.hits.iter().collect();
