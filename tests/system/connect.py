@@ -36,6 +36,10 @@ Setting.rest_api_enabled = "1"
 project = Project.create!(name: "Biomed", identifier: "biomed", is_public: true)
 user = User.create!(login: "wardmesh", firstname: "Ward", lastname: "Mesh", mail: "wardmesh@example.org")
 Member.create!(project: project, user: user, roles: [Role.givable.first])
+strict = Project.create!(name: "Strict", identifier: "strict")
+Member.create!(project: strict, user: user, roles: [Role.givable.first])
+IssueCustomField.create!(name: "Cost centre", field_format: "string", is_required: true, projects: [strict],
+                         trackers: Tracker.all)
 File.write(ARGV[0], user.api_key)
 Rack::Handler.get("webrick").run(Rack::Lock.new(Rails.application), Host: "127.0.0.1", Port: 19292, AccessLog: [])
 """
@@ -211,7 +215,14 @@ def check_tickets(nodes: list[Node], cli: Client, secret: Path) -> None:
     )
     cli(node, add, "nowhere")
     cli.refused(node, "connectors test desk", "project 'nowhere'")
-    cli(node, add, "biomed")
+    for mistake, words in [("--issue-type 99", "no tracker 99"), ("--field prority_id=3", "ignores the field")]:
+        cli(node, add, "biomed", *mistake.split())
+        cli.refused(node, "connectors test desk", words)
+    cli(node, add, "strict")
+    cli.refused(node, "connectors test desk", "Cost centre")
+    cli(node, add, "strict", "--field", 'custom_field_values={"1": "4711"}')
+    assert cli(node, "connectors test desk")["tickets_made"] == TICKETS
+    cli(node, add, "biomed", "--field", "medium:priority_id=4")
     assert cli(node, "connectors test desk")["tickets_made"] == TICKETS
     call(f"http://{node.http}/api/v1/connectors/desk/sync", {}, "POST", {})
     until("the first tickets", lambda: issues()["total_count"] > 20)
@@ -230,8 +241,13 @@ def check_tickets(nodes: list[Node], cli: Client, secret: Path) -> None:
         text = response.read().decode().split('<div class="wiki">')[1].split("</div>")[0]
     assert "*star*" in text and "<b>" not in text and text.count("<a ") == 1 and "/console/work-items/1" in text, text
     call(f"{first}.json", login, "PUT", {"issue": {"status_id": 5}})
+    assert call(f"{first}.json", login)["issue"]["priority"]["name"] == "Urgent"
+    call(f"http://{node.http}/api/v1/work-items/3", {}, "PATCH", {"due": "2099-01-01"})
     cli(node, "work close 2 --note sold")
     cli(node, "connectors sync desk")
+    third = node.get("work-items/3")["ticket_url"]
+    [revision] = call(f"{third}.json?include=journals", login)["issue"]["journals"]
+    assert "now due on 2099-01-01" in revision["notes"], revision
     assert cli(node, "work ticket 1")["tickets"][0]["summary"] == "closed there, not yet seen fixed"
     assert [
         "has ended" in one["notes"] for one in call(f"{second}.json?include=journals", login)["issue"]["journals"]

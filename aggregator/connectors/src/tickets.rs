@@ -7,6 +7,7 @@ use serde_json::Value;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::RemoteTicket;
 use wardmesh_domain::state::connectors::{Settings, Source};
+use wardmesh_domain::state::findings::Severity;
 
 use crate::client::{Client, Fault};
 pub use crate::sinks::formats::line;
@@ -30,7 +31,7 @@ pub struct Options {
     /// Filters of work units and of findings. Without one, only a person makes such a ticket.
     pub work: Option<String>,
     pub findings: Option<String>,
-    /// Further fields of each new ticket.
+    /// Further fields of each new ticket. A name such as `high:urgency` is for one severity.
     pub fields: BTreeMap<String, String>,
 }
 
@@ -86,7 +87,9 @@ impl Options {
                 "a filter must not be blank: '*' selects everything",
             ),
             (
-                self.fields.keys().any(|name| OWN_FIELDS.split(' ').any(|own| own == name)),
+                self.fields
+                    .keys()
+                    .any(|name| OWN_FIELDS.split(' ').any(|own| own == split_name(name).1)),
                 "--field cannot set a ticket's title, text, dates, project, type or marker",
             ),
             (
@@ -94,8 +97,8 @@ impl Options {
                     || self
                         .fields
                         .iter()
-                        .any(|(name, value)| !is_id(name) || field(value).is_none()),
-                "--field takes NAME=TEXT or NAME=JSON, at most 32 times",
+                        .any(|(name, value)| !is_id(split_name(name).1) || field(value).is_none()),
+                "--field takes [SEVERITY:]NAME=TEXT or [SEVERITY:]NAME=JSON, at most 32 times",
             ),
         ];
         if let Some((_, fault)) = faults.iter().find(|(applies, _)| *applies) {
@@ -113,6 +116,14 @@ impl Options {
             .chain(self.fields.iter().map(|(name, value)| format!("field.{name}={value}")))
             .collect())
     }
+}
+
+/// A field's name without the severity that it is for.
+fn split_name(name: &str) -> (Option<Severity>, &str) {
+    let prefixed = name.split_once(':').and_then(|(prefix, rest)| {
+        Some((Some(*Severity::ALL.iter().find(|one| one.as_str() == prefix)?), rest))
+    });
+    prefixed.unwrap_or((None, name))
 }
 
 /// A value that starts like an object or an array is JSON.
@@ -135,6 +146,7 @@ fn is_id(text: &str) -> bool {
 pub struct Draft {
     pub marker: String,
     pub title: String,
+    pub severity: Severity,
     pub lines: Vec<String>,
     /// The page in the console.
     pub link: String,
@@ -170,6 +182,9 @@ pub trait System: Send + Sync {
     /// `text` must hold nothing that a user or a device wrote.
     fn comment(&self, id: &str, text: &str) -> Result<(), Fault>;
 
+    /// Adds a draft's text as a comment. If it `is_graver` than before, the ticket also gets its priority.
+    fn revise(&self, id: &str, draft: &Draft, is_graver: bool) -> Result<(), Fault>;
+
     /// The time after which a search shows the outcome of an unanswered creation.
     fn settles_within(&self) -> Duration {
         Duration::from_mins(3)
@@ -202,19 +217,39 @@ impl Api {
     }
 
     /// Reads the project at a path in which `{}` stands for its name.
-    fn check_project(&self, path: &str) -> Result<(), Fault> {
+    fn project(&self, path: &str) -> Result<Value, Fault> {
         let name = self.options.project.as_deref().unwrap_or_default();
         match self.call("GET", &path.replace("{}", name), None) {
             Err(Fault::NotFound) => Err(Fault::Refused(format!(
                 "project '{name}' does not exist, or the connector's user may not see it"
             ))),
-            other => other.map(drop),
+            other => other,
         }
     }
 
+    /// The user's fields for a severity. One for that severity replaces one for all.
+    fn fields(&self, severity: Severity) -> BTreeMap<&str, &str> {
+        let all = self.options.fields.iter().map(|(name, text)| (split_name(name), text.as_str()));
+        let mut own =
+            Vec::from_iter(all.filter(|((only, _), _)| only.is_none_or(|one| one == severity)));
+        own.sort_by_key(|((only, _), _)| *only);
+        own.into_iter().map(|((_, name), text)| (name, text)).collect()
+    }
+
+    /// A mapping's fields of the priority, with the user's values in place of its own.
+    fn with_priority(&self, mut own: Value, severity: Severity) -> Value {
+        let given = self.fields(severity);
+        for (name, value) in own.as_object_mut().into_iter().flatten() {
+            if let Some(text) = given.get(name.as_str()) {
+                *value = field(text).unwrap_or_default();
+            }
+        }
+        own
+    }
+
     /// Adds the user's fields to a mapping's own. They extend a list, such as the labels.
-    fn with_fields(&self, mut own: Value) -> Value {
-        for (name, text) in &self.options.fields {
+    fn with_fields(&self, mut own: Value, severity: Severity) -> Value {
+        for (name, text) in self.fields(severity) {
             match (&mut own[name], field(text).unwrap_or_default()) {
                 (Value::Array(all), Value::Array(further)) => all.extend(further),
                 (Value::Array(all), further) => all.push(further),

@@ -9,7 +9,7 @@ use wardmesh_analysis::lists::{Type, key_of};
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::Options;
-use wardmesh_domain::documents::{Ticket, Unreadable};
+use wardmesh_domain::documents::{Kind, Ticket, Unreadable};
 use wardmesh_domain::state::connectors::{Connector, Settings};
 use wardmesh_domain::state::documents::{ABSENT, Change};
 use wardmesh_domain::state::intents::Intent;
@@ -25,6 +25,9 @@ use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, ToSchema};
 
 mod draft;
+mod news;
+
+pub(crate) use news::News;
 
 pub(crate) const TICKET_STATES: &[&str] =
     &["waiting", "unconfirmed", "rejected", "open", "closed", "missing"];
@@ -69,8 +72,9 @@ impl Subject {
         format!("{}/{self}", connector.settings.name)
     }
 
-    pub(crate) fn store(self, connector: &Connector, ticket: &Ticket, now: Timestamp) -> Change {
-        Change::put(&self.key(connector), Vec::new(), ticket).expiring(now.plus(KEPT))
+    /// Stores its ticket, or what that has been told.
+    pub(crate) fn store(self, connector: &Connector, value: &impl Kind, now: Timestamp) -> Change {
+        Change::put(&self.key(connector), Vec::new(), value).expiring(now.plus(KEPT))
     }
 
     /// The time of its creation, and its sites. `None` if the caller cannot see it.
@@ -162,7 +166,7 @@ fn is_replaceable(ticket: &Ticket) -> bool {
     }
 }
 
-fn marker(of: &str) -> String {
+pub(crate) fn marker(of: &str) -> String {
     format!("wardmesh-{:016x}", key_of(of) as u64)
 }
 

@@ -4,8 +4,9 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use wardmesh_common::wording::sentence;
 
-use super::{Api, Draft, Fault, Found, RemoteTicket, System, items, line, remote};
+use super::{Api, Draft, Fault, Found, RemoteTicket, Severity, System, items, line, remote};
 
 /// A page of Cloud's search may be empty although another follows.
 const SEARCH_PAGES_MAX: usize = 10;
@@ -26,6 +27,18 @@ fn text(text: &str) -> Value {
 fn document(nodes: impl IntoIterator<Item = Value>) -> Value {
     let paragraphs = nodes.into_iter().map(|node| json!({"type": "paragraph", "content": [node]}));
     json!({"type": "doc", "version": 1, "content": Value::from_iter(paragraphs)})
+}
+
+/// The names in Jira's default scheme.
+fn priority(severity: Severity) -> Value {
+    let name = match severity {
+        Severity::Critical => "Highest",
+        Severity::High => "High",
+        Severity::Medium => "Medium",
+        Severity::Low => "Low",
+        Severity::Informational => "Lowest",
+    };
+    json!({"name": name})
 }
 
 impl Jira {
@@ -88,7 +101,7 @@ impl System for Jira {
     }
 
     fn check_project(&self) -> Result<(), Fault> {
-        self.api.check_project(&format!("{}/project/{{}}", self.root))
+        self.api.project(&format!("{}/project/{{}}", self.root)).map(drop)
     }
 
     fn find(&self, marker: &str) -> Result<Found, Fault> {
@@ -113,14 +126,41 @@ impl System for Jira {
 
     fn create(&self, draft: &Draft) -> Result<RemoteTicket, Fault> {
         // Jira rejects `duedate` unless the project's screen has it, so the deadline is only in the text.
-        let fields = self.api.with_fields(json!({
+        let own = json!({
             "project": {"key": self.api.options.project},
             "issuetype": {"name": self.api.options.issue_type.as_deref().unwrap_or("Task")},
             "summary": line(&draft.title, 255),
             "description": self.description(draft),
+            "priority": priority(draft.severity),
             "labels": [draft.marker],
-        }));
-        self.ticket(&self.call("POST", "issue", Some(&json!({"fields": fields})))?)
+        });
+        let mut body = json!({"fields": self.api.with_fields(own, draft.severity)});
+        let is_given = self.api.fields(draft.severity).contains_key("priority");
+        match self.call("POST", "issue", Some(&body)) {
+            // The project's screen lacks the field, or its scheme the name.
+            Err(Fault::Rejected(reason)) if reason.contains("priority") && !is_given => {
+                let title = format!("{}: {}", sentence(draft.severity.as_str()), draft.title);
+                body["fields"]["summary"] = line(&title, 255).into();
+                body["fields"].as_object_mut().map(|fields| fields.remove("priority"));
+                self.ticket(&self.call("POST", "issue", Some(&body))?)
+            }
+            answer => self.ticket(&answer?),
+        }
+    }
+
+    fn revise(&self, id: &str, draft: &Draft, is_graver: bool) -> Result<(), Fault> {
+        if is_graver {
+            let fields = self
+                .api
+                .with_priority(json!({"priority": priority(draft.severity)}), draft.severity);
+            match self.call("PUT", &format!("issue/{id}"), Some(&json!({"fields": fields}))) {
+                // The comment states the severity too.
+                Ok(_) | Err(Fault::Rejected(_)) => {}
+                Err(fault) => return Err(fault),
+            }
+        }
+        let body = json!({"body": self.description(draft)});
+        self.call("POST", &format!("issue/{id}/comment"), Some(&body)).map(drop)
     }
 
     fn read(&self, id: &str) -> Result<RemoteTicket, Fault> {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Api, Draft, Fault, Found, RemoteTicket, System, items, line, remote};
+use super::{Api, Draft, Fault, Found, RemoteTicket, Severity, System, items, line, remote};
 
 const TABLE: &str = "api/now/table/incident";
 const FIELDS: &str = "sysparm_fields=sys_id,number,state,active,correlation_id";
@@ -11,6 +11,27 @@ const OPEN: [(&str, &str); 3] = [("1", "New"), ("2", "In progress"), ("3", "On h
 const CLOSED: [(&str, &str); 3] = [("6", "Resolved"), ("7", "Closed"), ("8", "Cancelled")];
 
 pub(super) struct ServiceNow(pub(super) Api);
+
+/// ServiceNow's default lookup makes the priorities 1 to 5 of these.
+fn priority(severity: Severity) -> Value {
+    let (impact, urgency) = match severity {
+        Severity::Critical => ("1", "1"),
+        Severity::High => ("2", "1"),
+        Severity::Medium => ("2", "2"),
+        Severity::Low => ("3", "2"),
+        Severity::Informational => ("3", "3"),
+    };
+    json!({"impact": impact, "urgency": urgency})
+}
+
+/// In a journal, `[code]` starts HTML. Business rules often copy other fields into one.
+fn plain(text: &str) -> String {
+    text.replace('[', "(").replace(']', ")")
+}
+
+fn description(draft: &Draft) -> String {
+    format!("{}\n\n{}", draft.link, plain(&draft.lines.join("\n")))
+}
 
 impl ServiceNow {
     fn ticket(&self, row: &Value) -> Result<RemoteTicket, Fault> {
@@ -49,20 +70,31 @@ impl System for ServiceNow {
     }
 
     fn create(&self, draft: &Draft) -> Result<RemoteTicket, Fault> {
-        // Business rules often copy these fields into a journal, where `[code]` starts HTML.
-        let plain = |text: &str| text.replace('[', "(").replace(']', ")");
-        let body = self.0.with_fields(json!({
+        let priority = priority(draft.severity);
+        let own = json!({
             "short_description": plain(&line(&draft.title, 160)),
-            "description": format!("{}\n\n{}", draft.link, plain(&draft.lines.join("\n"))),
+            "description": description(draft),
+            "impact": priority["impact"],
+            "urgency": priority["urgency"],
             "due_date": format!("{:.19}", draft.due.to_rfc3339_millis()).replace('T', " "),
             "correlation_id": draft.marker,
             "correlation_display": "Wardmesh",
-        }));
+        });
+        let body = self.0.with_fields(own, draft.severity);
         self.ticket(&self.0.call("POST", TABLE, Some(&body))?["result"])
     }
 
     fn read(&self, id: &str) -> Result<RemoteTicket, Fault> {
         self.ticket(&self.0.call("GET", &format!("{TABLE}/{id}?{FIELDS}"), None)?["result"])
+    }
+
+    fn revise(&self, id: &str, draft: &Draft, is_graver: bool) -> Result<(), Fault> {
+        let mut body = match is_graver {
+            true => self.0.with_priority(priority(draft.severity), draft.severity),
+            false => json!({}),
+        };
+        body["work_notes"] = description(draft).into();
+        self.0.call("PATCH", &format!("{TABLE}/{id}"), Some(&body)).map(drop)
     }
 
     fn comment(&self, id: &str, text: &str) -> Result<(), Fault> {

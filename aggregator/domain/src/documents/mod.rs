@@ -58,7 +58,7 @@ pub use service::ServiceStatement;
 pub use setup::SkippedSteps;
 pub use support::ModelSupport;
 pub use threat_feeds::{FeedCursor, FeedIndicator, FeedIndicators};
-pub use tickets::{RemoteTicket, Ticket};
+pub use tickets::{RemoteTicket, Ticket, TicketContent};
 
 /// A type of document.
 pub trait Kind: Record {

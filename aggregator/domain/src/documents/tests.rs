@@ -398,6 +398,11 @@ fn kinds_keep_their_encoding() {
             Vec::new(),
             &RuleCoverage { confirmed_at: at, covered: 2, outside: 3, protected: Some(Vec::new()) },
         ),
+        Change::put(
+            "sample",
+            Vec::new(),
+            &TicketContent::new(crate::state::findings::Severity::High, at, [2, 1]),
+        ),
     ]
     .map(|change| {
         let content = change.content.unwrap();

@@ -1,9 +1,12 @@
 //! The tickets that connectors make in other systems.
 
+use std::collections::BTreeSet;
+
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 
 use super::Kind;
+use crate::state::findings::Severity;
 use crate::state::storage::record::record;
 
 /// A ticket as its system last showed it.
@@ -75,5 +78,31 @@ impl Ticket {
 
 impl Kind for Ticket {
     const NAME: &str = "ticket";
+    const VERSION: u16 = 1;
+}
+
+/// What a ticket has been told of its subject. It has the ticket's key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TicketContent {
+    /// The severity.
+    pub severity: Severity,
+    /// The deadline.
+    pub due: Timestamp,
+    /// The hashes of its units and of its incident's steps, sorted.
+    pub members: Vec<u64>,
+}
+
+record!(TicketContent { severity, due, members });
+
+impl TicketContent {
+    /// Sorts the members.
+    pub fn new(severity: Severity, due: Timestamp, members: impl IntoIterator<Item = u64>) -> Self {
+        Self { severity, due, members: Vec::from_iter(BTreeSet::from_iter(members)) }
+    }
+}
+
+impl Kind for TicketContent {
+    const NAME: &str = "ticket-content";
     const VERSION: u16 = 1;
 }

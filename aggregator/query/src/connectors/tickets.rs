@@ -1,7 +1,7 @@
 //! Makes and follows the tickets of one connector.
 //!
 //! ```text
-//! search for the marker ─► commit the attempt ─► create ─► commit the ticket ─► read its state, comment on its end
+//! search for the marker ─► commit the attempt ─► create ─► commit the ticket ─► read its state, comment on changes and its end
 //! ```
 //!
 //! The attempt is committed against the document's revision, so only one leader sends it. After an attempt without an answer,
@@ -15,14 +15,16 @@ use std::time::{Duration, Instant};
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::client::{Client, Fault};
 use wardmesh_connectors::tickets::{self, Found, System};
-use wardmesh_domain::documents::{RemoteTicket, Ticket};
+use wardmesh_domain::documents::{RemoteTicket, Ticket, TicketContent};
 use wardmesh_domain::state::documents::{ABSENT, Change};
 use wardmesh_domain::state::work::{Edit, WorkItem};
 
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::requester::Requester;
-use crate::tickets::{ATTEMPTS_MAX, SELECTED_MAX, Subject, filters, selection, system_of};
+use crate::tickets::{
+    ATTEMPTS_MAX, News, SELECTED_MAX, Subject, filters, marker, selection, system_of,
+};
 use crate::{Error, ErrorKind, aside};
 
 /// Tickets in one sync. New ones go first, and then those that were read longest ago.
@@ -40,6 +42,8 @@ struct Turn {
     ticket: Ticket,
     revision: u64,
     system: Arc<dyn System>,
+    /// The finding whose ticket this work item has taken over.
+    heir_of: Option<Subject>,
 }
 
 #[derive(Debug)]
@@ -141,6 +145,7 @@ impl Sync {
             ticket,
             revision,
             system: Arc::clone(system),
+            heir_of: None,
         };
         let mut all = BTreeMap::new();
         for stored in self.api.pinned_for(&self.requester).documents::<Ticket>() {
@@ -154,6 +159,7 @@ impl Sync {
         for &subject in &selected {
             all.entry(subject).or_insert_with(|| turn(subject, Ticket::default(), ABSENT));
         }
+        self.hand_over(&mut all);
         let mut due = Vec::new();
         let mut narrower = 0;
         for mut turn in all.into_values() {
@@ -185,6 +191,48 @@ impl Sync {
             ));
         }
         Ok(due)
+    }
+
+    /// Lets open work on a finding take over the finding's ticket, so that the two share one.
+    fn hand_over(&self, all: &mut BTreeMap<Subject, Turn>) {
+        let view = self.api.view(&self.requester);
+        let open = view.work_items().filter(|item| item.closed_at.is_none());
+        let pairs = open.filter_map(|item| {
+            Some((Subject::Work(item.number), Subject::finding_of(&item)?, has_ticket(&item)))
+        });
+        let pairs = Vec::from_iter(pairs);
+        drop(view);
+        let is_sent =
+            |turn: &Turn| turn.ticket.remote.is_some() || turn.ticket.attempted_at.is_some();
+        for (work, finding, has_number) in pairs {
+            let Some(theirs) = all.get(&finding) else { continue };
+            let own = all.get(&work);
+            let is_open = theirs.ticket.remote.as_ref().is_some_and(|one| !one.is_closed)
+                && !theirs.ticket.is_missing();
+            let may_inherit = !has_number
+                && !own.is_some_and(is_sent)
+                && self.api.new_ticket(&self.connector, work).is_some();
+            if may_inherit && is_open {
+                let mut ticket = theirs.ticket.clone();
+                ticket.is_requested = true;
+                ticket.is_end_reported = false;
+                let revision = own.map_or(ABSENT, |one| one.revision);
+                let system = Arc::clone(&theirs.system);
+                all.insert(
+                    work,
+                    Turn { subject: work, ticket, revision, system, heir_of: Some(finding) },
+                );
+                all.remove(&finding);
+            } else if may_inherit && theirs.ticket.attempted_at.is_some() {
+                // The finding's ticket may exist already.
+                all.remove(&work);
+            } else if own
+                .is_some_and(|own| !is_sent(theirs) || own.ticket.marker == theirs.ticket.marker)
+            {
+                all.remove(&finding);
+                all.entry(work).and_modify(|own| own.heir_of = Some(finding));
+            }
+        }
     }
 
     /// The same system may have a new address, where the marker finds the ticket.
@@ -249,7 +297,7 @@ impl Sync {
         // One that always fails goes to the back too.
         turn.ticket.checked_at = Some(self.now());
         turn.ticket.rejection = None;
-        let is_new = turn.ticket.remote.is_none();
+        let before = turn.ticket.remote.as_ref().map(|remote| remote.id.clone());
         let mut outcome = match turn.ticket.remote.clone() {
             Some(remote) => self.follow(&mut turn, remote.id).await,
             None => self.make(&mut turn).await,
@@ -265,7 +313,10 @@ impl Sync {
             outcome = Ok(());
         }
         self.save(&mut turn).await?;
+        let is_new = before.is_none()
+            || before.as_ref() != turn.ticket.remote.as_ref().map(|remote| &remote.id);
         self.record_on_work(&turn, is_new).await?;
+        self.record_on_finding(&turn).await?;
         outcome
     }
 
@@ -309,6 +360,9 @@ impl Sync {
     async fn create(&self, turn: &mut Turn) -> Result<RemoteTicket, Stop> {
         let draft =
             self.api.draft_ticket(self.reader(turn), turn.subject, &turn.ticket.marker).await?;
+        if let Some(content) = self.content(turn) {
+            self.record_content(turn, &content).await?;
+        }
         let began = Instant::now();
         turn.ticket.unanswered += 1;
         turn.ticket.attempted_at = Some(self.now());
@@ -346,21 +400,82 @@ impl Sync {
         turn.ticket.misses = 0;
         turn.ticket.remote = Some(remote.clone());
         let end = self.end_of(turn);
+        let news = if end.is_none() { self.news(turn).await? } else { None };
+        // Nobody reads a closed ticket, so further work gets another.
+        if remote.is_closed && news.as_ref().is_some_and(|one| one.joined > 0 || one.is_graver) {
+            turn.ticket.marker = marker(&turn.ticket.marker);
+            turn.ticket.remote = None;
+            turn.ticket.is_requested = true;
+            turn.ticket.is_end_reported = false;
+            return self.make(turn).await;
+        }
         if end.is_some() != turn.ticket.is_end_reported {
-            match turn
-                .ask(move |system| system.comment(&remote.id, end.as_deref().unwrap_or(REOPENED)))
-                .await
-            {
-                // Many workflows lock a closed ticket.
-                Err(Stop::There(Fault::Rejected(_))) if remote.is_closed => self
-                    .result
-                    .remarks
-                    .push(format!("{} is closed, and took no comment", remote.number)),
-                other => other.map(|()| self.result.comments += 1)?,
-            }
+            let id = remote.id.clone();
+            let sent =
+                turn.ask(move |system| system.comment(&id, end.as_deref().unwrap_or(REOPENED)));
+            self.count_comment(&remote, sent.await)?;
             turn.ticket.is_end_reported ^= true;
         }
+        if let Some(News { content, is_graver, text, .. }) = news {
+            let mut draft =
+                self.api.draft_ticket(self.reader(turn), turn.subject, &turn.ticket.marker).await?;
+            draft.lines.insert(0, text);
+            let id = remote.id.clone();
+            let sent = turn.ask(move |system| system.revise(&id, &draft, is_graver));
+            self.count_comment(&remote, sent.await)?;
+            self.record_content(turn, &content).await?;
+        }
         Ok(())
+    }
+
+    fn count_comment(&mut self, remote: &RemoteTicket, sent: Result<(), Stop>) -> Result<(), Stop> {
+        match sent {
+            // Many workflows lock a closed ticket.
+            Err(Stop::There(Fault::Rejected(_))) if remote.is_closed => {
+                self.result
+                    .remarks
+                    .push(format!("{} is closed, and took no comment", remote.number));
+                Ok(())
+            }
+            other => other.map(|()| self.result.comments += 1),
+        }
+    }
+
+    fn content(&self, turn: &Turn) -> Option<TicketContent> {
+        turn.subject.content(&self.api.view_of(&self.reader(turn)))
+    }
+
+    async fn record_content(&self, turn: &Turn, content: &TicketContent) -> Result<(), Error> {
+        let change = turn.subject.store(&self.connector, content, self.now());
+        self.api.record_document(&self.connector.tenant, change).await.map(drop)
+    }
+
+    /// `None` without a change. A ticket of an earlier release is taken to know the present state.
+    async fn news(&self, turn: &Turn) -> Result<Option<News>, Error> {
+        let Some(now) = self.content(turn) else { return Ok(None) };
+        let mut told = None;
+        for subject in turn.heir_of.into_iter().chain([turn.subject]) {
+            let view = self.api.view(&self.requester);
+            told = view
+                .document::<TicketContent>(&subject.key(&self.connector))?
+                .map(|one| one.value)
+                .or(told);
+        }
+        let Some(told) = told else {
+            return self.record_content(turn, &now).await.map(|()| None);
+        };
+        Ok(Some(News::between(&told, &now)).filter(|news| !news.text.is_empty()))
+    }
+
+    /// Shows a work item's ticket on its finding too.
+    async fn record_on_finding(&self, turn: &Turn) -> Result<(), Error> {
+        let Some(finding) = turn.heir_of.filter(|_| turn.ticket.remote.is_some()) else {
+            return Ok(());
+        };
+        let mut ticket = turn.ticket.clone();
+        ticket.is_end_reported = false;
+        let change = finding.store(&self.connector, &ticket, self.now());
+        self.api.record_document(&self.connector.tenant, change).await.map(drop)
     }
 
     /// Gives a work item the number of a ticket that covers all of it, for lists, search and mail.

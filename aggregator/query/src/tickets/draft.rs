@@ -1,5 +1,7 @@
 //! Words a ticket from what a reader of its own sites sees.
 
+use std::collections::BTreeSet;
+
 use wardmesh_analysis::findings::Host;
 use wardmesh_analysis::guides;
 use wardmesh_analysis::summary::{display_name, primary_ip};
@@ -12,6 +14,7 @@ use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::work::{Origin, Progress, Unit, WorkItem};
 
 use super::Subject;
+use super::news::finding_of;
 use crate::access::principal::Principal;
 use crate::format::time;
 use crate::requester::Requester;
@@ -22,6 +25,7 @@ use crate::{Error, QueryApi, aside};
 /// Together they stay below Jira's 32,767 characters, also as JSON. The ticket counts the rest.
 const UNITS_MAX: usize = 100;
 const UNIT_BYTES_MAX: usize = 160;
+const STORY_BYTES_MAX: usize = 200;
 const STEPS_MAX: usize = 15;
 const STEP_BYTES_MAX: usize = 450;
 
@@ -30,6 +34,8 @@ struct Content {
     severity: Severity,
     began: Timestamp,
     due: Timestamp,
+    /// The account of an incident, or the devices at stake in another finding.
+    story: Vec<String>,
     steps: Vec<String>,
     units: Vec<String>,
     unit_count: usize,
@@ -44,9 +50,9 @@ impl Content {
         let mut lines = vec![
             line(&self.title, STEP_BYTES_MAX),
             format!("Severity: {}. Due: {:.10}.", self.severity.as_str(), time(self.due)),
-            String::new(),
-            "Steps".to_owned(),
         ];
+        lines.extend(self.story.iter().map(|text| line(text, STORY_BYTES_MAX)));
+        lines.extend([String::new(), "Steps".to_owned()]);
         lines.extend(
             self.steps
                 .iter()
@@ -74,16 +80,24 @@ fn of_finding(view: &Pinned<'_>, id: FindingId) -> Option<Content> {
         )
         .join(", ")
     };
+    let targets = facts.timeline.iter().filter_map(|step| step.target.as_ref());
+    let victims = targets.chain(&facts.peer).filter(|host| host.device.is_some());
+    let mut seen = BTreeSet::new();
+    let hosts = facts.named_devices.iter().chain(victims).chain(&facts.medical_reached);
+    let hosts = Vec::from_iter(hosts.filter(|host| seen.insert(&host.device)));
+    let unnamed = facts.device_count.saturating_sub(facts.named_devices.len())
+        + facts.medical_reached_count.saturating_sub(facts.medical_reached.len());
     Some(Content {
-        title: format!("Wardmesh: {}", facts.title),
+        title: format!("Wardmesh: {}", view.display_title(&finding)),
+        story: facts.story().into_iter().map(|(label, text)| format!("{label}: {text}")).collect(),
         severity: finding.severity,
         began: finding.raised_at,
         due: finding.raised_at.plus(allowance(Origin::Finding, finding.severity)),
         steps: guides::of(&finding.rule)
             .map(|guide| [guide.do_not, guide.first, vec![guide.containment]].concat())
             .unwrap_or_default(),
-        units: facts.named_devices.iter().take(UNITS_MAX).map(unit).collect(),
-        unit_count: facts.device_count,
+        units: hosts.iter().copied().take(UNITS_MAX).map(unit).collect(),
+        unit_count: hosts.len() + unnamed,
         path: format!("findings/{id}"),
     })
 }
@@ -132,6 +146,7 @@ impl QueryApi {
             lines: content.lines(),
             link: format!("{}/console/{}", self.backend.delivery().link_url, content.path),
             title: content.title,
+            severity: content.severity,
             began: content.began,
             due: content.due,
         })
@@ -162,12 +177,12 @@ impl QueryApi {
                 (!task.fixed_version.is_empty())
                     .then(|| format!("Update the firmware to {}", task.fixed_version)),
             );
-            let finding = task
-                .subject
-                .parse()
-                .ok()
-                .and_then(|id| of_finding(&api.pinned(&reader.principal), id));
-            steps.extend(finding.into_iter().flat_map(|one| one.steps));
+            let finding =
+                finding_of(&item).and_then(|id| of_finding(&api.pinned(&reader.principal), id));
+            let severity =
+                finding.as_ref().map_or(task.severity, |one| one.severity.max(task.severity));
+            let (story, guide) = finding.map(|one| (one.story, one.steps)).unwrap_or_default();
+            steps.extend(guide);
             let advisories = catalogue.select(&task.subject);
             let mut scorer = assessor.scorer();
             let mut units = Vec::new();
@@ -191,7 +206,8 @@ impl QueryApi {
             );
             Content {
                 title: format!("Work {}: {}", item.number, item.title),
-                severity: task.severity,
+                severity,
+                story,
                 began: item.created.0,
                 due: item.due,
                 steps,

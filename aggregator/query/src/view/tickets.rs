@@ -1,11 +1,12 @@
 //! The tickets of a work item or a finding, within the caller's sites.
 
+use wardmesh_analysis::findings::has_parts;
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Ticket, find};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::connectors::Connector;
-use wardmesh_domain::state::findings::Status;
+use wardmesh_domain::state::findings::{Severity, Status};
 
 use super::View;
 use crate::tickets::{Subject, TicketView};
@@ -14,6 +15,7 @@ pub(crate) struct Outline {
     pub(crate) raised_at: Timestamp,
     pub(crate) sites: Vec<SiteId>,
     pub(crate) status: Status,
+    pub(crate) severity: Severity,
 }
 
 impl View<'_> {
@@ -31,7 +33,16 @@ impl View<'_> {
             raised_at: finding.raised_at,
             sites,
             status: self.state.status_of(finding),
+            severity: finding.severity,
         })
+    }
+
+    /// The parts above low of a campaign or an incident, at the caller's sites.
+    pub(crate) fn grave_parts(&self, id: FindingId) -> Vec<(FindingId, Severity)> {
+        let whole = self.state.finding(self.tenant(), id).filter(|one| has_parts(one));
+        let ids = whole.map(|one| self.state.linked(one)).unwrap_or_default();
+        let parts = ids.into_iter().filter_map(|id| Some((id, self.finding_outline(id)?.severity)));
+        parts.filter(|(_, severity)| *severity > Severity::Low).collect()
     }
 
     /// The caller must be allowed to see the subject.

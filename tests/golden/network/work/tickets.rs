@@ -323,3 +323,92 @@ fn work_that_ends_before_a_change_of_the_url_gets_its_comment() {
     }
     assert_eq!(desk.state().comments.len(), 1);
 }
+
+impl Group {
+    /// Raises or escalates one finding, and returns its ID.
+    fn alarm(&mut self, severity: Severity) -> Value {
+        let key = AlertKey::new("backup-failing", None, "backups");
+        let raise = vec![Alert::new(key, severity, "The backup failed".into(), self.wait(1))];
+        self.cluster.offline.apply(Alerts { raise, clear: Vec::new() }.into_action(tenant()));
+        self.cluster.sync_connectors();
+        self.cluster.list("findings?rule=backup-failing")[0]["id"].take()
+    }
+}
+
+#[test]
+fn a_ticket_has_the_priority_of_its_severity_and_follows_it() {
+    for (system, field, usual, given) in [
+        ("servicenow", "urgency", json!("2"), "3"),
+        ("jira", "priority", json!({"name": "Medium"}), r#"{"name":"P1"}"#),
+    ] {
+        let fields = json!({format!("critical:{field}"): given});
+        let (mut group, desk) =
+            Group::with_desk(system, json!({"findings": "rule:backup-failing", "fields": fields}));
+        group.alarm(Severity::Medium);
+        assert_eq!(desk.state().tickets[0][field], usual);
+        for _ in 0..2 {
+            group.alarm(Severity::Critical);
+        }
+        let desk = desk.state();
+        assert!(
+            matches!(&desk.comments[..], [one] if one.contains("The severity is now critical")),
+            "{:?}",
+            desk.comments
+        );
+        assert_eq!(desk.tickets[0][field].to_string().trim_matches('"'), given);
+    }
+    let (mut group, desk) = Group::with_desk("jira", json!({"findings": "rule:backup-failing"}));
+    let lacking = json!({"errors": {"priority": "Field 'priority' cannot be set. It is not on the appropriate screen, or unknown."}});
+    desk.state().refusal = Some(reply("400 Bad Request", lacking));
+    group.alarm(Severity::Critical);
+    assert_eq!(desk.state().tickets[0]["summary"], "Critical: Wardmesh: The backup failed");
+}
+
+#[test]
+fn a_unit_that_joins_is_a_comment_and_another_ticket_once_that_is_closed() {
+    for system in SYSTEMS {
+        let (mut group, desk) = Group::with_desk(system, json!({"work": "*"}));
+        group.synced_ticket();
+        group.send("PATCH work-items/1", json!({"due": "2026-03-01"}));
+        group.synced_ticket();
+        for (pump, is_closed, number) in [(7, false, "T-0"), (8, true, "T-1")] {
+            desk.state().is_closed = is_closed;
+            assert_eq!(group.synced_ticket()["number"], "T-0");
+            group.update(pump, "2.4.1");
+            for _ in 0..2 {
+                assert_eq!(group.synced_ticket()["number"], number, "{}", group.connector_error());
+            }
+        }
+        assert_eq!(group.cluster.get("work-items/1")["ticket"], "T-1");
+        let desk = desk.state();
+        assert!(
+            matches!(&desk.comments[..], [due, unit] if due.contains("now due on 2026-03-01") && unit.contains("SN007")),
+            "{:?}",
+            desk.comments
+        );
+        assert!(desk.tickets[1].to_string().contains("SN008"));
+    }
+}
+
+#[test]
+fn work_on_a_finding_takes_over_its_ticket() {
+    for work in [json!("kind:finding"), Value::Null] {
+        let (mut group, desk) =
+            Group::with_desk("jira", json!({"work": work, "findings": "rule:backup-failing"}));
+        let id = group.alarm(Severity::Medium);
+        group.send("POST work-items", json!({"finding": id}));
+        for severity in [Severity::Medium, Severity::High, Severity::High] {
+            group.alarm(severity);
+        }
+        assert_eq!(group.cluster.get("work-items/2")["ticket"], "T-0");
+        assert_eq!(group.cluster.list("lists/findings?filter=ticket:T-0").len(), 1);
+        let desk = desk.state();
+        assert_eq!(desk.tickets.len(), 1);
+        assert_eq!(
+            desk.comments.iter().filter(|one| one.contains("severity is now high")).count(),
+            1,
+            "{:?}",
+            desk.comments
+        );
+    }
+}
