@@ -154,12 +154,12 @@ fn devices_of_different_kinds_that_begin_to_beacon_together_are_no_rollout() {
 #[test]
 fn two_computers_that_poll_one_site_are_no_incident() {
     let mut cluster = learned();
-    play(
-        &mut cluster,
-        &["10.20.3.31", "10.20.3.34"]
-            .map(|host| from_host("beacon-from-archive", "10.20.0.20", host))
-            .concat(),
-    );
+    let calls = ["10.20.3.31", "10.20.3.34"]
+        .map(|host| from_host("beacon-from-archive", "10.20.0.20", host))
+        .concat();
+    play(&mut cluster, &calls);
+    assert_eq!(cluster.alarms(), [""; 0], "it may be a meeting");
+    play(&mut cluster, &later(&calls, Duration::from_hours(24)));
     assert_eq!(cluster.alarms(), ["medium beacon a 10.20.3.31", "medium beacon a 10.20.3.34"]);
 }
 

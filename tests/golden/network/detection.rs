@@ -14,6 +14,8 @@ use wardmesh_common::time::Timestamp;
 use super::behaviours::{later, play};
 use super::cluster::{Cluster, Sensor};
 
+mod account;
+mod evidence;
 mod exceptions;
 mod properties;
 mod severity;
@@ -232,7 +234,9 @@ fn ordinary_changes_are_at_most_one_finding() {
 #[test]
 fn a_rollout_is_one_finding_that_one_decision_settles() {
     let mut cluster = BASELINE.learned();
-    let mut agent = case("new-security-agent");
+    let first_calls = case("new-security-agent");
+    // An agent goes on calling when a meeting would have ended.
+    let mut agent = Vec::from_iter((0..3).flat_map(|hour| later(&first_calls, hours(hour))));
     agent.sort_by_key(|event| event.observed_at);
     agent.chunks(40).for_each(|part| play(&mut cluster, part));
     let open = cluster.list("findings?status=open&severity=medium&severity=high&severity=critical");

@@ -20,6 +20,9 @@ use super::weighing::Verdict;
 /// The new hosts on which a medical device uses SMB before that is a worm.
 const WORM_TARGETS_MIN: usize = 3;
 
+/// A scanner that sends data makes this many first uses. Fewer are acts beside a scan, which probes must not hide.
+const SCAN_USES_MIN: usize = 3;
+
 /// Any member may use these on any domain controller, and other rules weigh what it does there. After Microsoft's KB 832017.
 const fn is_domain_service(topic: Topic) -> bool {
     matches!(
@@ -38,7 +41,7 @@ impl Case<'_> {
     fn is_covered(
         &self,
         (service, verdict): (Service, &Verdict<'_>),
-        scans: &Scans,
+        scans: Option<&Scans>,
         others: &[Statement],
     ) -> bool {
         let (object, ip) = (verdict.deed.object, verdict.deed.used.latest.responder.ip);
@@ -49,7 +52,7 @@ impl Case<'_> {
             .iter()
             .any(|other| other.alert.severity >= verdict.severity && other.reaches(ip));
         is_administered && is_windows_transport(service)
-            || scans.has_tried(service, ip)
+            || scans.is_some_and(|scans| scans.has_tried(service, ip))
             || has_graver
     }
 
@@ -82,7 +85,9 @@ impl Case<'_> {
         let mut by_service = BTreeMap::<_, Vec<_>>::new();
         let mut changes = BTreeMap::<_, Vec<_>>::new();
         let mut statements = Vec::new();
-        for verdict in self.weigh(deeds) {
+        let verdicts = self.weigh(deeds);
+        let scans = Some(scans).filter(|_| verdicts.len() >= SCAN_USES_MIN && !is_worm);
+        for verdict in verdicts {
             let Topic::Uses(service) = verdict.deed.topic else { continue };
             let own = by_service.entry(service).or_default();
             if self.is_covered((service, &verdict), scans, others)

@@ -315,6 +315,7 @@ fn internal(row: &Row) -> Acts<'_> {
 fn burst(row: &Row) -> Option<Act<'_>> {
     let counts = &row.counts;
     let is_guessing = matches!(row.protocol.as_deref(), Some("ssh" | "rdp"))
+        && !row.is_probe()
         && GUESS_BYTES.contains(&(counts.total_bytes() / counts.flows.max(1)));
     let (topic, least) = match is_guessing {
         true => (Topic::ShortSessions, GUESS_FLOWS_MIN),

@@ -82,8 +82,9 @@ impl<'a> Case<'a> {
         })
     }
 
-    /// Adds the host's alerts, and the keys of the findings that they make redundant.
-    pub(super) fn report(mut self, out: &mut Alerts) {
+    /// The host's alerts, and the keys of the findings that they make redundant.
+    pub(super) fn report(mut self) -> Alerts {
+        let mut out = Alerts::default();
         let mut found = self.evaluate();
         let own = found.statements.iter().filter(|one| one.is_alarm());
         let distrust = own.map(|one| Distrust::of(one.alert.severity, &one.alert.detail)).max();
@@ -105,6 +106,7 @@ impl<'a> Case<'a> {
                 out.clear.extend(replaces);
             }
         }
+        out
     }
 
     fn evaluate(&self) -> Found {

@@ -7,7 +7,7 @@ use wardmesh_domain::state::settings::HostRole::{self, Monitoring, Proxy, Scanne
 use self::Ability::{ChangeFiles, Connect, Disrupt, Prepare, RunCode, TakeData};
 use self::Relation::{
     Administrator, Installed, Need, Negotiated, NewServer, OwnAdministrator, OwnServer, Poller,
-    UsualReceiver, UsualTool, Vendor,
+    UpdateServer, UsualReceiver, UsualTool, Vendor,
 };
 use super::acts::MB;
 
@@ -44,6 +44,7 @@ pub(super) enum Relation {
     Negotiated,
     UsualTool,
     Vendor,
+    UpdateServer,
     OwnAdministrator,
     Need,
     OwnServer,
@@ -60,6 +61,7 @@ impl Relation {
             Negotiated => "Another connection of these hosts negotiated the port",
             UsualTool => "It is a usual administration host, with its usual tool",
             Vendor => "It is an approved vendor, within its window",
+            UpdateServer => "It is the update server that its target polls",
             OwnAdministrator => "It usually administers this very host",
             UsualReceiver => "It usually sends data to this destination",
             Need => "The class of device needs this service",
@@ -128,7 +130,7 @@ pub(super) fn severity(concern: &Concern, weights: Weights) -> Option<Severity> 
     match weights.relation {
         None => Some(unrelated),
         Some(Negotiated | UsualTool) => None,
-        Some(Vendor | OwnAdministrator) => Some(Low),
+        Some(Vendor | UpdateServer | OwnAdministrator) => Some(Low),
         Some(_) => lower(unrelated).or(Some(Low)),
     }
 }
@@ -328,7 +330,16 @@ pub(super) const FIRST_ACCESS: Concern = Concern {
     analogy: Analogy::SameProtocol,
     newcomer: Newcomer::Device,
     rollout: Rollout::Site,
-    relations: &[Negotiated, Need, OwnServer, Vendor, OwnAdministrator, Administrator, Installed],
+    relations: &[
+        Negotiated,
+        Need,
+        OwnServer,
+        Vendor,
+        UpdateServer,
+        OwnAdministrator,
+        Administrator,
+        Installed,
+    ],
     roles: &[Scanner, Monitoring],
     ..INTERNAL
 };
@@ -374,13 +385,11 @@ pub(super) const REMOTE_SESSION: Concern = Concern {
 pub(super) const REMOTE_EXECUTION: Concern = Concern {
     action: "ran commands on",
     ordinary: Medium,
-    relations: &[UsualTool, Vendor, Administrator, Installed, NewServer],
+    relations: &[UsualTool, Vendor, UpdateServer, Administrator, Installed, NewServer],
     ..REMOTE_SESSION
 };
 pub(super) const ADMIN_SHARE: Concern =
     Concern { action: "used an admin share on", ..REMOTE_EXECUTION };
-pub(super) const SERVICE_CONTROL: Concern =
-    Concern { action: "controlled services on", ..REMOTE_EXECUTION };
 
 pub(super) const HOST_SCAN: Concern = Concern {
     rule: "host-scan",
@@ -458,10 +467,18 @@ pub(super) const TRANSFER: Concern = Concern {
     amount: above([50 * MB, 50 * MB], BYTES),
     analogy: Analogy::SameKind,
     newcomer: Newcomer::Device,
-    relations: &[Vendor, OwnAdministrator, OwnServer, Administrator, Installed, NewServer],
+    relations: &[
+        Vendor,
+        UpdateServer,
+        OwnAdministrator,
+        OwnServer,
+        Administrator,
+        Installed,
+        NewServer,
+    ],
     ..INTERNAL
 };
-/// Updates come over plain HTTP from a server that holds no records.
+/// Updates come from an update server, or over plain HTTP from a server that holds no records.
 pub(super) const DOWNLOAD: Concern = Concern { protected: Low, ..TRANSFER };
 pub(super) const FLOOD: Concern = Concern {
     rule: "connection-flood",
@@ -567,6 +584,8 @@ pub(super) const STANDBY_HL7: Concern = Concern { ordinary: Low, protected: Low,
 
 pub(super) const BEACON: Concern =
     Concern { rule: "beacon", action: "kept calling", newcomer: Newcomer::Device, ..OUTBOUND };
+/// A person's computer polls a page for as long as a meeting lasts.
+pub(super) const MEETING: Concern = Concern { ordinary: Low, protected: Low, ..BEACON };
 /// New software calls a name.
 pub(super) const NAMELESS_BEACON: Concern = Concern { stake: Stake::ProtectedActor, ..BEACON };
 /// Devices call their makers, and one without a history cannot be told from one that always has.

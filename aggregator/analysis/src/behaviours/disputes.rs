@@ -1,6 +1,6 @@
 //! The acts that are no precedent: those with an open finding above low, or with the verdict of a true positive.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::{Deref, RangeInclusive};
 use std::time::Duration;
 
@@ -100,6 +100,8 @@ impl Distrust {
 pub(super) struct Disputes {
     acts: HashMap<(DeviceId, Subject), RangeInclusive<Timestamp>>,
     pub(super) accused: HashMap<DeviceId, Accused>,
+    /// The hosts that act in an open incident or that it has reached, other than by a scan or a related act.
+    pub(super) in_incident: HashSet<DeviceId>,
 }
 
 fn is_open(state: &State, finding: &Finding) -> bool {
@@ -176,6 +178,12 @@ impl Disputes {
         }
         let distrust = Distrust::of(finding.severity, &finding.detail);
         actor.into_iter().for_each(|id| self.accuse(id, finding, distrust));
+        let incident = state.incident_of(finding).filter(|one| state.status_of(one).is_pending());
+        if incident.is_some() && distrust > Distrust::None {
+            self.in_incident.extend(actor);
+            self.in_incident
+                .extend(targets(state, finding).filter(|_| tactic != Tactic::Discovery));
+        }
         let is_entry = matches!(tactic, Tactic::InitialAccess | Tactic::LateralMovement);
         if is_entry && distrust == Distrust::Suspect {
             targets(state, finding).for_each(|id| self.accuse(id, finding, distrust));

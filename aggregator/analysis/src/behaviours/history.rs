@@ -27,6 +27,9 @@ const LASTING_NAMED_MIN: Duration = Duration::from_hours(2);
 const REPORT_EVERY: Duration = Duration::from_mins(6);
 const LASTING_BYTES_PER_SECOND_MAX: u64 = 8_000;
 
+/// An amount begins with the first part that is at least one in this many of its largest.
+const ONSET_ONE_IN: f64 = 5.0;
+
 /// Everything about one act on one object.
 #[derive(Debug)]
 pub(super) struct Use {
@@ -37,6 +40,8 @@ pub(super) struct Use {
     pub(super) hours: u64,
     /// The first packet and the two measures of each day. Empty for the use of a service.
     pub(super) days: BTreeMap<Timestamp, (Timestamp, [u64; 2])>,
+    /// The first packet and the measures of each recent hour, or minute for a sensor's counts. Read only to date a finding.
+    parts: Vec<(Timestamp, [u64; 2])>,
     pub(super) latest: Row,
     /// The time for which it is no precedent.
     disputed: Option<RangeInclusive<Timestamp>>,
@@ -49,6 +54,7 @@ impl Use {
             recent: Counts::default(),
             hours: 0,
             days: BTreeMap::new(),
+            parts: Vec::new(),
             latest: row.clone(),
             disputed: None,
         }
@@ -92,6 +98,19 @@ impl Use {
         [0, 1].map(|at| {
             self.days.range(since..).fold(0_u64, |sum, (_, (_, day))| sum.saturating_add(day[at]))
         })
+    }
+
+    /// The time at which the bulk of an amount began, which may be long after the day's first use.
+    pub(super) fn onset(&self, since: Timestamp, floor: [u64; 2]) -> Option<Timestamp> {
+        let size = |measures: &[u64; 2]| {
+            let shares = measures.iter().zip(floor).map(|(own, floor)| *own as f64 / floor as f64);
+            shares.fold(0.0, f64::max)
+        };
+        let parts = || self.parts.iter().filter(|(first, _)| *first >= since);
+        let largest = parts().map(|(_, measures)| size(measures)).fold(0.0, f64::max);
+        let bulk = parts().filter(|(_, measures)| size(measures) * ONSET_ONE_IN >= largest);
+        let first_day = || self.days.range(since..).next().map(|(_, (first, _))| *first);
+        bulk.map(|(first, _)| *first).min().or_else(first_day)
     }
 
     /// The measures of the busiest undisputed days before a day.
@@ -313,6 +332,12 @@ impl History {
                 .or_default()
                 .entry(object)
                 .or_insert_with(|| Use::new(row));
+            // Probes count only while there is nothing else, so they are no precedent for a use.
+            match (row.is_probe(), known.latest.is_probe()) {
+                (true, false) => continue,
+                (false, true) => *known = Use::new(row),
+                _ => {}
+            }
             known.note_row(row);
             if !matches!(act.topic, Topic::Uses(_) | Topic::Speaks { .. }) {
                 known.add_day(counts.first, measures);
@@ -321,6 +346,20 @@ impl History {
                 known.recent.add(counts);
                 known.hours |=
                     u64::from(row.active_hours()) << if day == self.day { 24 } else { 0 };
+            }
+        }
+    }
+
+    /// Adds a row of an hour or a minute to the acts that [`Self::add`] has summed by day.
+    pub(super) fn add_part(&mut self, row: &Row) {
+        if !self.holds(row) {
+            return;
+        }
+        for act in acts::of(row) {
+            let measures = act.measures(row);
+            let uses = self.uses.get_mut(&act.topic);
+            if let Some(used) = uses.and_then(|all| all.get_mut(&act.object.into_owned())) {
+                used.parts.push((row.counts.first, measures));
             }
         }
     }

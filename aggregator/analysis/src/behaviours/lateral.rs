@@ -10,7 +10,7 @@ use super::baseline::{ANY_TOOL, Among, Key};
 use super::case::Case;
 use super::concerns::{
     ADMIN_SHARE, Concern, FEW_GUESSES, POISONING, REMOTE_EXECUTION, REMOTE_SESSION,
-    SERVICE_CONTROL, SESSION_GUESSES, SPRAYING,
+    SESSION_GUESSES, SPRAYING,
 };
 use super::statements::{Report, Statement, amount, some, span};
 use super::weighing::Verdict;
@@ -37,7 +37,7 @@ const TOOLS: [Tool; 7] = [
     Tool { name: "VNC", technique: "T1021.005", concern: &REMOTE_SESSION },
     Tool { name: "an admin share", technique: "T1021.002", concern: &ADMIN_SHARE },
     Tool { name: "WinRM", technique: "T1021.006", concern: &REMOTE_EXECUTION },
-    Tool { name: "service control", technique: "T1569.002", concern: &SERVICE_CONTROL },
+    Tool { name: "service control", technique: "T1569.002", concern: &REMOTE_EXECUTION },
 ];
 
 fn rank(topic: Topic) -> Option<usize> {

@@ -26,6 +26,7 @@ use wardmesh_domain::state::finding_devices::Role;
 use wardmesh_domain::state::findings::Status;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::steps::AMOUNT;
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_domain::uses::{Uses, fellow_machines};
 use wardmesh_store::rollups::{DAY, End, Grain, HOUR, Query, Rollups, Row, floor};
@@ -48,12 +49,14 @@ mod baseline;
 mod case;
 mod concerns;
 pub mod coverage;
+mod dependents;
 mod disputes;
 mod habits;
 mod history;
 mod hosts;
 mod impersonation;
 mod lateral;
+mod meetings;
 mod novelties;
 mod outbound;
 mod records;
@@ -186,6 +189,23 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
         Ok(())
     }
 
+    /// Reads a host's last two days again, as finely as they are stored.
+    fn add_parts(&self, history: &mut History) -> io::Result<()> {
+        let query = Query {
+            sites: Some(vec![history.site.clone()]),
+            devices: Some(vec![history.id]),
+            since: Some(history.day.minus(DAY)),
+            grain: Grain::Hour,
+            ..self.query()
+        };
+        let scanned = self.scan(&query, |row| {
+            if acts::actor(row).device == Some(history.id) {
+                history.add_part(row);
+            }
+        });
+        scanned.map(drop)
+    }
+
     fn name(&self, end: &End) -> String {
         let state = (self.state)();
         let row = end.device.and_then(|id| state.device(self.tenant, id));
@@ -197,7 +217,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
     }
 
     /// The commands for the alerts that are news, the findings that are redundant and the exceptions that applied.
-    fn actions(self, Alerts { mut raise, clear }: Alerts) -> Vec<Action> {
+    fn actions(self, Alerts { mut raise, clear }: Alerts) -> io::Result<Vec<Action>> {
         let (tenant, version) = (self.tenant, (self.state)().apply_version());
         let mut redundant = BTreeSet::from_iter(clear);
         redundant.retain(|key| can_withdraw(&(self.state)(), tenant, key));
@@ -206,6 +226,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
                 && !redundant.contains(&alert.key)
                 && is_news(&(self.state)(), tenant, alert)
         });
+        self.add_dependents(&mut raise)?;
         raise.sort_by(|one, other| (one.at, &one.key).cmp(&(other.at, &other.key)));
         let clear =
             redundant.into_iter().filter(|key| (self.state)().finding_of(tenant, key).is_some());
@@ -223,7 +244,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
         intents.extend(
             applied.chunks(ALERTS_PER_COMMAND).map(|part| Intent::CountExceptions(part.to_vec())),
         );
-        intents.into_iter().map(|intent| intent.into_action(tenant.clone())).collect()
+        Ok(intents.into_iter().map(|intent| intent.into_action(tenant.clone())).collect())
     }
 }
 
@@ -258,7 +279,7 @@ impl Monitor {
             );
             fleet.read(&sources, self.recent)?;
             let alerts = fleet.alerts(&sources, self.relay_delay)?;
-            evaluation.actions.extend(sources.actions(alerts));
+            evaluation.actions.extend(sources.actions(alerts)?);
             evaluation.has_backlog |= !fleet.due.is_empty();
             let is_cut =
                 fleet.baseline.is_full() || fleet.attempts.is_full() || fleet.remote_access.is_cut;
@@ -365,6 +386,10 @@ impl Fleet {
         row: &Row,
     ) {
         self.baseline.note_time(row);
+        // Anybody can connect, so that explains nothing that another host does.
+        if row.is_probe() {
+            return;
+        }
         let mut acts = acts::of(row).peekable();
         let ends = acts
             .peek()
@@ -432,16 +457,34 @@ impl Fleet {
                 sources.add_fellows(uses, &self.baseline.disputes, &query, history)?;
                 history.name_addresses();
                 history.set_aside(&self.baseline.disputes);
-                let state = (sources.state)();
-                if let Some(case) =
-                    Case::new((&state, sources.tenant), (self, &sources.excuses), history)
-                {
-                    case.report(alerts);
+                let mut own = self.report(sources, history);
+                if own.raise.iter().any(has_amount) {
+                    sources.add_parts(history)?;
+                    own = self.report(sources, history);
                 }
+                alerts.raise.extend(own.raise);
+                alerts.clear.extend(own.clear);
             }
         }
         Ok(())
     }
+
+    fn report<S: Deref<Target = State>>(
+        &self,
+        sources: &Sources<'_, impl Fn() -> S>,
+        history: &History,
+    ) -> Alerts {
+        let state = (sources.state)();
+        let case = Case::new((&state, sources.tenant), (self, &sources.excuses), history);
+        case.map(Case::report).unwrap_or_default()
+    }
+}
+
+/// Whether an alert is dated by an amount. A scan and a beacon state numbers too, but begin with their first call.
+fn has_amount(alert: &Alert) -> bool {
+    !alert.key.rule.ends_with("-scan")
+        && alert.key.rule != concerns::BEACON.rule
+        && alert.detail.keys().any(|name| name.starts_with(AMOUNT))
 }
 
 /// A finding stays once a person has taken it on, or it is part of an incident.

@@ -8,8 +8,8 @@ use super::acts::{MB, Object, Topic};
 use super::baseline::{Among, Key};
 use super::case::Case;
 use super::concerns::{
-    BEACON, COMPUTER_UPLOAD, Concern, MAKER_CALL, NAMELESS_BEACON, STORE_UPLOAD, TOOL, TUNNEL,
-    UPLOAD, USUAL_UPLOAD,
+    BEACON, COMPUTER_UPLOAD, Concern, MAKER_CALL, MEETING, NAMELESS_BEACON, STORE_UPLOAD, TOOL,
+    TUNNEL, UPLOAD, USUAL_UPLOAD,
 };
 use super::history::Use;
 use super::roles::Role;
@@ -80,6 +80,7 @@ impl Case<'_> {
         match may_be_maker {
             _ if has_own_rule || matches!(row.port, Some(53 | 853)) && self.is_resolver() => None,
             true => Some(&MAKER_CALL),
+            false if self.is_meeting(object, used) => Some(&MEETING),
             false if object.name().is_none() => Some(&NAMELESS_BEACON),
             false => Some(&BEACON),
         }
@@ -90,8 +91,12 @@ impl Case<'_> {
             |topic| topic == Topic::Destination,
             |_, object, used| self.beacon_concern(object, used),
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
-            let (object, used) = (verdict.deed.object, verdict.deed.used);
+        let verdicts = self.weigh(deeds);
+        let wholes =
+            verdicts.iter().filter(|one| !verdicts.iter().any(|other| self.is_part_of(one, other)));
+        let statements = wholes.filter_map(|verdict| {
+            let object = verdict.deed.object;
+            let used = verdict.deed.used;
             let rhythm = self.rhythm(object, used)?;
             let (how, evidence) = match rhythm {
                 Rhythm::Periodic { calls, seconds } => (
@@ -103,7 +108,7 @@ impl Case<'_> {
                 ),
                 Rhythm::Lasting(time) => (
                     "without a break".to_owned(),
-                    format!("Little traffic, at least every few minutes for {}", span(time)),
+                    format!("Little traffic, on average every few minutes for {}", span(time)),
                 ),
                 Rhythm::Recurring { hours } => {
                     ("again and again".to_owned(), format!("Calls in {hours} different hours"))
@@ -118,7 +123,10 @@ impl Case<'_> {
             };
             let did = format!("calls {} {how}{way}", host_name(object, used));
             let report = Report { did, evidence, techniques: vec![technique] };
-            let mut statement = self.state_outbound(&verdict, &report)?;
+            let mut statement = self.state_outbound(verdict, &report)?;
+            let parts = verdicts.iter().filter(|one| self.is_part_of(one, verdict));
+            let keys = parts.map(|one| self.key(BEACON.rule, Some(&one.deed.object.to_string())));
+            statement.replaces.extend(keys);
             if let Rhythm::Periodic { calls, seconds } = rhythm {
                 let amounts = [("calls", calls + 1), ("interval_seconds", seconds / calls)];
                 add_amounts(&mut statement.alert, amounts);

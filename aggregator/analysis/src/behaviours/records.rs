@@ -31,7 +31,8 @@ impl Case<'_> {
                     self.history.get(Topic::Dicom, archive).filter(|calls| self.is_usual(calls));
                 Some(match calls.map(|calls| calls.days.range(..self.since).count()) {
                     None => &HARVESTING,
-                    Some(REGULAR_DAYS_MIN..) => &HARVESTING_REGULAR,
+                    // A reader searches the archive all day, and a scanner does not.
+                    Some(REGULAR_DAYS_MIN..) if !self.host.is_fixed_function => &HARVESTING_REGULAR,
                     Some(_) => &HARVESTING_KNOWN,
                 })
             },

@@ -33,6 +33,13 @@ const READABLE: [&str; 8] = ["astm", "dicom", "dns", "hl7", "ipp", "ntp", "poct1
 /// DNS, Kerberos, time, LDAP and logging, which every class needs and which make no host a device's own server.
 const COMMON_PORTS: [u16; 6] = [53, 88, 123, 389, 514, 636];
 
+/// The ports on which agents poll Salt, Endpoint Central, Puppet, WSUS, Configuration Manager, Tanium, KACE and BigFix.
+pub(super) const UPDATE_PORTS: [u16; 11] =
+    [4_505, 4_506, 8_020, 8_140, 8_383, 8_530, 8_531, 10_123, 17_472, 52_230, 52_311];
+
+/// The usual clients that make a server an update server.
+const UPDATE_CLIENTS_MIN: usize = 3;
+
 const SNMP: (Transport, Option<u16>) = (Transport::Udp, Some(161));
 
 fn is_common(port: Option<u16>) -> bool {
@@ -58,6 +65,7 @@ impl Case<'_> {
                     || self.administers_domain_of(target))
                     && (target.role.is_medical() || self.is_administrator(self.host.id))
             }
+            (Relation::UpdateServer, Some(target)) => self.updates(&target.host),
             _ if only_connects && is_administration(&deed.used.latest) => false,
             (Relation::Installed, _) => self.is_installed(deed, target),
             (Relation::Poller, _) => self.is_poller(&deed.used.latest),
@@ -88,6 +96,28 @@ impl Case<'_> {
             }
             Distrust::Suspect => false,
         }
+    }
+
+    /// Whether the actor is an update server that a computer polls. One that an intruder may hold is none.
+    pub(super) fn updates(&self, target: &Host) -> bool {
+        let is_server = matches!(self.role, Role::Other | Role::ManagedServer | Role::FileServer);
+        let is_computer = matches!(target.role, Role::Office | Role::Other | Role::FileServer);
+        if !is_server || !is_computer || self.baseline.disputes.in_incident.contains(&self.host.id)
+        {
+            return false;
+        }
+        let own = Object::Host(flows::Host::Device(self.host.id));
+        self.history.contacts_with(target.id).iter().any(|contact| {
+            // Any computer calls the intranet too, so a web server must also be a usual administration host.
+            let is_for_updates = match contact.service {
+                Service(Transport::Tcp, Some(80 | 443)) => self.is_administrator(self.host.id),
+                Service(_, port) => port.is_some_and(|port| UPDATE_PORTS.contains(&port)),
+            };
+            let key = Key::new(Topic::Uses(contact.service), &own, Among::Site(&self.history.site));
+            contact.direction == Direction::Inbound
+                && is_for_updates
+                && self.baseline.usual(key, self.now).count() >= UPDATE_CLIENTS_MIN
+        })
     }
 
     /// Whether the sensor reads the service, or the target has offered it before.
@@ -233,6 +263,10 @@ impl Case<'_> {
 
     /// Whether a usual administration host has just worked on the actor, or on a target that now has a new service.
     pub(super) fn is_installed(&self, deed: &Deed<'_>, target: Option<Target>) -> bool {
+        // An intruder can come through the administration host too.
+        if self.takes_protected_data(deed, target) {
+            return false;
+        }
         let was_visited = |host: &Host| {
             self.baseline.visits.before(host.id, deed.began()).any(|visitor| {
                 let is_entitled = self.is_administrator(visitor)
@@ -253,6 +287,14 @@ impl Case<'_> {
             || deed.concern.is_outbound() && deed.concern.amount.is_none();
         is_software && was_visited(&self.host)
             || target.filter(is_new).is_some_and(|one| was_visited(&one.host))
+    }
+
+    fn takes_protected_data(&self, deed: &Deed<'_>, target: Option<Target>) -> bool {
+        let [sent, received] = deed.amount();
+        let is_sender = deed.concern.is_outbound()
+            || matches!(deed.topic, Topic::Sent | Topic::Transfer) && sent > received;
+        let holder = if is_sender { Some(self.role) } else { target.map(|one| one.role) };
+        deed.concern.can == Ability::TakeData && holder.is_some_and(Role::is_protected)
     }
 
     /// Whether the actor has just arrived among the servers.

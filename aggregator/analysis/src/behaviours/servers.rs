@@ -2,12 +2,13 @@
 
 use wardmesh_common::wording::counted;
 
-use super::acts::Topic;
+use super::acts::{Service, Topic};
 use super::case::Case;
 use super::concerns::{
     DOWNLOAD, FLOOD, LISTING, LISTING_BYTES, REPLICATION, TICKETS, TRANSFER, WEAK_TICKETS,
     WEAK_TICKETS_MIN,
 };
+use super::relations::UPDATE_PORTS;
 use super::roles::Role;
 use super::statements::{Report, Statement, amount};
 use super::weighing::Verdict;
@@ -95,9 +96,11 @@ impl Case<'_> {
                 } else {
                     row.responder.device.and_then(|id| self.other_host(id))
                 };
-                let is_download = received > sent
-                    && row.protocol.as_deref() == Some("http")
+                let is_plain_web = row.protocol.as_deref() == Some("http")
                     && self.responder(used).is_some_and(|(_, role)| role == Role::ManagedServer);
+                let is_update = row.port.is_some_and(|port| UPDATE_PORTS.contains(&port))
+                    && row.responder.device.is_some_and(|id| self.is_offered(id, Service::of(row)));
+                let is_download = received > sent && (is_plain_web || is_update);
                 // `unusual-outbound-volume` reports what devices send.
                 sender.is_none_or(|host| !host.is_fixed_function).then_some(if is_download {
                     &DOWNLOAD

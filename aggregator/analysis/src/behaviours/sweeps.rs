@@ -4,16 +4,18 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::net::{IpAddr, Ipv4Addr};
 
 use wardmesh_common::net::Transport;
+use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::alerts::Alert;
 use wardmesh_domain::state::expectations::TARGET;
 use wardmesh_domain::state::findings::Severity;
 use wardmesh_domain::state::learning::ADMINISTRATION_PORTS;
-use wardmesh_store::rollups::{DAY, End, Reply, Row, floor};
+use wardmesh_store::rollups::{DAY, End, HOUR, Reply, Row, floor};
 
 use super::acts::{Object, Service, Topic};
 use super::case::Case;
 use super::concerns::{Concern, DEVICE_HOST_SCAN, DEVICE_PORT_SCAN, HOST_SCAN, PORT_SCAN};
+use super::disputes::Distrust;
 use super::history::{Target, Use};
 use super::hosts::{Host, hash};
 use super::roles::Role;
@@ -183,7 +185,7 @@ impl Case<'_> {
                 let new = tried.iter().filter(|one| !self.has_usually_tried(one.target));
                 new.for_each(|one| by_host.entry((one.ip, transport)).or_default().push(*one));
             }
-            tried.retain(|one| one.target.recent_flows <= TRIES_MAX);
+            tried.retain(|one| one.target.recent_flows <= TRIES_MAX && !self.is_update(one));
             if self.is_sweep(service, &tried) {
                 scans.services.push(service);
                 scans.alerts.extend(self.host_scan(&tried));
@@ -210,6 +212,16 @@ impl Case<'_> {
             scans.alerts.extend(self.host_scan(&wide));
         }
         scans
+    }
+
+    /// Whether an update server has called one of its own clients.
+    fn is_update(&self, one: &Attempt<'_>) -> bool {
+        let holder =
+            || self.state.holder_of(self.tenant, &self.history.site, one.ip, one.target.last);
+        self.role != Role::Office
+            && one.target.has_answered
+            && self.distrust < Distrust::Suspect
+            && holder().and_then(|id| self.other_host(id)).is_some_and(|host| self.updates(&host))
     }
 
     fn is_newly_tried(&self, one: &Target) -> bool {
@@ -252,7 +264,10 @@ impl Case<'_> {
         Service(total.transport, total.port) = tried.first()?.service;
         total.responder = peer;
         total.protocol = None;
-        total.counts.first = new().map(|one| one.first).min()?;
+        // A host that answered long before the first failure was ordinary work.
+        let failed_at = new().filter(|one| !one.has_answered).map(|one| one.first).min();
+        let is_part = |first: &Timestamp| failed_at.is_none_or(|at| first.plus(HOUR) >= at);
+        total.counts.first = new().map(|one| one.first).filter(is_part).min()?;
         total.counts.last = new().map(|one| one.last).max()?;
         let mut used = Use::of_total(&total);
         // Addresses that it usually tries were left out, so the rest is new however long the scan takes.

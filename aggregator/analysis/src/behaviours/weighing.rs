@@ -54,11 +54,10 @@ impl<'a> Deed<'a> {
         self.used.amount(self.since)
     }
 
-    /// Its first packet, or that of its amount.
+    /// Its first packet, or the start of its amount.
     pub(super) fn began(&self) -> Timestamp {
-        let day =
-            self.used.days.range(self.since..).next().filter(|_| self.concern.amount.is_some());
-        day.map_or(self.used.first, |(_, (first, _))| *first)
+        let onset = self.concern.amount.and_then(|one| self.used.onset(self.since, one.floor));
+        onset.unwrap_or(self.used.first)
     }
 
     /// Whether its amount, if that matters, is like a peak.
@@ -118,7 +117,12 @@ impl<'a> Case<'a> {
         let mut of_kind = BTreeMap::<_, usize>::new();
         let mut established = BTreeMap::<_, usize>::new();
         for (deed, target) in deeds.iter().zip(&targets) {
-            if let Some(target) = target.filter(|target| target.is_established) {
+            let is_update = |target: &Target| {
+                deed.concern.relations.contains(&Relation::UpdateServer)
+                    && self.is_trusted(deed.concern, Relation::UpdateServer)
+                    && self.updates(&target.host)
+            };
+            if let Some(target) = target.filter(|one| one.is_established && !is_update(one)) {
                 *of_kind.entry((deed.topic, target.role.kind())).or_default() += 1;
                 *established.entry(deed.topic).or_default() += 1;
             }

@@ -12,7 +12,7 @@ use wardmesh_common::net::Transport;
 use wardmesh_common::remote_tools::remote_tool;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::flows::{Flow, Flows};
+use wardmesh_domain::state::flows::{Flow, Flows, MARK};
 
 use super::ranges::Ranges;
 use super::record::{address_bits, subject};
@@ -36,6 +36,9 @@ struct Key {
     reply: Reply,
 }
 
+/// The behaviours in which an attack may follow ordinary work within the hour.
+const COUNTED: [&str; 4] = ["dicom-queries", "directory-searches", "fhir-reads", "file-changes"];
+
 /// Flows whose cells are loaded together.
 const PREFETCHED_FLOWS: usize = 32;
 
@@ -47,7 +50,7 @@ struct Keyed {
     minute: u32,
 }
 
-/// The totals of one key in one hour, or in one minute for remote access.
+/// The totals of one key in one hour, or in one minute for remote access and [`COUNTED`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cell {
     key: Key,
@@ -266,8 +269,10 @@ impl Memtable {
             responder()
         };
         let text = |number| self.names.text(number).map(|text| &**text);
-        let is_by_minute =
-            remote_tool(key.transport, key.port, text(key.protocol), text(key.peer_name)).is_some();
+        let behaviour = text(key.protocol).and_then(|protocol| protocol.strip_prefix(MARK));
+        let is_by_minute = behaviour.is_some_and(|kind| COUNTED.contains(&kind))
+            || remote_tool(key.transport, key.port, text(key.protocol), text(key.peer_name))
+                .is_some();
         self.cells.push(Cell { key, responder, counts, index, minute, is_by_minute });
         self.link(subject(&end(key.source, key.initiator)));
         self.link(subject(&end(key.target, responder)));

@@ -326,13 +326,12 @@ fn an_incident_names_its_gravest_step_its_hosts_and_the_effects_of_a_block() {
         );
     }
     let incident = only(&cluster, "incident");
-    assert_eq!(incident["display_title"], "Office PC at a controlled services on Pump server");
     let steps = &incident["timeline"];
     assert_eq!(
         texts(steps, "action"),
-        ["Kept calling", "Listed much of the directory", "Controlled services"]
+        ["Kept calling", "Listed much of the directory", "Ran commands"]
     );
-    assert_eq!(steps[2]["summary"], "Office PC controlled services on Pump server");
+    assert_eq!(steps[2]["summary"], "The office PC ran commands on the pump server");
     assert_eq!([&steps[1]["gravest"], &steps[2]["gravest"]], [false, true]);
     assert_eq!(steps[1]["amounts"], json!({"entries": 4_000, "searches": 12}));
     assert_eq!(

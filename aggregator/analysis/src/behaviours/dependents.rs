@@ -1,0 +1,133 @@
+//! Adds to an alert the medical devices that depend on its hosts, so that a message can name them without the traffic.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::ops::Deref;
+use std::time::Duration;
+
+use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_common::wording::listed;
+
+use wardmesh_domain::correlate::catalogue;
+use wardmesh_domain::profiling::explain;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::alerts::Alert;
+use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::steps::HARM;
+use wardmesh_store::rollups::{DAY, Query};
+
+use super::Sources;
+use crate::findings::{DEPENDENTS, NO_DEPENDENTS, SOURCE_DEPENDENTS, device_within, traffic};
+use crate::flows::dependents::Dependents;
+use crate::host_kinds::{class_noun, is_care_device, is_care_host, plural};
+use crate::summary::built_in;
+
+/// A device that has not called a host for this long does not depend on it.
+const HISTORY: Duration = DAY.saturating_mul(14);
+
+/// The classes and the care areas that are named.
+const NAMED_MAX: usize = 3;
+
+/// A member of an alert's detail that is still to be filled.
+struct Wanted {
+    alert: usize,
+    member: &'static str,
+    host: DeviceId,
+}
+
+impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
+    /// The traffic is read once for each finding and host.
+    pub(super) fn add_dependents(&self, alerts: &mut [Alert]) -> io::Result<()> {
+        let wanted = self.keep_known_dependents(alerts);
+        let Some(earliest) = wanted.iter().map(|one| alerts[one.alert].at).min() else {
+            return Ok(());
+        };
+        let mut found = BTreeMap::new();
+        for &Wanted { host, .. } in &wanted {
+            let state = (self.state)();
+            let device = device_within(&state, self.tenant, host, None);
+            // A clinical server may poll its devices.
+            let with_contacted =
+                device.is_some_and(|one| is_care_host(&one) && !is_care_device(&one));
+            found.insert(host, Dependents { server: host, with_contacted, found: BTreeMap::new() });
+        }
+        let devices = Some(Vec::from_iter(found.keys().copied()));
+        let query = Query { devices, since: Some(earliest.minus(HISTORY)), ..self.query() };
+        self.rollups.scan(&query, self.state, |row| {
+            for id in [row.initiator.device, row.responder.device].into_iter().flatten() {
+                found.entry(id).and_modify(|dependents| dependents.add(row));
+            }
+        })?;
+        for Wanted { alert, member, host } in wanted {
+            let alert = &mut alerts[alert];
+            let began = alert.detail.get("began").and_then(|time| time.parse().ok());
+            let text =
+                words(&(self.state)(), self.tenant, &found[&host], began.unwrap_or(alert.at));
+            alert.detail.insert(member.to_owned(), text);
+        }
+        Ok(())
+    }
+
+    /// Copies what the alerts' findings already say, and returns the rest.
+    fn keep_known_dependents(&self, alerts: &mut [Alert]) -> Vec<Wanted> {
+        let mut wanted = Vec::new();
+        for (at, alert) in alerts.iter_mut().enumerate() {
+            if catalogue::find(&alert.key.rule).is_none_or(|rule| rule.tactic().is_none()) {
+                continue;
+            }
+            let state = (self.state)();
+            let known =
+                state.finding_of(self.tenant, &alert.key).filter(|one| one.status.is_pending());
+            let before = known.map(|one| traffic(&state, one)).unwrap_or_default();
+            let victim = alert.facts.peer.filter(|_| alert.detail.contains_key(HARM));
+            for (member, end, end_before) in [
+                (SOURCE_DEPENDENTS, alert.facts.source, before.source),
+                (DEPENDENTS, victim, before.peer),
+            ] {
+                let Some(host) = end.and_then(|end| end.device) else { continue };
+                let is_same = end_before.is_some_and(|end| end.device == Some(host));
+                match known.and_then(|one| one.detail.get(member)).filter(|_| is_same) {
+                    Some(text) => _ = alert.detail.insert(member.to_owned(), text.clone()),
+                    None => wanted.push(Wanted { alert: at, member, host }),
+                }
+            }
+        }
+        wanted
+    }
+}
+
+/// `4 infusion pumps (life support) in Ward 4`. An intruder can make its victims call it, so later ones do not count.
+fn words(state: &State, tenant: &TenantId, dependents: &Dependents, began: Timestamp) -> String {
+    let mut classes = BTreeMap::<String, usize>::new();
+    let mut areas = BTreeSet::new();
+    let mut has_life_support = false;
+    for dependent in dependents.found.values() {
+        let is_earlier = dependent.counts().is_some_and(|(_, counts)| counts.first < began);
+        let device = dependent.end.device.and_then(|id| device_within(state, tenant, id, None));
+        let Some(device) = device.filter(|device| is_earlier && is_care_device(device)) else {
+            continue;
+        };
+        *classes.entry(class_noun(&device)).or_default() += 1;
+        has_life_support |= explain(built_in(), &device).life_support;
+        let around = state.surroundings(&device);
+        let area =
+            around.label(&device, Field::CareArea).or(around.label(&device, Field::Location));
+        areas.extend(area.map(str::to_owned));
+    }
+    if classes.is_empty() {
+        return NO_DEPENDENTS.to_owned();
+    }
+    let mut classes = Vec::from_iter(classes);
+    classes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+    let others: usize = classes.iter().skip(NAMED_MAX).map(|(_, count)| count).sum();
+    classes.truncate(NAMED_MAX);
+    classes.extend((others > 0).then(|| ("other medical device".to_owned(), others)));
+    let counts = Vec::from_iter(classes.iter().map(|(noun, count)| plural(*count, noun)));
+    let devices =
+        listed(&counts, counts.len()) + if has_life_support { " (life support)" } else { "" };
+    match areas.is_empty() {
+        true => devices,
+        false => format!("{devices} in {}", listed(&Vec::from_iter(areas), NAMED_MAX)),
+    }
+}

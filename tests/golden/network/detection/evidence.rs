@@ -1,0 +1,220 @@
+//! Everyday work that resembles an attack, and attacks that hide behind it. Model-labelled.
+
+use wardmesh_common::random::SplitMix64;
+
+use super::severity::{HOSPITAL, intrusion, morning};
+use super::*;
+
+/// Debian's programs, and a community hospital with an update server.
+pub(super) static LAB: Baseline = Baseline::of("fleets/ordinary");
+static COMMUNITY: Baseline = Baseline::of("network/policies/standing/history");
+
+const UPDATE_SERVER: &str = "10.20.0.22";
+const JUMP_HOST: &str = "10.20.0.90";
+const ARCHIVE: &str = "10.20.0.20";
+
+fn after(baseline: &Baseline, parts: &[&[Event]]) -> Cluster {
+    let mut cluster = baseline.learned();
+    parts.iter().for_each(|part| play(&mut cluster, part));
+    cluster
+}
+
+fn open(cluster: &Cluster, rule: &str) -> Vec<String> {
+    texts(&cluster.get(&format!("findings?rule={rule}&status=open"))["data"], "severity")
+}
+
+fn with_name(mut event: Event, name: &str) -> Event {
+    event.attributes.push(Attribute { key: "peer.name".into(), values: vec![name.to_owned()] });
+    event
+}
+
+#[test]
+fn an_update_server_may_install_on_the_computers_that_poll_it() {
+    let push = events("alarms/software-pushed-to-computers");
+    let cluster = after(&COMMUNITY, &[&push]);
+    assert_eq!(cluster.alarms(), [""; 0]);
+    assert_eq!(open(&cluster, "remote-administration"), ["low"]);
+
+    let at = push[0].observed_at.minus(hours(2));
+    let calls = (0..40).map(|minute| {
+        flow(
+            at.plus(Duration::from_mins(minute)),
+            UPDATE_SERVER,
+            ("198.18.9.9", 443, "tls"),
+            [900, 900],
+        )
+    });
+    let mut intruded = Vec::from_iter(calls);
+    intruded.push(flow(
+        at.plus(hours(1)),
+        UPDATE_SERVER,
+        ("10.20.0.10", 3_389, "rdp"),
+        [90_000, 900_000],
+    ));
+    let relabelled = |ip: &str, class: &str| {
+        let mut cluster = COMMUNITY.learned();
+        cluster.post(&format!("devices/labels?ip={ip}"), &json!({"labels": {"class": class}}));
+        play(&mut cluster, &push);
+        cluster.offline.settle();
+        cluster
+    };
+    for (cluster, why) in [
+        (relabelled(UPDATE_SERVER, "domain-controller"), "a domain controller"),
+        (relabelled("10.20.40.133", "domain-controller"), "on a domain controller"),
+        (relabelled("10.20.40.133", "ultrasound"), "on a medical device"),
+        (after(&COMMUNITY, &[&intruded, &push]), "it is in an incident"),
+    ] {
+        let found = open(&cluster, "remote-administration");
+        assert!(
+            found.contains(&"high".to_owned()) && !found.contains(&"low".to_owned()),
+            "{why}: {:?}",
+            cluster.alarms()
+        );
+    }
+}
+
+#[test]
+fn calls_are_one_low_finding_until_they_outlast_a_meeting_or_return() {
+    let call = events("alarms/video-call-on-new-service");
+    let again = |minutes| later(&call, Duration::from_mins(minutes));
+    for (parts, expected) in [
+        (vec![call.clone()], "low"),
+        (Vec::from_iter(call.chunks(20).map(<[_]>::to_vec)), "low"),
+        (vec![call.clone(), again(45), again(90), again(135)], "medium"),
+        (vec![call.clone(), again(24 * 60)], "medium"),
+    ] {
+        let cluster = after(&COMMUNITY, &Vec::from_iter(parts.iter().map(Vec::as_slice)));
+        assert_eq!(open(&cluster, "beacon"), [expected], "{} parts", parts.len());
+    }
+}
+
+#[test]
+fn an_administrators_visit_excuses_no_upload_from_the_archive() {
+    let visit = flow(morning(), JUMP_HOST, (ARCHIVE, 22, "ssh"), [9_000, 9_000]);
+    let call = |minute, bytes| {
+        let at = morning().plus(Duration::from_mins(minute));
+        with_name(flow(at, ARCHIVE, ("198.18.9.9", 443, "tls"), [bytes, 900]), "drop.example")
+    };
+    let calls = Vec::from_iter((5..25).map(|minute| call(minute, 900)));
+    let mut rhythm = counted(&calls[19], "periodic", [19, 1_140]);
+    rhythm
+        .attributes
+        .push(Attribute { key: "signal.object".into(), values: vec!["drop.example".to_owned()] });
+    let mut cluster = after(&HOSPITAL, &[&[visit], &calls, &[rhythm]]);
+    assert_eq!(open(&cluster, "beacon"), ["medium"], "it may be new software");
+    play(&mut cluster, &[call(30, 150_000_000)]);
+    assert_eq!(open(&cluster, "unusual-upload"), ["high"]);
+    assert_eq!(open(&cluster, "incident"), ["critical"]);
+}
+
+#[test]
+fn a_scanner_that_queries_its_own_archive_in_bulk_is_reported() {
+    let query = flow(morning(), "10.20.2.21", (ARCHIVE, 104, "dicom"), [200_000, 600_000]);
+    let cluster = after(&HOSPITAL, &[&[counted(&query, "dicom-queries", [1_350, 0]), query]]);
+    assert_eq!(open(&cluster, "dicom-harvesting"), ["medium"]);
+}
+
+#[test]
+fn a_step_is_dated_when_its_act_began() {
+    let cluster = after(&LAB, &[&events("fleets/banner-scan"), &events("alarms/rewritten-files")]);
+    let steps = &cluster.list("findings?rule=incident")[0]["timeline"];
+    assert_eq!(texts(steps, "rule"), ["host-scan", "mass-file-change"]);
+    assert!(steps[1]["at"].to_string().contains("T04:36:2"), "{steps}");
+
+    let copy = |hour, bytes| {
+        flow(morning().plus(hours(hour)), "10.20.3.35", ("10.20.0.70", 445, "smb"), [9_000, bytes])
+    };
+    let cluster = after(&HOSPITAL, &[&[copy(0, 2_000_000), copy(5, 900_000_000)]]);
+    let began = &cluster.list("findings?rule=unusual-transfer")[0]["detail"]["began"];
+    assert!(began.to_string().contains("T14:00"), "{began}");
+}
+
+/// A connection that the server accepted, and on which the client sent nothing.
+fn probe(at: Timestamp, from: &str, to: &str, port: u16) -> Event {
+    let protocol =
+        [(22, "ssh"), (5_900, "vnc"), (23, "telnet")].iter().find(|(own, _)| *own == port);
+    let mut event = flow(at, from, (to, port, ""), [280, 260]);
+    event.service.as_mut().unwrap().protocol = protocol.map(|(_, name)| (*name).into());
+    event
+        .counters
+        .iter_mut()
+        .filter(|one| one.key.ends_with("packets"))
+        .for_each(|one| one.value = 4);
+    event.counters.push(Counter { key: wardmesh_common::calls::NO_DATA.into(), value: 1 });
+    event
+}
+
+#[test]
+fn connections_without_data_lower_no_finding_and_make_no_session() {
+    const PORTS: [u16; 10] = [22, 23, 104, 135, 443, 445, 3_389, 5_900, 5_985, 8_530];
+    let hosts = [
+        "10.20.3.35",
+        "10.20.3.36",
+        JUMP_HOST,
+        ARCHIVE,
+        "10.20.0.10",
+        "10.20.0.25",
+        "10.20.0.40",
+        "10.20.0.70",
+        "10.20.1.21",
+        "10.20.2.22",
+    ];
+    let mut attack = intrusion(true);
+    attack.extend([
+        flow(morning(), "10.20.3.36", ("10.20.0.25", 22, "ssh"), [9_000, 9_000]),
+        flow(morning(), "10.20.3.36", ("10.20.1.21", 443, "tls"), [900, 900]),
+        flow(morning(), ARCHIVE, ("198.18.9.9", 443, "tls"), [150_000_000, 900]),
+    ]);
+    // The findings by rule and source, each with its highest severity and the hosts that it reached.
+    let found = |history: &[Event], today: &[Event]| {
+        let mut cluster = HOSPITAL.learned_with(history);
+        play(&mut cluster, today);
+        cluster.offline.settle();
+        let mut all = BTreeMap::<_, (usize, u64)>::new();
+        for one in cluster.list("findings?status=open&limit=1000") {
+            let rank = ["low", "medium", "high", "critical"]
+                .iter()
+                .position(|own| one["severity"] == *own);
+            let known =
+                all.entry((one["rule"].to_string(), one["source"]["ip"].to_string())).or_default();
+            *known = (*known).max((rank.unwrap_or(0), one["reached_count"].as_u64().unwrap()));
+        }
+        all
+    };
+    let is_session = |(rule, _): &(String, String)| {
+        ["remote-", "password-", "unapproved-"].iter().any(|word| rule.contains(word))
+    };
+    let before = found(&[], &attack);
+    let mut random = SplitMix64::new(91);
+    for round in 0..wardmesh_common::testkit::sized(4, 40) {
+        let mut probes = |from: Timestamp, seconds: u64| {
+            let bursts = (0..80).flat_map(|_| {
+                let at = from.plus(Duration::from_secs(random.roll(seconds)));
+                let source = hosts[random.roll(10) as usize];
+                let target = *hosts.get(random.roll(12) as usize).unwrap_or(&"198.18.9.9");
+                let port = PORTS[random.roll(10) as usize];
+                let count = [1, 1, 1, 30][random.roll(4) as usize];
+                (0..count).map(move |second| {
+                    probe(at.plus(Duration::from_secs(second)), source, target, port)
+                })
+            });
+            Vec::from_iter(bursts.filter(|one| one.device.ip != one.peer.unwrap().ip))
+        };
+        let history = probes(morning().minus(hours(10 * 24)), 9 * 24 * 3_600);
+        let today = [probes(morning().minus(hours(3)), 6 * 3_600), attack.clone()].concat();
+        let now = found(&history, &today);
+        for (finding, (rank, _)) in &before {
+            assert!(
+                now.get(finding).is_some_and(|(own, _)| own >= rank),
+                "round {round}: {finding:?}: {now:#?}"
+            );
+        }
+        for (finding, outcome) in now.iter().filter(|(finding, _)| is_session(finding)) {
+            assert_eq!(
+                before.get(finding).map(|one| one.1),
+                Some(outcome.1),
+                "round {round}: {finding:?}"
+            );
+        }
+    }
+}
