@@ -406,6 +406,13 @@ impl Message {
         self.severity == Severity::Low && self.facts["detail"][CHANGE].is_string()
     }
 
+    /// Whether it ends an incident that goes on as a part of another.
+    pub(super) fn is_merge(&self) -> bool {
+        let reason = self.facts["detail"]["closed"].as_str();
+        self.kind == Kind::Finding(Transition::Resolved)
+            && reason.is_some_and(|text| text.starts_with("merged into"))
+    }
+
     /// The items of a list among the facts.
     pub(super) fn list(&self, fact: &str) -> &[Value] {
         self.facts[fact].as_array().map_or(&[], Vec::as_slice)

@@ -187,7 +187,9 @@ impl Worker {
         while batch.len() < limit && !self.reader.is_at_end(&state()) {
             let is_noise = |one: &Message| {
                 self.queue.is_digest()
-                    && (one.kind == Kind::Finding(Transition::Updated) || one.is_change())
+                    && (one.kind == Kind::Finding(Transition::Updated)
+                        || one.is_change()
+                        || one.is_merge())
             };
             let state = state();
             let is_long = self.reader.is_at_campaign(&state);

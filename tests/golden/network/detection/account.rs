@@ -150,6 +150,24 @@ fn people_hear_again_when_files_change_data_leaves_or_a_medical_device_is_reache
 }
 
 #[test]
+fn a_merged_incident_is_not_announced_as_resolved() {
+    let mut cluster = zoned("office");
+    let mut mailbox = Mailbox::of(&cluster, json!({"min_severity": "medium"}));
+    play(&mut cluster, &intrusion(true));
+    let from_other = |hour, target: (&str, u16, &'static str), bytes| {
+        flow(morning().plus(hours(hour)), "10.20.3.36", target, [bytes, 9_000])
+    };
+    let upload = from_other(4, ("198.19.5.5", 443, "tls"), 900_000_000);
+    play(&mut cluster, &[from_other(3, ("10.20.0.25", 22, "ssh"), 9_000), upload.clone()]);
+    assert_eq!(cluster.list("findings?rule=incident&status=open").len(), 2);
+    let at = morning().plus(hours(5));
+    play(&mut cluster, &[flow(at, PUMP_SERVER, ("10.20.3.36", 5_985, "http"), [9_000, 9_000])]);
+    play(&mut cluster, &later(&[upload], hours(2)));
+    assert_eq!(cluster.list("findings?rule=incident&status=resolved").len(), 1);
+    assert!(mailbox.fetch(&cluster).iter().all(|mail| !mail.contains("Resolved")));
+}
+
+#[test]
 fn the_labs_ransomware_is_announced_after_its_scan() {
     let mut cluster = LAB.learned();
     let mut mailbox = Mailbox::of(&cluster, json!({"min_severity": "medium"}));
