@@ -6,8 +6,8 @@ use wardmesh_domain::state::settings::HostRole::{self, Monitoring, Proxy, Scanne
 
 use self::Ability::{ChangeFiles, Connect, Disrupt, Prepare, RunCode, TakeData};
 use self::Relation::{
-    Administrator, Installed, Need, Negotiated, NewServer, OwnAdministrator, OwnServer, Poller,
-    UpdateServer, UsualReceiver, UsualTool, Vendor,
+    Administrator, Engineer, Installed, Need, Negotiated, NewServer, OwnAdministrator, OwnServer,
+    Poller, UpdateServer, UsualReceiver, UsualTool, Vendor,
 };
 use super::acts::MB;
 
@@ -52,6 +52,7 @@ pub(super) enum Relation {
     Administrator,
     Installed,
     NewServer,
+    Engineer,
     Poller,
 }
 
@@ -69,6 +70,9 @@ impl Relation {
             Administrator => "It is a usual administration host",
             Installed => "A usual administration host had just worked on it or its target",
             NewServer => "It is a new server beside its target",
+            Engineer => {
+                "It may be a service engineer, on site or through the VPN: check the booking"
+            }
             Poller => "It usually polls or scans many hosts",
         }
     }
@@ -378,7 +382,7 @@ pub(super) const REMOTE_SESSION: Concern = Concern {
     protected: High,
     analogy: Analogy::AnyTool,
     newcomer: Newcomer::Target,
-    relations: &[UsualTool, Vendor, Administrator, Installed],
+    relations: &[UsualTool, Vendor, Administrator, Installed, Engineer],
     roles: &[Scanner],
     ..INTERNAL
 };
@@ -388,8 +392,11 @@ pub(super) const REMOTE_EXECUTION: Concern = Concern {
     relations: &[UsualTool, Vendor, UpdateServer, Administrator, Installed, NewServer],
     ..REMOTE_SESSION
 };
-pub(super) const ADMIN_SHARE: Concern =
-    Concern { action: "used an admin share on", ..REMOTE_EXECUTION };
+pub(super) const ADMIN_SHARE: Concern = Concern {
+    action: "used an admin share on",
+    relations: &[UsualTool, Vendor, UpdateServer, Administrator, Installed, NewServer, Engineer],
+    ..REMOTE_EXECUTION
+};
 
 pub(super) const HOST_SCAN: Concern = Concern {
     rule: "host-scan",
@@ -398,6 +405,9 @@ pub(super) const HOST_SCAN: Concern = Concern {
     roles: &[Scanner, Monitoring],
     ..GRAVE
 };
+/// A printer's driver or a technician looks for devices in one subnet.
+pub(super) const DEVICE_SEARCH: Concern =
+    Concern { ordinary: Medium, protected: Medium, ..HOST_SCAN };
 pub(super) const PORT_SCAN: Concern =
     Concern { rule: "port-scan", action: "scanned the ports of", roles: &[Scanner], ..HOST_SCAN };
 /// No relation explains it.

@@ -81,6 +81,9 @@ impl Case<'_> {
             }
             (Relation::Administrator, Some(target)) => self.may_administer(deed, target),
             (Relation::NewServer, Some(target)) => self.is_new_server(deed, target),
+            (Relation::Engineer, Some(target)) => {
+                vendor.is_none() && self.may_be_engineer(deed, target)
+            }
         };
         deed.concern.relations.iter().copied().find(holds)
     }
@@ -143,11 +146,12 @@ impl Case<'_> {
     /// Whether a connection that the pair has open names further ports, as FTP does.
     fn is_negotiated(&self, deed: &Deed<'_>, target: Target) -> bool {
         let Some(call) = Call::of(&deed.used.latest) else { return false };
+        // Both ends of RPC have dynamic ports, so a mirror that loses the handshake can turn the call around.
+        let may_be_reversed = deed.used.latest.protocol.as_deref() == Some("dcerpc");
         self.history.contacts_with(target.host.id).iter().any(|contact| {
+            let direction = if may_be_reversed { Direction::Outbound } else { contact.direction };
             contact.last.plus(HOUR) >= deed.used.first
-                && contact
-                    .call()
-                    .is_some_and(|first| protocols::negotiates(first, contact.direction, call))
+                && contact.call().is_some_and(|first| protocols::negotiates(first, direction, call))
         })
     }
 
@@ -307,6 +311,24 @@ impl Case<'_> {
             && is_server(target.role)
             && target.role.is_protected()
             && are_neighbours(row.initiator.ip, row.responder.ip)
+    }
+
+    /// Whether a visiting computer works on one medical host beside it, or a computer in the VPN has one session.
+    fn may_be_engineer(&self, deed: &Deed<'_>, target: Target) -> bool {
+        let row = &deed.used.latest;
+        let is_on_site = target.role.is_medical()
+            && !self.is_established(&self.host, deed.began())
+            && are_neighbours(row.initiator.ip, row.responder.ip);
+        let network = self.state.network_of(self.tenant, &self.history.site, row.initiator.ip);
+        let holds_keys =
+            matches!(target.role, Role::DomainController | Role::Hypervisor | Role::BackupServer);
+        let is_remote = network.is_some_and(|one| one.zone == "vpn")
+            && row.remote_tool().is_some()
+            && !holds_keys;
+        let mut sessions = self.history.recent(|topic| matches!(topic, Topic::Administers(_)));
+        matches!(self.role, Role::Office | Role::Other)
+            && (is_on_site || is_remote)
+            && sessions.all(|(_, object, used)| object == deed.object || self.is_usual(used))
     }
 
     /// Whether the actor is a server that usually tries this service, ping or SNMP on many hosts.

@@ -14,10 +14,13 @@ use wardmesh_store::rollups::{DAY, End, HOUR, Reply, Row, floor};
 
 use super::acts::{Object, Service, Topic};
 use super::case::Case;
-use super::concerns::{Concern, DEVICE_HOST_SCAN, DEVICE_PORT_SCAN, HOST_SCAN, PORT_SCAN};
+use super::concerns::{
+    Concern, DEVICE_HOST_SCAN, DEVICE_PORT_SCAN, DEVICE_SEARCH, HOST_SCAN, PORT_SCAN,
+};
 use super::disputes::Distrust;
 use super::history::{Target, Use};
 use super::hosts::{Host, hash};
+use super::records::are_neighbours;
 use super::roles::Role;
 use super::statements::{Report, add_amounts, some, span};
 use super::weighing::Deed;
@@ -160,6 +163,19 @@ fn service_name(Service(transport, port): Service) -> String {
 
 fn count(attempts: &[Attempt<'_>], is_counted: impl Fn(&Target) -> bool) -> usize {
     attempts.iter().filter(|one| is_counted(one.target)).count()
+}
+
+/// Whether the attempts stay in one subnet, and use only ping, SNMP or printing.
+fn is_device_search(tried: &[Attempt<'_>]) -> bool {
+    tried.iter().all(|one| {
+        let is_harmless = matches!(
+            one.service,
+            Service(Transport::Icmp, _)
+                | Service(Transport::Udp, Some(161))
+                | Service(Transport::Tcp, Some(515 | 631 | 9_100))
+        );
+        is_harmless && are_neighbours(one.ip, tried[0].ip)
+    })
 }
 
 impl Case<'_> {
@@ -308,7 +324,13 @@ impl Case<'_> {
     }
 
     fn host_scan(&self, tried: &[Attempt<'_>]) -> Option<Alert> {
-        let concern = if self.role == Role::MedicalDevice { &DEVICE_HOST_SCAN } else { &HOST_SCAN };
+        let concern = match self.role {
+            Role::MedicalDevice => &DEVICE_HOST_SCAN,
+            Role::Office if self.distrust < Distrust::Suspect && is_device_search(tried) => {
+                &DEVICE_SEARCH
+            }
+            _ => &HOST_SCAN,
+        };
         let services = BTreeSet::from_iter(tried.iter().map(|one| one.service));
         let mut answers = BTreeMap::<_, (bool, &Target)>::new();
         for one in tried {

@@ -42,6 +42,8 @@ pub enum Feature {
     DigestTopic,
     /// A high upload and a beacon make an incident even on one connection.
     TheftOnControlChannel,
+    /// A scanned host's findings join the scan's incident only if they began after it.
+    NewerThanScan,
 }
 
 impl Feature {
@@ -58,7 +60,10 @@ impl Feature {
             | Self::FeedsAndTickets
             | Self::WidespreadIndicators
             | Self::StoredFilters => 5,
-            Self::IndicatorTerms | Self::DigestTopic | Self::TheftOnControlChannel => 6,
+            Self::IndicatorTerms
+            | Self::DigestTopic
+            | Self::TheftOnControlChannel
+            | Self::NewerThanScan => 6,
         }
     }
 }

@@ -89,6 +89,68 @@ fn calls_are_one_low_finding_until_they_outlast_a_meeting_or_return() {
 }
 
 #[test]
+fn one_session_of_a_visitor_or_from_the_vpn_may_be_an_engineers() {
+    const SCANNER: &str = "10.20.2.21";
+    for (source, targets, expected) in [
+        ("10.20.2.200", &[SCANNER][..], "medium"),
+        ("10.50.0.7", &[SCANNER], "medium"),
+        ("10.20.2.200", &[SCANNER, "10.20.2.22"], "high"),
+        ("10.50.0.7", &[SCANNER, ARCHIVE], "high"),
+        ("10.50.0.7", &["10.20.0.10"], "high"),
+        ("10.20.3.200", &[SCANNER], "high"),
+    ] {
+        let mut cluster = HOSPITAL.learned();
+        cluster.post("networks", &json!({"site": "a", "prefix": "10.50.0.0/24", "zone": "vpn"}));
+        for target in targets {
+            play(
+                &mut cluster,
+                &[flow(morning(), source, (target, 3_389, "rdp"), [90_000, 900_000])],
+            );
+        }
+        assert_eq!(open(&cluster, "remote-administration"), [expected], "{source} {targets:?}");
+    }
+}
+
+#[test]
+fn a_search_for_printers_in_one_subnet_is_medium() {
+    for (port, subnets, expected) in [(9_100, 1, "medium"), (9_100, 2, "high"), (445, 1, "high")] {
+        let attempts = (0..60).map(|host| {
+            let target = format!("10.20.{}.{}", 8 + host % subnets, 100 + host);
+            let mut event = flow(morning(), "10.20.3.35", (&target, port, ""), [60, 0]);
+            event.counters.retain(|one| !one.key.starts_with("peer_"));
+            event
+        });
+        let cluster = after(&HOSPITAL, &[&Vec::from_iter(attempts)]);
+        assert_eq!(open(&cluster, "host-scan"), [expected], "{port} in {subnets}");
+    }
+}
+
+#[test]
+fn a_scan_does_not_make_a_step_of_what_its_target_did_before() {
+    let uploads = |hour| {
+        flow(
+            morning().plus(hours(hour)),
+            "10.20.3.36",
+            ("198.18.9.8", 443, "tls"),
+            [900_000_000, 900],
+        )
+    };
+    let attempts = (1..=120).map(|host| {
+        flow(
+            morning().plus(hours(2)),
+            "10.20.3.35",
+            (&format!("10.20.3.{host}"), 445, "smb"),
+            [300, 300],
+        )
+    });
+    let scan = Vec::from_iter(attempts);
+    let cluster = after(&HOSPITAL, &[&[uploads(0)], &scan, &[uploads(4)]]);
+    assert_eq!(open(&cluster, "incident"), [""; 0], "{:?}", cluster.alarms());
+    let cluster = after(&HOSPITAL, &[&scan, &[uploads(4)]]);
+    assert_eq!(open(&cluster, "incident"), ["high"], "{:?}", cluster.alarms());
+}
+
+#[test]
 fn an_administrators_visit_excuses_no_upload_from_the_archive() {
     let visit = flow(morning(), JUMP_HOST, (ARCHIVE, 22, "ssh"), [9_000, 9_000]);
     let call = |minute, bytes| {

@@ -139,9 +139,13 @@ impl State {
         };
         let is_source =
             |id| source.device.is_some_and(|own| self.whole_of(own) == self.whole_of(id));
-        let is_involved = |id| {
-            is_source(id) || earlier.first_seen <= later.last_seen && self.has_reached(earlier, id)
-        };
+        // A scan gives no control of a host, so it cannot explain what that host was doing before.
+        let is_scan = self.has(Feature::NewerThanScan)
+            && catalogue::find(&earlier.rule).and_then(|rule| rule.tactic())
+                == Some(catalogue::Tactic::Discovery);
+        let since = if is_scan { later.first_seen } else { later.last_seen };
+        let is_involved =
+            |id| is_source(id) || earlier.first_seen <= since && self.has_reached(earlier, id);
         if later.rule == SILENT {
             return later
                 .devices

@@ -49,6 +49,11 @@ impl<'a> Action<'a> {
     }
 }
 
+/// The severity from which a step is more than a change between related hosts.
+fn least_unexplained(step: &Finding) -> Severity {
+    if step.detail.contains_key(RELATION) { Severity::High } else { Severity::Medium }
+}
+
 impl State {
     /// The most severe of an incident's findings. Ties go to harm, then an attack's goal, a medical target and an earlier start.
     #[doc(hidden)]
@@ -81,16 +86,14 @@ impl State {
             Some(Tactic::Collection | Tactic::Exfiltration | Tactic::Impact) => true,
             Some(_) => step.detail.contains_key(HARM) || self.has_answer_from_medical(step),
         };
-        is_harmful && step.severity > Severity::Low
+        is_harmful && step.severity >= least_unexplained(step)
     }
 
     /// The hosts on which a step gave an intruder a session or ran commands.
     #[doc(hidden)]
     pub fn entered_by(&self, step: &Finding) -> Vec<DeviceId> {
-        let least =
-            if step.detail.contains_key(RELATION) { Severity::High } else { Severity::Medium };
         if step.rule != "remote-administration"
-            || step.severity < least
+            || step.severity < least_unexplained(step)
             || !self.status_of(step).is_pending()
         {
             return Vec::new();
