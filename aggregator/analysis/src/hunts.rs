@@ -138,7 +138,10 @@ impl Scan {
         self.report.events += 1;
         self.earliest = Some(self.earliest.map_or(at, |earliest| earliest.min(at)));
         for ioc in self.matcher.matches(observed) {
-            let Some(terms) = self.matcher.terms(&ioc, &stored.event, now) else { continue };
+            let Some(mut terms) = self.matcher.terms(&ioc, &stored.event, now) else { continue };
+            terms.is_caller = self.matcher.has_terms
+                && self.search.feed().is_some()
+                && crate::indicators::matcher::is_caller(&ioc, &stored.event);
             if self.terms.get(&ioc).is_none_or(|known| terms.severity() > known.severity()) {
                 self.terms.insert(ioc.clone(), terms);
             }

@@ -222,6 +222,26 @@ fn an_indicator_matches_only_as_widely_as_its_pattern_and_its_confidence_bounds_
 }
 
 #[test]
+fn a_listed_address_that_only_tries_a_public_server_is_low() {
+    for (bytes, expected) in [(900, "low"), (900_000, "high")] {
+        let mut cluster = Cluster::new();
+        let listed = indicator("[ipv4-addr:value = '198.18.7.1']", json!({"confidence": 90}));
+        let _feed = follow(&cluster, json!([listed]));
+        let events = Traffic::local("198.18.7.1", "10.20.9.10").tcp(443, b"x", b"y").events();
+        let mut events =
+            Vec::from_iter(events.into_iter().filter(|one| one.kind == EventKind::Flow));
+        events[0]
+            .counters
+            .iter_mut()
+            .filter(|one| one.key == "bytes")
+            .for_each(|one| one.value = bytes);
+        cluster.replay("a", &events);
+        cluster.watch(&events);
+        assert_eq!(cluster.list("findings?rule=indicator-seen")[0]["severity"], expected);
+    }
+}
+
+#[test]
 fn a_finding_names_its_feed_threat_and_marking_and_follows_the_latest_version() {
     let version = |day: u8, is_revoked: bool| {
         let further = json!({

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
-use wardmesh_common::event::Event;
+use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::indicator_terms::Terms;
@@ -21,6 +21,21 @@ pub fn observables(event: &Event) -> BTreeSet<Indicator> {
     let mut all = Indicator::all_of(event);
     all.extend(literals.map(Indicator::Address));
     all
+}
+
+/// A visit from outside that moves this much is more than a scan.
+const VISIT_BYTES_MIN: u64 = 100_000;
+
+/// Whether a listed address is the client of a connection that moved little data.
+pub(crate) fn is_caller(ioc: &Ioc, event: &Event) -> bool {
+    let (Some(peer), Some(service)) = (event.peer, &event.service) else {
+        // A sighting shows only that the address sent a packet.
+        return event.kind == EventKind::Sighting
+            && event.device.ip.is_some_and(|ip| ioc.holds(ip));
+    };
+    let client = if peer.port == service.port { event.device.ip } else { peer.ip };
+    let bytes: u64 = ["bytes", "peer_bytes"].into_iter().filter_map(|key| event.count(key)).sum();
+    bytes < VISIT_BYTES_MIN && client.is_some_and(|ip| ioc.holds(ip))
 }
 
 /// The way in which an event has an indicator's value.
@@ -63,6 +78,8 @@ pub(crate) struct Matcher {
     /// The prefix lengths in use, so that an address takes one lookup for each.
     lengths: BTreeSet<u8>,
     limited: BTreeMap<Ioc, Listing>,
+    /// The list has more than periods, so its cluster reads terms.
+    pub(crate) has_terms: bool,
 }
 
 impl Matcher {
@@ -70,6 +87,7 @@ impl Matcher {
     pub(crate) fn new(list: &str) -> Self {
         let mut matcher = Self::default();
         for (ioc, listing) in list.lines().filter_map(Listing::of_line) {
+            matcher.has_terms |= listing.terms().any(|one| *one != one.period_only());
             if !listing.is_unlimited() {
                 matcher.limited.insert(ioc.clone(), listing);
             }

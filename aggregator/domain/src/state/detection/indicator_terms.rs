@@ -14,6 +14,7 @@ use super::findings::Severity;
 /// The members of a finding's `detail` that the terms fill.
 pub(super) const THREAT: &str = "threat";
 pub(super) const NOT_COMPARED: &str = "not_compared";
+const DIRECTION: &str = "direction";
 const CONFIDENCE: &str = "confidence";
 const MARKING: &str = "marking";
 
@@ -37,6 +38,8 @@ pub struct Terms {
     pub is_exact: bool,
     /// The host serves anybody's files.
     pub is_shared: bool,
+    /// The listed address only called in, and moved little data. Scanners try every public server.
+    pub is_caller: bool,
     /// The parts of the pattern that traffic cannot be compared with, such as `path`.
     pub unseen: Vec<String>,
     /// From 0 to 100.
@@ -57,6 +60,7 @@ impl Terms {
             match item.split_at_checked(1)? {
                 ("p", port) => terms.port = Some(port.parse().ok()?),
                 ("x", "") => terms.is_exact = true,
+                ("i", "") => terms.is_caller = true,
                 ("s", "") => terms.is_shared = true,
                 ("u", part) => terms.unseen.push(part.to_owned()),
                 ("c", confidence) => terms.confidence = Some(confidence.parse().ok()?),
@@ -83,7 +87,7 @@ impl Terms {
         let is_wider = !self.unseen.is_empty();
         match self.confidence {
             Some(..30) => Severity::Low,
-            _ if is_wider && self.is_shared => Severity::Low,
+            _ if self.is_caller || is_wider && self.is_shared => Severity::Low,
             Some(..70) => Severity::Medium,
             _ if is_wider => Severity::Medium,
             _ => Severity::High,
@@ -94,6 +98,7 @@ impl Terms {
     pub(super) fn describe(&self, detail: &mut BTreeMap<String, String>) {
         let members = [
             (THREAT, self.threat.clone()),
+            (DIRECTION, if self.is_caller { "inbound" } else { "" }.to_owned()),
             (NOT_COMPARED, self.unseen.join(", ")),
             (CONFIDENCE, self.confidence.map(|own| format!("{own} of 100")).unwrap_or_default()),
             (
@@ -121,6 +126,7 @@ impl fmt::Display for Terms {
         items.extend(self.port.map(|port| format!("p{port}")));
         items.extend(self.is_exact.then(|| "x".to_owned()));
         items.extend(self.is_shared.then(|| "s".to_owned()));
+        items.extend(self.is_caller.then(|| "i".to_owned()));
         items.extend(self.unseen.iter().map(|part| format!("u{part}")));
         items.extend(self.confidence.map(|confidence| format!("c{confidence}")));
         items.extend((!self.marking.is_empty()).then(|| format!("m{}", self.marking)));
@@ -137,7 +143,8 @@ mod tests {
 
     #[test]
     fn a_word_is_read_as_it_was_written() {
-        for word in ["1..2", "1..2,p443,x,s,upath,ufile:name,c30,mAMBER+STRICT,tA,\u{a0}b", "tt"] {
+        for word in ["1..2", "1..2,p443,x,s,i,upath,ufile:name,c30,mAMBER+STRICT,tA,\u{a0}b", "tt"]
+        {
             assert_eq!(Terms::parse(word).map(|terms| terms.to_string()).as_deref(), Some(word));
         }
         assert_eq!(["p70000", "1..", "é", "x,,s"].map(Terms::parse), [None, None, None, None]);
