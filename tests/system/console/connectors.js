@@ -66,17 +66,23 @@ export function connectors({ scenario, shows, inspect, tab }) {
     const page = tab();
     const indicator = (value) => ({ type: "indicator", id: value, pattern: `[ipv4-addr:value = '${value}']` });
     const objects = [indicator("192.0.2.77")];
-    await withServer(() => ({ objects }), async (url) => {
-      await add("TAXII feed", `${url}/api1/collections/c/`, "Indicators added: 1");
+    const collections = [{ id: "c", title: "Health sector", can_read: true }];
+    const pages = { "/taxii2/": { api_roots: ["/api1/"] }, "/api1/collections/": { collections } };
+    await withServer(({ url }) => pages[url] ?? (url.startsWith("/api1/") ? { objects } : { title: "Discovery" }), async (url) => {
+      await add("TAXII feed", `${url}/taxii2/`, "Health sector");
+      await follow(page, "link", "Health sector");
+      await follow(page, "button", "Add connector");
+      await follow(page, "button", "Preview");
+      await shows(page, "Indicators added: 1");
       await act("Sync now");
       await comesToShow("/console/admin/connectors", "Indicators added: 1");
       objects[0].revoked = true;
-      objects.push(indicator("10.0.0.0/8"));
+      objects.push({ type: "indicator", id: "name", pattern: "[domain-name:value = 'hospital.example']" });
       await act("Sync now");
       await comesToShow("/console/admin/connectors", "indicators removed: 1");
       await follow(page, "link", /^Hunt \d/);
-      assert.equal((await page.locator("main pre").innerText()).trim(), "10.0.0.0/8");
-      await page.goto("/console/findings?filter=10.0.0.0/8");
+      assert.equal((await page.locator("main pre").innerText()).trim(), "hospital.example");
+      await page.goto("/console/findings?filter=rule:indicator-seen");
       await shows(page, "1 finding");
       await page.goto(`/console/findings/${(await page.locator(".rows").innerHTML()).match(/fnd_\w+/)[0]}`);
       await inspect(page);
