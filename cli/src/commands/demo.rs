@@ -55,6 +55,8 @@ const FLEETS: &[simulate::Episode] = &[simulate::Episode::Fleets];
 const AFTER_LEARNING: Duration = Duration::from_hours(4);
 /// The length of each capture that the running demo replays in real time.
 const LIVE_MINUTES: u32 = 30;
+/// The start of each, in which the reading station works.
+const LIVE_READING: Duration = Duration::from_secs(95);
 
 /// How long the inventory may take to be complete.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -323,14 +325,16 @@ fn go_live(
         (at, frame)
     };
     // The portable scanner travels in each capture, and would seem to be at two sites between them.
-    let travellers: Vec<_> = scenario
-        .roster()
-        .into_iter()
-        .filter(|one| one.name.contains("portable"))
-        .map(|one| one.ip.octets())
-        .collect();
-    let stays = |(_, frame): &(_, Vec<u8>)| {
-        !frame.windows(4).any(|part| travellers.iter().any(|ip| ip == part))
+    let addresses = |word: &str| {
+        let named = scenario.roster().into_iter().filter(|one| one.name.contains(word));
+        Vec::from_iter(named.map(|one| one.ip.octets()))
+    };
+    let travellers = addresses("portable");
+    // The history has minutes of each day, so a station that read all day would seem to harvest the archive.
+    let readers = addresses("reading");
+    let stays = |(at, frame): &(Timestamp, Vec<u8>)| {
+        let has = |all: &[[u8; 4]]| frame.windows(4).any(|part| all.iter().any(|ip| ip == part));
+        !has(&travellers) && (at.since(scenario.start) < LIVE_READING || !has(&readers))
     };
     let path = mesh.folder().join(format!("{name}-live.pcap"));
     save_capture(
