@@ -48,10 +48,11 @@ impl Case<'_> {
             busy_hours <= MEETING_HOURS_MAX && Duration::from_hours(busy_hours.into()) < span;
         // A page has a name. Without media, it may be an implant's first hour if the host does something else.
         let is_page = object.name().is_some() && self.distrust == Distrust::None;
-        !self.role.is_protected()
-            && !self.host.has_purpose()
-            && (span <= MEETING_MAX || span <= WORKING_DAY && has_pauses)
-            && (is_page || self.has_media(used))
+        let is_personal = !self.role.is_protected() && !self.host.has_purpose();
+        // People also join calls at a reading station.
+        (span <= MEETING_MAX || span <= WORKING_DAY && has_pauses)
+            && (is_personal && is_page
+                || (is_personal || self.host.is_desk) && self.has_media(used))
     }
 
     /// Whether one beacon belongs to the same meeting as another, which stands for it. A page stands for its media.

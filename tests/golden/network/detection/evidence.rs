@@ -89,6 +89,19 @@ fn calls_are_one_low_finding_until_they_outlast_a_meeting_or_return() {
 }
 
 #[test]
+fn a_reading_station_may_join_a_call_and_a_scanner_may_not() {
+    let call = events("alarms/video-call-on-new-service");
+    let caller = call.iter().find(|one| one.kind == EventKind::Flow).unwrap().device.ip.unwrap();
+    for (class, expected) in [("imaging-workstation", "low"), ("ct-scanner", "high")] {
+        let mut cluster = COMMUNITY.learned();
+        cluster.post(&format!("devices/labels?ip={caller}"), &json!({"labels": {"class": class}}));
+        play(&mut cluster, &call);
+        let found = open(&cluster, "beacon");
+        assert!(!found.is_empty() && found.iter().all(|one| one == expected), "{class}: {found:?}");
+    }
+}
+
+#[test]
 fn one_session_of_a_visitor_or_from_the_vpn_may_be_an_engineers() {
     const SCANNER: &str = "10.20.2.21";
     for (source, targets, expected) in [
