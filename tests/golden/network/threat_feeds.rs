@@ -227,14 +227,13 @@ fn a_listed_address_that_only_tries_a_public_server_is_low() {
         let mut cluster = Cluster::new();
         let listed = indicator("[ipv4-addr:value = '198.18.7.1']", json!({"confidence": 90}));
         let _feed = follow(&cluster, json!([listed]));
-        let events = Traffic::local("198.18.7.1", "10.20.9.10").tcp(443, b"x", b"y").events();
+        let request = b"GET / HTTP/1.1\r\nHost: hospital.example\r\n\r\n";
+        let answer = b"HTTP/1.1 200 OK\r\nServer: nginx\r\nContent-Length: 0\r\n\r\n";
         let mut events =
-            Vec::from_iter(events.into_iter().filter(|one| one.kind == EventKind::Flow));
-        events[0]
-            .counters
-            .iter_mut()
-            .filter(|one| one.key == "bytes")
-            .for_each(|one| one.value = bytes);
+            Traffic::local("198.18.7.1", "10.20.9.10").tcp(80, request, answer).events();
+        events.retain(|one| one.service.as_ref().is_none_or(|service| service.port == Some(80)));
+        let counters = events.iter_mut().flat_map(|one| &mut one.counters);
+        counters.filter(|one| one.key == "bytes").for_each(|one| one.value = bytes);
         cluster.replay("a", &events);
         cluster.watch(&events);
         assert_eq!(cluster.list("findings?rule=indicator-seen")[0]["severity"], expected);

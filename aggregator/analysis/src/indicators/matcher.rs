@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
-use wardmesh_common::event::{Event, EventKind};
+use wardmesh_common::event::Event;
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::indicator_terms::Terms;
@@ -29,9 +29,8 @@ const VISIT_BYTES_MIN: u64 = 100_000;
 /// Whether a listed address is the client of a connection that moved little data.
 pub(crate) fn is_caller(ioc: &Ioc, event: &Event) -> bool {
     let (Some(peer), Some(service)) = (event.peer, &event.service) else {
-        // A sighting shows only that the address sent a packet.
-        return event.kind == EventKind::Sighting
-            && event.device.ip.is_some_and(|ip| ioc.holds(ip));
+        // Such an event shows only that the address sent a packet.
+        return event.device.ip.is_some_and(|ip| ioc.holds(ip));
     };
     let client = if peer.port == service.port { event.device.ip } else { peer.ip };
     let bytes: u64 = ["bytes", "peer_bytes"].into_iter().filter_map(|key| event.count(key)).sum();
