@@ -242,12 +242,13 @@ def check_tickets(nodes: list[Node], cli: Client, secret: Path) -> None:
     assert "*star*" in text and "<b>" not in text and text.count("<a ") == 1 and "/console/work-items/1" in text, text
     call(f"{first}.json", login, "PUT", {"issue": {"status_id": 5}})
     assert call(f"{first}.json", login)["issue"]["priority"]["name"] == "Urgent"
-    call(f"http://{node.http}/api/v1/work-items/3", {}, "PATCH", {"due": "2099-01-01"})
+    due = time.strftime("%Y-%m-%d", time.gmtime(time.time() + 300 * 24 * HOUR))
+    call(f"http://{node.http}/api/v1/work-items/3", {}, "PATCH", {"due": due})
     cli(node, "work close 2 --note sold")
     cli(node, "connectors sync desk")
     third = node.get("work-items/3")["ticket_url"]
     [revision] = call(f"{third}.json?include=journals", login)["issue"]["journals"]
-    assert "now due on 2099-01-01" in revision["notes"], revision
+    assert f"now due on {due}" in revision["notes"], revision
     assert cli(node, "work ticket 1")["tickets"][0]["summary"] == "closed there, not yet seen fixed"
     assert [
         "has ended" in one["notes"] for one in call(f"{second}.json?include=journals", login)["issue"]["journals"]
