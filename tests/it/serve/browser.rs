@@ -120,6 +120,8 @@ impl Person {
 
     /// Uses the app's next code, because the present one may be spent.
     pub(super) fn can_sign_in(&self, server: &Server<'_>) -> bool {
+        // The server's time is that of its latest tick, which may still lie in the previous step.
+        super::wait_until("a settled step", || clock::now().as_millis() % 30_000 >= 3_000);
         let body = json!({"address": ADDRESS, "password": PASSWORD, "code": self.code(30)});
         server.post("account/sign-in", &body).json()["token"].is_string()
     }
