@@ -104,6 +104,8 @@ fn counts_pumps_by_firmware(ward: &Ward) {
 }
 
 fn exports(ward: &Ward) {
+    let all = ward.text("devices list --columns all -o csv");
+    assert!(all.lines().next().unwrap().contains(",ssid,tags,fields,notes"), "{all}");
     let chosen =
         ward.text("devices list --end-of-life --columns serial,asset-tag,end_of_life -o csv");
     assert!(

@@ -106,7 +106,7 @@ pub(super) fn chosen(names: &[String]) -> Result<Vec<Column>, Failure> {
         };
         let named = FIELDS
             .iter()
-            .chain(CONTEXT.iter().filter(|_| name != "all"))
+            .chain(CONTEXT)
             .filter(|one| name == "all" || one.heading.trim_end_matches('s') == stem);
         if named.clone().next().is_none() {
             let known: Vec<_> =
