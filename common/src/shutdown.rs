@@ -9,7 +9,7 @@ pub const UNTIL_STDIN_CLOSES: &str = "WARDMESH_UNTIL_STDIN_CLOSES";
 /// Completes at the first request to end.
 pub async fn signal() {
     // A handler would undo what nohup(1) asked for: whether a hangup counts is settled before.
-    let hangup_counts = !hangup_is_ignored();
+    let is_handled = !hangup_is_ignored();
     let (Ok(mut terminate), Ok(mut interrupt)) =
         (unix::signal(SignalKind::terminate()), unix::signal(SignalKind::interrupt()))
     else {
@@ -19,16 +19,21 @@ pub async fn signal() {
     tokio::select! {
         _ = terminate.recv() => {}
         _ = interrupt.recv() => {}
-        () = hung_up(), if hangup_counts => {}
+        () = hung_up(), if is_handled => {}
         () = stdin_closed(), if orphaned => {}
     }
 }
 
+/// Completes when the terminal closes. Without one, SIGHUP asks for a reload, as certificate hooks send it, and is discarded.
 async fn hung_up() {
-    match unix::signal(SignalKind::hangup()) {
-        Ok(mut hangup) => drop(hangup.recv().await),
-        Err(_) => std::future::pending().await,
+    let has_terminal = std::fs::File::open("/dev/tty").is_ok();
+    if let Ok(mut hangup) = unix::signal(SignalKind::hangup())
+        && has_terminal
+    {
+        hangup.recv().await;
+        return;
     }
+    std::future::pending().await
 }
 
 /// Whether who started this process had it ignore SIGHUP.
