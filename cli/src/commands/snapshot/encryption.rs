@@ -17,6 +17,7 @@ use crate::failure::Failure;
 pub(crate) const COPY_PREFIX: &str = "decrypted-";
 
 const MAGIC: &[u8] = b"age-encryption.org/";
+const ARMOR: &[u8] = b"-----BEGIN AGE ENCRYPTED FILE-----";
 
 /// A public key, as `age-keygen` prints it.
 #[derive(Clone, Debug)]
@@ -141,8 +142,13 @@ fn is_encrypted(file: &Path) -> bool {
 }
 
 pub(crate) fn decrypt(from: &Path, identity: &Path, to: &mut dyn Write) -> anyhow::Result<()> {
-    let keys =
-        IdentityFile::from_buffer(BufReader::new(File::open(identity)?))?.into_identities()?;
+    let text = std::fs::read(identity)?;
+    anyhow::ensure!(
+        !text.starts_with(MAGIC) && !text.starts_with(ARMOR),
+        "a passphrase protects the key's file: run 'age -d -o key.txt {}', and give key.txt",
+        identity.display()
+    );
+    let keys = IdentityFile::from_buffer(text.as_slice())?.into_identities()?;
     let decryptor = Decryptor::new_buffered(BufReader::new(File::open(from)?))?;
     let mut plain = decryptor.decrypt(keys.iter().map(|key| &**key as &dyn age::Identity))?;
     io::copy(&mut plain, to)?;
