@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
+use rustls::sign::CertifiedKey;
 use wardmesh_aggregator::access::tls::TlsFiles;
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
@@ -38,6 +39,48 @@ pub(super) fn covers(file: &Path, name: &str) -> bool {
 pub(super) fn has_issuer(chain: &Path, ca: &Path) -> bool {
     let keys = |file| fingerprints(&std::fs::read_to_string(file).unwrap_or_default());
     keys(ca).first().is_some_and(|key| keys(chain).contains(key))
+}
+
+/// Pasted certificates and their key, with the key's own certificate first. No error quotes the text.
+pub(super) fn in_order(pem: &str) -> anyhow::Result<String> {
+    const BEGIN: &str = "-----BEGIN ";
+    anyhow::ensure!(
+        !pem.contains("ENCRYPTED"),
+        "a passphrase protects the private key: remove it with 'openssl pkey -in KEY'"
+    );
+    anyhow::ensure!(
+        !pem.contains("BEGIN PKCS7"),
+        "this is a PKCS #7 bundle: convert it with 'openssl pkcs7 -print_certs -in FILE'"
+    );
+    let blocks = Vec::from_iter(
+        pem.split(BEGIN).skip(1).map(|rest| format!("{BEGIN}{}\n", rest.trim_end())),
+    );
+    let (mut chain, others): (Vec<_>, Vec<_>) =
+        blocks.into_iter().partition(|block| block.starts_with("-----BEGIN CERTIFICATE-"));
+    anyhow::ensure!(
+        !chain.is_empty(),
+        "there is no certificate in PEM: convert a .pfx file with 'openssl pkcs12 -noenc -in FILE'"
+    );
+    let others = others.concat();
+    let key = PrivateKeyDer::from_pem_slice(others.as_bytes())
+        .ok()
+        .context("there is no private key in PEM")?;
+    let provider = rustls::crypto::aws_lc_rs::default_provider();
+    anyhow::ensure!(
+        provider.key_provider.load_private_key(key.clone_key()).is_ok(),
+        "the private key is damaged, or is not RSA of 2048 bits or more, ECDSA or Ed25519"
+    );
+    let fits = |block: &String| {
+        CertificateDer::from_pem_slice(block.as_bytes())
+            .is_ok_and(|one| CertifiedKey::from_der(vec![one], key.clone_key(), &provider).is_ok())
+    };
+    let place = chain
+        .iter()
+        .position(fits)
+        .context("the private key belongs to none of the certificates")?;
+    // A chain from the root down has the issuers before the server's certificate.
+    chain[..=place].reverse();
+    Ok(chain.concat() + &others)
 }
 
 /// Fails unless the certificate fits its key and is valid now.
@@ -83,6 +126,27 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+
+    #[test]
+    fn a_pasted_chain_is_put_in_order_or_refused_with_its_cause() {
+        let [root, middle, own] = ["root", "middle", "own"]
+            .map(|name| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap());
+        let key = own.signing_key.serialize_pem();
+        let stranger = rcgen::KeyPair::generate().unwrap().serialize_pem();
+        let [root, middle, own] = [root, middle, own].map(|one| one.cert.pem());
+        let right = format!("{own}{middle}{root}{key}");
+        for pasted in [&right, &format!("Bag Attributes\n{key}{root}{middle}{own}")] {
+            assert_eq!(in_order(pasted).unwrap(), right);
+        }
+        for (pasted, cause) in [
+            (own.clone(), "no private key"),
+            (key.clone(), "no certificate"),
+            (own.clone() + &stranger, "belongs to none"),
+            (own + &key.replace("PRIVATE", "ENCRYPTED PRIVATE"), "passphrase"),
+        ] {
+            assert!(in_order(&pasted).unwrap_err().to_string().contains(cause), "{cause}");
+        }
+    }
 
     #[test]
     fn only_its_own_certificate_is_renewed_and_only_when_needed() {

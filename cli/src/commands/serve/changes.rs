@@ -119,6 +119,7 @@ impl Draft<'_> {
             return Ok(());
         }
         let Controls { addresses, directory, .. } = self.controls;
+        let pem = certificate::in_order(pem)?;
         // A file in memory, so that a refused key never reaches the disk.
         let mut trial = std::fs::File::from(rustix::fs::memfd_create(
             "trial",
@@ -127,17 +128,13 @@ impl Draft<'_> {
         trial.write_all(pem.as_bytes())?;
         let path = format!("/proc/self/fd/{}", std::os::fd::AsRawFd::as_raw_fd(&trial));
         let files = TlsFiles { certificate: path.clone().into(), key: path.into() };
-        ensure!(
-            files.load().is_ok(),
-            "expected a certificate chain and its own unencrypted private key, both in PEM"
-        );
         certificate::check(&files)?;
         let host = &addresses.host;
         ensure!(
             addresses.api.ip().is_loopback() || certificate::covers(&files.certificate, host),
             "the certificate is not valid for {host}, the name of this server"
         );
-        directory.write(HTTPS, pem)
+        directory.write(HTTPS, &pem)
     }
 
     /// Stores the choices if a node would start with them.
