@@ -28,6 +28,21 @@ fn invalid(cause: impl Into<String>) -> Error {
     Error::new(ErrorKind::InvalidBody, cause.into())
 }
 
+/// The words of a finding, if a change could take the means of a restore from the hospital.
+fn guarded_deed(change: &MachineChange, now: &MachineStatus) -> Option<&'static str> {
+    match change {
+        MachineChange::Recovery { .. } if !now.recovery_recipients.is_empty() => {
+            Some("changed the recipient of the recovery file")
+        }
+        MachineChange::Backups { dir, recipient } => {
+            let keys = recipient.iter().flat_map(|text| text.split_whitespace());
+            let is_same = now.backup_dir.as_ref()? == dir && keys.eq(&now.backup_recipients);
+            (!is_same).then_some("changed the folder or the key of the backups")
+        }
+        _ => None,
+    }
+}
+
 impl QueryApi {
     /// Fails unless `serve` runs this node.
     pub fn machine(&self) -> Result<Arc<dyn Machine>, Error> {
@@ -128,12 +143,10 @@ impl QueryApi {
         &self,
         asked: &Requester,
         change: MachineChange,
+        deed: Option<&str>,
     ) -> Result<(), Error> {
         let setting = change.setting();
         let is_of_recovery = matches!(change, MachineChange::Recovery { .. });
-        let machine = self.machine()?;
-        let is_first = is_of_recovery
-            && aside(move || machine.status().recovery_recipients.is_empty()).await?;
         match self.commit_change(asked, change).await {
             Ok(about) => self.note(asked, AUDIT, about).await?,
             Err(refusal) => {
@@ -141,11 +154,10 @@ impl QueryApi {
                 return Err(refusal);
             }
         }
-        if is_first {
-            self.note(asked, AUDIT, FIRST_RECIPIENT.to_owned()).await?;
-        } else if is_of_recovery {
-            self.report_recovery_access(asked, "changed the recipient of the recovery file")
-                .await?;
+        match deed {
+            Some(deed) => self.report_recovery_access(asked, deed).await?,
+            None if is_of_recovery => self.note(asked, AUDIT, FIRST_RECIPIENT.to_owned()).await?,
+            None => {}
         }
         self.machine()?.restart_if_needed();
         Ok(())
@@ -158,12 +170,14 @@ impl QueryApi {
         change: MachineChange,
     ) -> Result<MachineStatus, Error> {
         let machine = self.machine()?;
+        let own = Arc::clone(&machine);
+        let deed = guarded_deed(&change, &aside(move || own.status()).await?);
         let needs_second_factor = match change {
             MachineChange::Recovery { .. } | MachineChange::Access { .. } => true,
             MachineChange::Network { .. } | MachineChange::Certificate { .. } => {
                 self.sign_in.require_mfa
             }
-            _ => false,
+            _ => deed.is_some(),
         };
         if needs_second_factor {
             self.demand_second_factor(asked, &format!("change {}", change.setting()))?;
@@ -173,7 +187,7 @@ impl QueryApi {
         // In its own task, so that a caller who hangs up does not prevent the audit.
         let api = self.clone();
         let author = Requester::new(asked.principal.clone());
-        let task = tokio::spawn(async move { api.commit_and_audit(&author, change).await });
+        let task = tokio::spawn(async move { api.commit_and_audit(&author, change, deed).await });
         task.await.map_err(|cause| Error::new(ErrorKind::Internal, cause.to_string()))??;
         aside(move || machine.status()).await
     }

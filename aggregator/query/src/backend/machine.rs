@@ -105,7 +105,7 @@ pub enum MachineChange {
         /// Whether they are on.
         enabled: bool,
     },
-    /// Back up now, and then daily.
+    /// Back up now, and then daily. Another folder or key than the first needs a second factor, and raises a finding.
     Backups {
         /// An absolute path.
         dir: String,

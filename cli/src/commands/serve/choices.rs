@@ -31,7 +31,7 @@ pub(super) struct Choices {
     pub(super) backup_every: Option<String>,
     pub(super) backup_keep: Option<NonZeroUsize>,
     pub(super) backup_rollups: bool,
-    /// Apart from that of the backups, which an API token can change.
+    /// Apart from that of the backups, which an API token can set at first.
     pub(super) recovery_recipient: Option<String>,
     pub(super) listen: Option<SocketAddr>,
     pub(super) advertise: Option<String>,
