@@ -213,7 +213,13 @@ fn prepare(args: Args, directory: Directory) -> Result<Start, Failure> {
         addresses::try_listen(choices.api_address())?;
     }
     let settings = Settings::resolve(&args, &choices, &directory)?;
-    if !is_established && !settings.join && (settings.sensor.is_some() || directory.is_enrolled()) {
+    // On an unmounted disk, only the backups show that a server has run before.
+    let has_run = || {
+        settings.sensor.is_some()
+            || directory.is_enrolled()
+            || choices.backup_dir.as_deref().is_some_and(backup_folder::is_used)
+    };
+    if !is_established && !settings.join && has_run() {
         directory
             .write(directory::DATA_LOST, "Delete this file to go on without the earlier data.\n")?;
     }

@@ -53,11 +53,14 @@ fn the_recovery_file_brings_back_people_secrets_settings_and_later_sensors() {
     });
     drop(server);
 
-    // A server that is started too early must not destroy the file.
+    // A server that is started too early waits for a person, and then keeps the file.
     let early = stranger.serve(&format!(
         "{LISTEN} --backup-dir {} --backup-recipient {key}",
         old.path("backups").display()
     ));
+    assert!(early.failures().contains("earlier data"));
+    assert!(!stranger.read("stderr").contains("is kept as"));
+    fs::remove_file(stranger.path("data/data-lost")).unwrap();
     wait_until("the file is set aside", || stranger.read("stderr").contains("is kept as"));
     early.stop();
     assert!(stranger.run(&format!("serve --data data {restore}"), 2).contains("node/data aside"));
@@ -105,6 +108,7 @@ fn a_backup_starts_and_captures_without_a_recovery_file() {
         assert!(sensors[0]["site"] == "harbour" && sensors[1].is_null(), "{sensors}");
         let told = machine.read("stderr");
         assert!(told.contains("must be set up again"), "{told}");
+        assert_eq!(told.contains("no traffic history"), has_new_keys, "{told}");
         assert_eq!(
             told.contains("people reset") && told.contains("Remote sensors"),
             has_new_keys,
@@ -125,7 +129,10 @@ fn damage_to_the_data_folder_reaches_no_backup_and_no_recovery_file() {
     let server = machine.serve(&flags);
     let files = || {
         Vec::from_iter(
-            fs::read_dir(machine.path("backups")).unwrap().map(|entry| entry.unwrap().path()),
+            fs::read_dir(machine.path("backups"))
+                .unwrap()
+                .map(|entry| entry.unwrap().path())
+                .filter(|file| file.extension().is_some_and(|ending| ending == "age")),
         )
     };
     wait_until("both files", || {
@@ -171,4 +178,36 @@ fn damage_to_the_data_folder_reaches_no_backup_and_no_recovery_file() {
     let backup = files().into_iter().max().unwrap();
     let server = machine.serve(&format!("{flags} --identity key --restore {}", backup.display()));
     assert!(person.can_sign_in(&server) && !server.failures().contains("backup"));
+}
+
+#[test]
+fn the_latest_backup_alone_has_the_traffic_history_and_a_restore_brings_it_back() {
+    let [old, new] = [(); 2].map(|()| Machine::new());
+    let server = old.serve(&format!("{REPLAY} --backup-dir backups --backup-every 2s"));
+    server.await_events(old.expected_events());
+    let files = |ending: &str| {
+        let all = fs::read_dir(old.path("backups")).unwrap().map(|entry| entry.unwrap().path());
+        Vec::from_iter(all.filter(|file| file.to_string_lossy().ends_with(ending)))
+    };
+    let before = files(".snapshot").len();
+    wait_until("further backups", || files(".snapshot").len() >= before + 3);
+    let flows = |server: &Server<'_>| {
+        server.get("flows?since=2001-01-01T00:00:00Z&limit=1000")["data"].as_array().unwrap().len()
+    };
+    let count = flows(&server);
+    server.stop();
+    let histories = files(".rollups");
+    assert!(count > 0 && histories.len() <= 2, "a stop may interrupt the deletion: {histories:?}");
+    let backup = histories.into_iter().max().unwrap().with_extension("");
+    let server = new.serve(&format!("{LISTEN} --restore {}", backup.display()));
+    assert_eq!(flows(&server), count);
+    assert!(!new.read("stderr").contains("no traffic history"));
+}
+
+#[test]
+fn a_protected_key_is_refused_with_the_way_to_open_it() {
+    let machine = Machine::new();
+    fs::write(machine.path("backup"), "age-encryption.org/v1\n").unwrap();
+    fs::write(machine.path("key"), "age-encryption.org/v1\n-> scrypt").unwrap();
+    assert!(machine.run("serve --data data --restore backup --identity key", 1).contains("age -d"));
 }

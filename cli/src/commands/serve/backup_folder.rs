@@ -8,9 +8,12 @@ use std::time::Duration;
 
 use wardmesh_aggregator::backup;
 use wardmesh_aggregator::machine::Fault;
+use wardmesh_aggregator::state::State;
 use wardmesh_aggregator::state::calendar::{NOTABLE_STEP, Times};
+use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
+use super::recovery::STEM;
 use crate::commands::prelude::*;
 
 const PREFIX: &str = "wardmesh-";
@@ -44,6 +47,28 @@ pub(super) fn backups(folder: &Path) -> Vec<(Timestamp, PathBuf)> {
         .collect();
     all.sort();
     all
+}
+
+/// The second in which a server's data began. Earlier backups are another server's.
+pub(super) fn founded(state: &State) -> Timestamp {
+    let first = state.sites(&TenantId::default_tenant()).map(|site| site.defined_at).min();
+    Timestamp::from_parts(first.unwrap_or_default().as_millis() / 1_000, 0)
+}
+
+/// Whether a folder holds a server's backups or its recovery file.
+pub(super) fn is_used(folder: &Path) -> bool {
+    !backups(folder).is_empty() || folder.join(format!("{STEM}.age")).exists()
+}
+
+/// Deletes the traffic history of the backups from `from` on, except for that of `latest`.
+pub(super) fn keep_one_history(
+    folder: &Path,
+    from: Timestamp,
+    latest: &Path,
+) -> std::io::Result<()> {
+    let older = backups(folder).into_iter().filter(|(at, file)| *at >= from && file != latest);
+    let histories = older.map(|(_, file)| backup::rollups_path(&file));
+    histories.filter(|file| file.exists()).try_for_each(std::fs::remove_file)
 }
 
 /// Creates the folder, and writes a byte to it.

@@ -8,13 +8,14 @@ use std::time::{Duration, Instant};
 use wardmesh_aggregator::machine::Fault;
 use wardmesh_aggregator::state::calendar::NOTABLE_STEP;
 use wardmesh_common::clock;
-use wardmesh_common::id::TenantId;
 use wardmesh_common::time::{Timestamp, span};
 
 use super::Running;
-use super::backup_folder::{Rotation, backups, name, place_warning, redate, try_folder};
+use super::backup_folder::{
+    Rotation, backups, founded, keep_one_history, name, place_warning, redate, try_folder,
+};
 use super::choices::{Choices, recipients};
-use super::directory::RESTORED_FROM;
+use super::directory::{RESTORED_FROM, SETTINGS};
 use super::job::Outcome;
 use crate::commands::prelude::*;
 use crate::commands::snapshot::encryption::{Recipient, RecipientParser};
@@ -78,6 +79,24 @@ fn save(client: &Client, destination: &Destination<'_>, with_rollups: bool) -> R
     Ok(())
 }
 
+/// Saves the traffic history beside a new backup, in place of the earlier copy. Returns a warning if a restore would lack it.
+fn copy_history(running: &Running, destination: &Destination<'_>, folder: &Path) -> Option<Fault> {
+    let from = founded(&running.replica.state());
+    let copied = patiently(|| destination.rollups(&running.client, &Vec::new()))
+        .and_then(|_| Ok(keep_one_history(folder, from, destination.file)?));
+    let message = format!("the latest backup has no traffic history: {:#}", copied.err()?);
+    Some(Fault::warning("backup", message, "check the free space of both disks"))
+}
+
+/// The warning for a folder from before release 0.6.0.
+fn history_advice(running: &Running, choices: &Choices) -> Option<Fault> {
+    let message =
+        "the backups have no traffic history, so detection would learn again after a restore";
+    let remedy = format!("set keep_history = true in {SETTINGS} while the server is stopped");
+    let is_kept = choices.backup_rollups || running.settings().keep_history;
+    (!is_kept).then(|| Fault::warning("backup", message, remedy))
+}
+
 /// The age at which a backup is overdue.
 fn with_grace(every: Duration) -> Duration {
     every + (every / 12).max(Duration::from_mins(1))
@@ -91,21 +110,11 @@ struct Scheduler {
     reported: Option<Fault>,
     /// Since when downloads have failed.
     failing_since: Option<Instant>,
+    /// Why the latest backup lacks the traffic history.
+    history_fault: Option<Fault>,
 }
 
 impl Scheduler {
-    /// The second in which this server's data began.
-    fn founded(&self) -> Timestamp {
-        let first = self
-            .running
-            .replica
-            .state()
-            .sites(&TenantId::default_tenant())
-            .map(|site| site.defined_at)
-            .min();
-        Timestamp::from_parts(first.unwrap_or_default().as_millis() / 1_000, 0)
-    }
-
     /// Makes a backup if the latest is too old. Restarts make no extra ones, which would push older ones out.
     fn run(&mut self, is_requested: bool) -> Outcome {
         let choices = self.running.choices();
@@ -122,7 +131,9 @@ impl Scheduler {
             clock::now()
         };
         let has_renamed = redate(folder, now.max(times.later()), times);
-        let founded = Some(self.founded()).filter(|at| *at <= now).unwrap_or_default();
+        let founded = Some(founded(&self.running.replica.state()))
+            .filter(|at| *at <= now)
+            .unwrap_or_default();
         let dates = backups(folder).into_iter().map(|(at, _)| at).filter(|at| *at >= founded);
         let recent =
             dates.filter(|at| now.since(*at) < every && at.since(now) < NOTABLE_STEP).max();
@@ -135,9 +146,10 @@ impl Scheduler {
             Some(_) => {}
         }
         let warning = || place_warning(folder, &self.running.directory.path(""));
+        let fault = self.reported.clone().or(self.history_fault.clone());
         let backoff = self.failing_since.map_or(Duration::ZERO, |since| since.elapsed() / 2);
         Outcome {
-            fault: self.reported.clone().or_else(warning),
+            fault: fault.or_else(warning).or_else(|| history_advice(&self.running, &choices)),
             pause: backoff.clamp(PERIOD, RETRY_MAX).min(every),
         }
     }
@@ -148,7 +160,7 @@ impl Scheduler {
         let Ok(recipients) = recipients(choices.backup_recipient.as_deref()) else { return };
         let file = folder.join(name(now, !recipients.is_empty()));
         let destination = Destination { file: &file, recipients: &recipients };
-        let from = self.founded();
+        let from = founded(&replica.state());
         let attempt = || {
             save(client, &destination, choices.backup_rollups)?;
             let times = replica.state().times();
@@ -166,6 +178,9 @@ impl Scheduler {
         });
         if fault.is_none() {
             self.failing_since = None;
+            let needs_copy = self.running.settings().keep_history && !choices.backup_rollups;
+            self.history_fault =
+                needs_copy.then(|| copy_history(&self.running, &destination, folder)).flatten();
         } else if fault == self.reported {
             return;
         }
@@ -193,6 +208,7 @@ pub(super) fn start(running: &Arc<Running>) -> std::io::Result<()> {
         running: Arc::clone(running),
         reported: None,
         failing_since: None,
+        history_fault: None,
     };
     running.backups.repeat("backups", move |is_requested| scheduler.run(is_requested))
 }

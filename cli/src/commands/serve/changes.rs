@@ -68,6 +68,12 @@ impl Draft<'_> {
             recipients(recipient.as_deref())?.is_empty() == recipient.is_none(),
             "the key is empty"
         );
+        let founded = self.controls.node.get().map(|node| backup_folder::founded(&node.state()));
+        let is_foreign = backup_folder::backups(folder).iter().any(|(at, _)| Some(*at) < founded);
+        ensure!(
+            !is_foreign || self.choices.backup_dir.as_deref() == Some(folder),
+            "the folder has the backups of another server: restore one of them, or choose another folder"
+        );
         backup_folder::try_folder(folder)
             .map_err(|fault| anyhow::anyhow!("{}; {}", fault.message, fault.remedy))?;
         self.choices.backup_dir = Some(folder.to_owned());

@@ -122,7 +122,7 @@ fn data_fault(directory: &Directory) -> Option<Fault> {
     let message =
         "the earlier data was gone at a start, so the server began empty and makes no backups";
     let remedy = format!(
-        "stop it, move node/data aside and start with --restore; or delete {} to go on",
+        "stop it, and mount its disk, or move node/data aside and start with --restore; or delete {} to go on",
         marker.display()
     );
     marker.exists().then(|| Fault::failure("backup", message, remedy))

@@ -153,7 +153,7 @@ impl Flags {
         }
         let opened = Opened::new(&file, self.identity.as_deref(), &directory.path(""))?;
         let checked = backup::examine(&opened.path).context(name.clone())?;
-        backup::has_rollups(&opened.path, &checked).context(name.clone())?;
+        let has_history = backup::has_rollups(&opened.path, &checked).context(name.clone())?;
         let recovery = self.recovery(&file, &opened.path)?;
         recovery.iter().try_for_each(|recovery| recovery.check_keys(directory))?;
         directory.write(RESTORING, &name)?;
@@ -166,6 +166,11 @@ impl Flags {
             checked.taken_at,
             wardmesh_common::wording::counted(checked.devices as u64, "device")
         ));
+        if !has_history {
+            note(
+                "This backup has no traffic history. Connections start empty, and detection learns again: until then it misses most attacks.",
+            );
+        }
         Ok(())
     }
 }
