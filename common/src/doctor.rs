@@ -7,6 +7,13 @@ mod unread;
 
 pub use unread::unread_frames;
 
+/// The health counter of packets to a single station, which only a mirror brings. Sensors before 0.6.0 lack it.
+pub const MIRRORED: &str = "capture.unicast";
+
+/// The remedy for an interface that hears only broadcasts.
+pub const NO_MIRROR_REMEDY: &str = "check the mirror session on the switch, and its source ports or VLANs; \
+    a virtual switch must allow promiscuous mode";
+
 /// What a finding means for the sensor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]

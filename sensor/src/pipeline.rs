@@ -6,12 +6,15 @@
 
 use std::time::Duration;
 
-use wardmesh_common::event::Event;
+use wardmesh_common::doctor::MIRRORED;
+use wardmesh_common::event::{Counter, Event};
 use wardmesh_common::net::is_public;
 use wardmesh_common::time::Timestamp;
 
 use crate::capture::Frame;
-use crate::decode::{Body, Decoder, Detail, FragmentCounts, Packet, Tunnels, is_link_protocol};
+use crate::decode::{
+    Body, Decoder, Detail, FragmentCounts, Ip, Packet, Segment, Tunnels, is_link_protocol,
+};
 use crate::dissect::{Carrier, Endpoint, Observations};
 use crate::flow::scene::{Scene, read_datagram};
 use crate::flow::{Dissectors, FlowTable, HashKey, INTERVAL, Limits, Sink};
@@ -81,6 +84,10 @@ struct Track {
     last: LastStage,
     tally: Tally,
     coverage: Coverage,
+    /// Packets to a single station since the last health event.
+    unicast: u64,
+    /// The capture or the switch has cut the current frame short.
+    is_cut: bool,
     found: Observations,
     /// Room for the signals of one event.
     noticed: Vec<Event>,
@@ -123,6 +130,8 @@ impl Pipeline {
                 last: LastStage { condenser: Condenser::new(key, settings), deferred: None },
                 tally: Tally::default(),
                 coverage: Coverage::default(),
+                unicast: 0,
+                is_cut: false,
                 found: Observations::default(),
                 noticed: Vec::new(),
                 fresh: Vec::new(),
@@ -140,10 +149,11 @@ impl Pipeline {
         self.follow_clock(frame.at, out);
         self.track.begin_frame(frame.at, frame.wire_length);
         // Some captures count the frame check sequence without storing it.
-        if frame.wire_length as usize > frame.bytes.len() + 4 {
+        self.track.is_cut = frame.wire_length as usize > frame.bytes.len() + 4;
+        self.track.read(&mut self.decoders, frame, true);
+        if self.track.is_cut {
             self.track.tally.dropped("capture.truncated");
         }
-        self.track.read(&mut self.decoders, frame, true);
         if self.track.is_due() {
             self.track.watch(out);
         }
@@ -374,6 +384,11 @@ impl Track {
 
     /// Returns whether the packet was read, and not passed over.
     fn push(&mut self, packet: &Packet<'_>, detail: &Detail<'_>) -> bool {
+        self.unicast += u64::from(packet.destination.is_none_or(|to| to.is_unicast()));
+        if let Body::Ip(Ip { segment: Segment::Tcp { payload, wire_length, .. }, .. }) = packet.body
+        {
+            self.is_cut |= payload.len() < wire_length as usize;
+        }
         let (events, tally) = (&mut self.fresh, &mut self.tally);
         if self.exclusion.as_ref().is_some_and(|exclusion| exclusion.covers_packet(packet)) {
             tally.note(Noted::Excluded);
@@ -476,9 +491,14 @@ impl Track {
     /// What was counted since the last report; nothing where nothing was.
     #[cold]
     fn report_health(&mut self) {
-        let counters = self.tally.report();
+        let mut counters = self.tally.report();
         if counters.is_empty() {
             return;
+        }
+        // A count of zero is the news.
+        if counters.iter().any(|counter| counter.key == "frames") {
+            counters
+                .push(Counter { key: MIRRORED.into(), value: std::mem::take(&mut self.unicast) });
         }
         let (observed_at, _) = self.health.take().unwrap_or((self.now, self.now));
         self.fresh.push(Event::health(observed_at, counters));

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use wardmesh_common::doctor::NO_MIRROR_REMEDY;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::net::{MacAddress, Transport};
 
@@ -69,8 +70,7 @@ pub(super) fn judge(heard: &Heard, listening: Duration) -> Vec<Finding> {
     }
     if of_others == 0 {
         let says = format!("{frames} frames came, all to this machine or to everybody");
-        let fix = format!("{MIRROR}; a virtual switch must allow promiscuous mode");
-        return vec![Finding::bad("mirror", says, fix).measured("frames", frames)];
+        return vec![Finding::bad("mirror", says, NO_MIRROR_REMEDY).measured("frames", frames)];
     }
     let share =
         format!("{both_sided} of {conversations} TCP conversations are seen from both sides");

@@ -61,6 +61,9 @@ const ROUTED_MAX: usize = 131_072;
 /// and both together then fit into 256 MiB.
 const FLOOD_FLOWS_MAX: usize = if cfg!(test) { 20_000 } else { 600_000 };
 
+/// The VLANs on which the request of a stray reply is looked for.
+const VLANS_MAX: usize = 64;
+
 /// At this size the table allocates all its slots. Doubling it later would hold two copies of 100 MiB at once.
 const RESERVED_FROM: usize = 1 << 17;
 
@@ -101,6 +104,8 @@ pub struct FlowTable {
     flows: LruMap<FiveTuple, Flow>,
     /// For a conversation that is mirrored on several VLANs, the VLAN whose flow counts it.
     routed: LruMap<FiveTuple, Option<u16>>,
+    /// The first VLANs on which flows began.
+    vlans: Vec<Option<u16>>,
     pub(crate) names: Names,
     host_names: HostNames,
     standbys: Standbys,
@@ -122,6 +127,7 @@ impl FlowTable {
             limits,
             flows: LruMap::new(key),
             routed: LruMap::new(key),
+            vlans: Vec::new(),
             names: Names::new(key),
             host_names: HostNames::new(key),
             standbys: Standbys::new(key),
@@ -203,7 +209,7 @@ impl FlowTable {
     pub(crate) fn look_up(&mut self, packet: &Packet<'_>, ip: &Ip<'_>) -> Lookup {
         let (tuple, sender) = FiveTuple::of(packet, ip);
         let flow = match self.flows.find(&tuple) {
-            None if self.routed.len() > 0 => self.find_routed(&tuple),
+            None => self.find_on_other_vlan(&tuple, sender, ip),
             found => found,
         };
         let known = flow.and_then(|slot| self.flows.at(slot));
@@ -321,8 +327,30 @@ impl FlowTable {
         }
     }
 
-    fn find_routed(&mut self, tuple: &FiveTuple) -> Option<Slot> {
-        self.flows.find(&tuple.on(*self.routed.get(tuple)?))
+    /// The flow of a packet whose conversation began on another VLAN. Some mirrors tag only one direction.
+    fn find_on_other_vlan(
+        &mut self,
+        tuple: &FiveTuple,
+        sender: usize,
+        ip: &Ip<'_>,
+    ) -> Option<Slot> {
+        if self.routed.len() > 0
+            && let Some(vlan) = self.routed.get(tuple).copied()
+        {
+            return self.flows.find(&tuple.on(vlan));
+        }
+        if tuple::side_of_first(ip) != Side::Responder {
+            return None;
+        }
+        let flows = &mut self.flows;
+        let (slot, vlan) = self.vlans.iter().find_map(|vlan| {
+            let slot = flows.find(&tuple.on(*vlan))?;
+            let (_, flow) = flows.at(slot)?;
+            let is_unanswered = flow.handshake == Handshake::Opened { by: 1 - sender as u8 };
+            is_unanswered.then_some((slot, *vlan))
+        })?;
+        self.routed.put(*tuple, vlan, ROUTED_MAX);
+        Some(slot)
     }
 
     /// The slot of the packet's flow, which is created if necessary.
@@ -341,6 +369,9 @@ impl FlowTable {
         let is_flooded = count >= FLOOD_FLOWS_MAX && self.half_open > count / 2;
         let flows_max = if is_flooded { count } else { self.limits.flows_max };
         self.make_room(flows_max.saturating_sub(1), sink);
+        if self.vlans.len() < VLANS_MAX && !self.vlans.contains(&tuple.vlan()) {
+            self.vlans.push(tuple.vlan());
+        }
         self.half_open += 1;
         self.begun += 1;
         self.flows.insert(tuple, Flow::new(sender, ip, self.begun))

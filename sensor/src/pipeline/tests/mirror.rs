@@ -177,3 +177,24 @@ fn an_unknown_encapsulation_shows_in_health_and_doctor() {
     assert_eq!(findings.len(), 1);
     assert!(findings[0].to_string().contains("1 of 2 frames could not be decoded"));
 }
+
+#[test]
+fn a_tag_on_one_direction_does_not_split_a_connection() {
+    let answer = || Sent::tcp("12", b"").answered_by(SERVER);
+    for frames in [[syn(), answer().link(3, 2, 64)], [syn().link(8, 2, 64), answer()]] {
+        let events = run(frames);
+        let flows = of(EventKind::Flow, &events);
+        assert_eq!(Vec::from_iter(flows.iter().map(|one| one.count("peer_packets"))), [Some(1)]);
+    }
+}
+
+#[test]
+fn health_counts_unicast_packets_and_frames_that_a_switch_has_cut() {
+    let count = |frames: Vec<Sent>, key| of(EventKind::Health, &run(frames))[0].count(key);
+    let broadcast = Sent::udp([137, 137], "00").with(0, &[0xff; 6]);
+    assert_eq!(count(vec![broadcast.clone()], MIRRORED), Some(0));
+    assert_eq!(count(vec![broadcast, syn()], MIRRORED), Some(1));
+    let mut cut = Sent::tcp("10", &[0xee; 500]);
+    cut.0.truncate(128);
+    assert_eq!(count(vec![cut, syn()], "dropped.capture.truncated"), Some(1));
+}

@@ -196,11 +196,16 @@ impl Sensor {
         self.revoked_at.map(|_| Reason::Revoked)
     }
 
-    /// Health counters that begin with `dropped.`, summed. Skipped sightings of internet hosts are no loss.
+    /// Health counters that begin with `dropped.`, summed. Counts of bytes and skipped sightings of internet hosts are left out.
     #[must_use]
     pub fn dropped(&self) -> u64 {
-        self.health_sum("dropped.")
-            .saturating_sub(self.health_sum("dropped.sighting.behind_router"))
+        let is_item = |name: &str| {
+            name.starts_with("dropped.")
+                && !name.ends_with("_bytes")
+                && !name.starts_with("dropped.sighting.behind_router")
+        };
+        let items = self.health.iter().filter(|(name, _)| is_item(name));
+        items.fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 
     /// Health counters that begin with `malformed.`, summed.
