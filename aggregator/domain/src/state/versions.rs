@@ -44,6 +44,10 @@ pub enum Feature {
     TheftOnControlChannel,
     /// A scanned host's findings join the scan's incident only if they began after it.
     NewerThanScan,
+    /// The rule `feeds-failing`.
+    FailingFeeds,
+    /// A sensor that hears only broadcasts is blind.
+    BroadcastsAreNoSight,
 }
 
 impl Feature {
@@ -63,7 +67,9 @@ impl Feature {
             Self::IndicatorTerms
             | Self::DigestTopic
             | Self::TheftOnControlChannel
-            | Self::NewerThanScan => 6,
+            | Self::NewerThanScan
+            | Self::FailingFeeds
+            | Self::BroadcastsAreNoSight => 6,
         }
     }
 }

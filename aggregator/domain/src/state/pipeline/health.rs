@@ -1,12 +1,13 @@
 //! A sensor's health events.
 
+use wardmesh_common::doctor::MIRRORED;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::v1::{ArchivedCounter, ArchivedEvent};
 
 use super::run::Run;
 use crate::state::detection::disk_space::DISK_FULL_SECONDS;
 use crate::state::inventory::track::Place;
-use crate::state::{Entry, State};
+use crate::state::{Entry, Feature, State};
 
 impl State {
     pub(super) fn count_health(
@@ -18,16 +19,26 @@ impl State {
         at: Timestamp,
     ) {
         let interface = run.interface(event);
+        let needs_unicast = self.has(Feature::BroadcastsAreNoSight);
         let Some(sensor) = self.tables.sensors.get_mut(&place.sensor) else { return };
         let count = |name| {
             let named =
                 |counter: &&ArchivedCounter| run.words.name(counter.key.to_native()) == name;
-            event.counters.iter().find(named).map_or(0, |counter| counter.value.to_native())
+            event.counters.iter().find(named).map(|counter| counter.value.to_native())
         };
-        let (vlan, frames) = (event.party().vlan, count("frames"));
-        if frames > 0 {
+        let vlan = event.party().vlan;
+        let frames = count("frames").unwrap_or(0);
+        let has_sight = match needs_unicast {
+            true => {
+                vlan.is_none() && count(MIRRORED).unwrap_or(frames) > 0 || count("lines").is_some()
+            }
+            false => frames > 0,
+        };
+        if has_sight {
             sensor.last_frames = Some(entry.at);
-            sensor.cover((interface, vlan), frames, count("bytes"), at);
+        }
+        if frames > 0 {
+            sensor.cover((interface, vlan), frames, count("bytes").unwrap_or(0), at);
         }
         if vlan.is_some() {
             // They are in the interface's own counts as well.

@@ -154,13 +154,17 @@ impl State {
         tally: &Tally,
     ) -> bool {
         let Header { epoch, lane, seq, chain, events, .. } = *header;
+        let needs_unicast = self.has(crate::state::Feature::BroadcastsAreNoSight);
         let Some(sensor) = self.tables.sensors.get_mut(&submission.sensor) else { return false };
         sensor.note_speech((epoch, lane, seq), entry.at, first_event(entry));
         sensor.epochs.advance(epoch, lane, seq, chain, events);
         sensor.note_clock(submission.clock_offset, entry.at);
         let is_first = sensor.last_received.is_none();
         sensor.last_received = Some(entry.at);
-        if is_first || !tally.devices.is_empty() {
+        // Broadcasts show devices too, so a sensor that counts its unicast packets is judged by those.
+        let is_graded =
+            needs_unicast && sensor.health.contains_key(wardmesh_common::doctor::MIRRORED);
+        if is_first || !is_graded && !tally.devices.is_empty() {
             sensor.last_frames = Some(entry.at);
         }
         sensor.batches = sensor.batches.saturating_add(1);

@@ -163,3 +163,21 @@ fn a_site_past_its_end_date_is_retired_and_never_blind() {
     pass(&mut fleet, 1);
     assert_eq!(fleet.enrol(3, "fair"), Receipt::Accepted);
 }
+
+#[test]
+fn broadcasts_alone_are_no_sight_from_version_6() {
+    for (version, unicast, is_blind) in [(6, 0, true), (6, 1, false), (5, 0, false)] {
+        let mut fleet = Fleet::of_version(version, &["east"]);
+        let mut feed = fleet.feed(1);
+        for minute in 0..18 {
+            let mut report = health(30, minute * 60);
+            report
+                .counters
+                .push(Counter { key: wardmesh_common::doctor::MIRRORED.into(), value: unicast });
+            fleet.hear(&mut feed, &[sighting("00:03:b1:00:00:02", minute * 60), report]);
+            pass(&mut fleet, 1);
+        }
+        let told = told(&fleet);
+        assert_eq!(told.iter().any(|one| one.contains("blind open")), is_blind, "{told:?}");
+    }
+}
