@@ -74,6 +74,7 @@ guides! {
     "directory-listing",
     "directory-replication",
     "dns-tunnel",
+    "feeds-failing",
     "fhir-harvesting",
     "first-access",
     "first-write",

@@ -1,6 +1,8 @@
 //! The faults that need a person now. `doctor`, the health page and every page's header show the same list.
 
 pub(crate) mod clock;
+mod feeds;
+mod sight;
 
 use serde::Serialize;
 use wardmesh_common::id::SiteId;
@@ -15,7 +17,7 @@ use crate::{QueryApi, ToSchema};
 #[schema(as = HealthFault)]
 #[non_exhaustive]
 pub struct Fault {
-    /// The check: `capture`, `clock`, `disk`, `certificate`, `address`, `backup`, `logout` or `sign-in`.
+    /// The check: `capture`, `clock`, `disk`, `certificate`, `address`, `backup`, `feeds`, `learning`, `logout` or `sign-in`.
     pub check: &'static str,
     /// Whether the check fails. Otherwise this is a warning.
     pub failed: bool,
@@ -109,6 +111,12 @@ impl QueryApi {
                 faults.push(fault.at(site.id.as_str()));
             }
         }
+        let listening = view
+            .sensors()
+            .filter(|one| now.state_of(one) == "online" && Some(one.id) != machine.idle_sensor);
+        faults.extend(listening.filter_map(sight::mirror_fault));
+        let capturing = view.sites().filter(|site| watch.is_capturing(&site.id));
+        faults.extend(capturing.filter_map(|site| self.learning_fault(&view, site)));
         let (mut failures, warnings): (Vec<_>, Vec<_>) =
             faults.into_iter().partition(|fault| fault.failed);
         failures.extend(warnings);

@@ -205,6 +205,47 @@ fn an_expected_behaviour_stays_quiet_for_its_source_alone_until_it_is_withdrawn(
 }
 
 #[test]
+fn a_site_without_its_traffic_history_is_learning_again() {
+    let of_kind = |kind| Vec::from_iter(BASELINE.iter().filter(|one| one.kind == kind).cloned());
+    let flows = of_kind(EventKind::Flow);
+    let others = of_kind(EventKind::Sighting);
+    let mut cluster = Cluster::of(&others);
+    let next_month = cluster.offline.state().at().plus(Duration::from_hours(30 * 24));
+    cluster.offline.advance(next_month);
+    cluster.offline.settle();
+    let latest = flows.iter().map(|one| one.observed_at).max().unwrap();
+    play(
+        &mut cluster,
+        &Vec::from_iter(
+            flows
+                .into_iter()
+                .filter(|one| latest.since(one.observed_at) < Duration::from_hours(24)),
+        ),
+    );
+    let rows = cluster.list("detection/coverage?site=a");
+    assert_eq!(rows.iter().find(|row| row["behaviour"] == "Beacons").unwrap()["state"], "learning");
+    let faults = cluster.get("faults")["faults"].take();
+    assert!(faults[0]["check"] == "learning" && faults[0]["failed"] == false, "{faults}");
+    let mut cluster = learned();
+    play(&mut cluster, &others[..1]);
+    assert!(!cluster.get("faults").to_string().contains("learning"));
+}
+
+#[test]
+fn a_port_that_was_never_a_mirror_fails_the_check_at_its_first_report() {
+    for (unicast, is_failed) in [(0, true), (1, false)] {
+        let counters = [("frames", 30), (wardmesh_common::doctor::MIRRORED, unicast)];
+        let counters =
+            counters.map(|(key, value)| wardmesh_common::event::Counter { key: key.into(), value });
+        let mut cluster = Cluster::new();
+        cluster.add_sensor("a");
+        play(&mut cluster, &[Event::health(BASELINE[0].observed_at, counters.into())]);
+        let faults = cluster.get("faults")["faults"].take();
+        assert_eq!(faults.to_string().contains("all were broadcasts"), is_failed, "{faults}");
+    }
+}
+
+#[test]
 fn coverage_says_what_is_watched_and_why_the_rest_is_not() {
     let state = |cluster: &Cluster, behaviour: &str| {
         let row = cluster

@@ -125,6 +125,14 @@ fn the_recovery_file_needs_a_second_factor_and_each_access_after_its_set_up_is_a
     person.set_up(&server, "recovery-file", &[]);
     person.set_up(&server, "recovery", &[("recipient", &key)]);
     assert_eq!(accesses(), 2);
+    let folder = machine.path("backups").display().to_string();
+    assert_eq!(server.post("setup/machine", &backups).status, 200, "nothing changes");
+    assert_eq!(
+        server.post("setup/machine", &json!({"change": "backups", "dir": folder})).status,
+        403
+    );
+    assert_eq!(person.set_up(&server, "backups", &[("dir", &folder)]).status, 303);
+    assert_eq!(accesses(), 3);
     server.ask("snapshot save backup");
     machine.run(
         "serve --data new --restore backup --recovery downloaded --identity key --no-start",
@@ -248,4 +256,36 @@ fn the_checklist_opens_the_console_with_the_hospitals_certificate() {
     assert!(server.failures().contains("https.pem"), "{}", server.failures());
     fs::rename(machine.path("aside"), machine.path("data/https.pem")).unwrap();
     wait_until("the hospital's certificate", || answers_with("ca.pem"));
+}
+
+#[test]
+fn a_failing_daily_update_is_a_failed_check_and_a_finding() {
+    let machine = Machine::new();
+    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let server =
+        machine.serve(&format!("{LISTEN} --update-advisories=--kev-url=http://{closed}/kev.json"));
+    wait_until("the check", || server.failures().contains("feeds: the vulnerability feeds cannot"));
+    wait_until("the finding", || {
+        server.ask("findings list --rule feeds-failing")[0]["status"] == "open"
+    });
+}
+
+#[test]
+fn a_hangup_without_a_terminal_leaves_the_server_running() {
+    let machine = Machine::new();
+    let mut command = Command::new("setsid");
+    let own = machine.command(&format!("serve --data data {LISTEN}"));
+    command.arg(own.get_program()).args(own.get_args()).current_dir(machine.path(""));
+    command
+        .env(wardmesh_common::shutdown::UNTIL_STDIN_CLOSES, "1")
+        .stdin(std::process::Stdio::piped());
+    command.stdout(File::create(machine.path("stdout")).unwrap());
+    command.stderr(File::create(machine.path("stderr")).unwrap());
+    let mut server = Server { machine: &machine, process: command.spawn().unwrap() };
+    wait_until("the banner", || machine.read("stdout").contains("--token-file"));
+    let id = server.process.id().to_string();
+    assert!(Command::new("sh").args(["-c", "kill -HUP $0", &id]).status().unwrap().success());
+    server.ask("snapshot save backup");
+    assert!(machine.path("backup").exists() && server.process.try_wait().unwrap().is_none());
+    server.stop();
 }

@@ -213,7 +213,7 @@ impl Baseline {
         for Site { id, .. } in Site::all(state).filter(|site| site.tenant == *tenant) {
             let period = self.period_mut(id);
             period.baseline_end = state.baseline_end(tenant, id);
-            period.learning = state.learning_period(tenant, id).min(super::WINDOW - DAY * 7);
+            period.learning = super::history_needed(state.learning_period(tenant, id));
         }
     }
 

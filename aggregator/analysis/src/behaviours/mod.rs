@@ -81,6 +81,11 @@ mod weighing;
 /// The history that is compared. Five weeks include monthly jobs.
 const WINDOW: Duration = DAY.saturating_mul(35);
 
+/// The traffic history that the rules need at a site with this learning period.
+pub fn history_needed(learning_period: Duration) -> Duration {
+    learning_period.min(WINDOW - DAY * 7)
+}
+
 /// Rows are read again for this long, because a device is classified just after its first events.
 const LOOKBACK: Duration = Duration::from_secs(30);
 

@@ -59,7 +59,7 @@ mod tests {
     use crate::guides::rules;
 
     /// The first words of rules about Wardmesh itself.
-    const PLATFORM_RULES: [&str; 16] = [
+    const PLATFORM_RULES: [&str; 17] = [
         "admin",
         "audit",
         "backup",
@@ -67,6 +67,7 @@ mod tests {
         "certificate",
         "clock",
         "connector",
+        "feeds",
         "history",
         "inventory",
         "node",

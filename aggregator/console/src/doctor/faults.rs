@@ -11,8 +11,17 @@ use super::at;
 /// An authenticator's code is refused beyond this difference.
 const DIFFERENCE_MAX: Duration = Duration::from_mins(1);
 
-const CHECKS: [&str; 7] =
-    ["capture", "clock", "disk", "certificate", "address", "backup", "sign-in"];
+const CHECKS: [&str; 9] = [
+    "capture",
+    "clock",
+    "disk",
+    "certificate",
+    "address",
+    "backup",
+    "sign-in",
+    "feeds",
+    "learning",
+];
 
 /// Reports the answer of `/faults`, which arrived at `now`.
 pub(super) fn judge(answer: &Value, now: Timestamp, say: Say<'_>) {

@@ -245,6 +245,7 @@ pub(super) const CATALOGUE: &[Definition] = &[
     task("bulk-dicom-transfer", 2).step(Collection, "sent many images to a new peer"),
     task("capacity-low", 2),
     task("connector-failing", 2),
+    task("feeds-failing", 6),
     task("group-token-expires", 2),
     task("history-incomplete", 2),
     task("history-lagging", 2),

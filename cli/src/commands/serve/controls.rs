@@ -181,6 +181,7 @@ impl Machine for Controls {
         let mut health = locked(&self.health).clone();
         let of_jobs = [&self.backups, &self.recovery].map(|job| job.progress().fault);
         health.faults.extend(of_jobs.into_iter().flatten());
+        health.faults.extend(self.feeds.progress().fault.filter(|_| self.choices().daily_feeds));
         health
     }
 

@@ -35,6 +35,9 @@ pub(super) fn start(update: Update, running: &Arc<Running>) -> std::io::Result<(
             ("failed", INTERVAL)
         };
         note(&format!("the update of the vulnerability feeds {next}: {failure}"));
-        Outcome { fault: Some(Fault::failure("feeds", failure.to_string(), "")), pause }
+        let message = format!("the vulnerability feeds cannot be updated: {failure}");
+        let remedy =
+            "check the proxy and the firewall, and update them again in the set-up checklist";
+        Outcome { fault: Some(Fault::failure("feeds", message, remedy)), pause }
     })
 }

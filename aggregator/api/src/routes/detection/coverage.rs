@@ -114,7 +114,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                 .filter(|sensor| sensor.site == site.id && sensor.revoked_at.is_none())
                 .collect(),
             fault,
-            learning_until: state.learning_until(site),
+            learning_until: api.learning_until(&state, site),
         };
         rows.extend((0_u8..).zip(sight.coverage()).map(|(number, one)| {
             let view = BehaviourCoverage {
