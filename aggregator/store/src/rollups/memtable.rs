@@ -354,4 +354,11 @@ impl Memtable {
             .iter()
             .map(|((site, day), hours)| (&self.names.sites[*site as usize], *day, *hours))
     }
+
+    /// A site's first day, and its active hours.
+    pub(super) fn first_day(&self, site: &(TenantId, SiteId)) -> Option<(Timestamp, u32)> {
+        let number = *self.by_site.get(site)?;
+        let ((own, day), hours) = self.hours.range((number, Timestamp::EPOCH)..).next()?;
+        (*own == number).then_some((*day, *hours))
+    }
 }

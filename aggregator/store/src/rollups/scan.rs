@@ -59,15 +59,13 @@ impl Rollups {
     /// The first hour with a site's traffic. It reads no file.
     #[doc(hidden)]
     pub fn first_hour(&self, tenant: &TenantId, site: &SiteId) -> Option<Timestamp> {
+        let place = (tenant.clone(), site.clone());
         let contents = self.contents.lock();
         let segments = contents.stored.segments.iter().filter(|one| !one.footer.is_usage);
-        let stored = segments.flat_map(|one| {
-            one.footer.hours.iter().map(|(place, hours)| (place, one.footer.day, *hours))
-        });
-        let days = contents.memtables().flat_map(|table| table.hours()).chain(stored);
-        let own =
-            days.filter(|(place, _, hours)| place.0 == *tenant && place.1 == *site && *hours != 0);
-        own.map(|(_, day, hours)| day.plus(HOUR * hours.trailing_zeros())).min()
+        let stored =
+            segments.filter_map(|one| Some((one.footer.day, *one.footer.hours.get(&place)?)));
+        let days = contents.memtables().filter_map(|table| table.first_day(&place)).chain(stored);
+        days.map(|(day, hours)| day.plus(HOUR * hours.trailing_zeros())).min()
     }
 
     fn scan_stored(
