@@ -56,9 +56,10 @@ class Device:
         self.address = bytes([10, 20, number // 250, number % 250 + 2])
 
     def speak(self) -> None:
-        """Ask for the gateway's MAC address."""
+        """Ask everybody for the gateway's MAC address, and then the gateway, which only a mirror shows."""
         mac = bytes.fromhex(self.mac.replace(":", ""))
         gateway = self.address[:3] + b"\x01"
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as cable:
             cable.bind((self.port, 0))
-            cable.send(b"\xff" * 6 + mac + ARP_REQUEST + mac + self.address + bytes(6) + gateway)
+            for receiver in (b"\xff" * 6, bytes.fromhex("0080a3000001")):
+                cable.send(receiver + mac + ARP_REQUEST + mac + self.address + bytes(6) + gateway)
