@@ -12,23 +12,24 @@ use crate::view::View;
 
 /// The fault of a sensor that has only ever heard broadcasts. One that has lost its mirror turns blind instead.
 pub(super) fn mirror_fault(sensor: &Sensor) -> Option<Fault> {
-    let has_other_source = sensor.health.contains_key("lines");
+    if sensor.health.get(MIRRORED) != Some(&0) || sensor.health.contains_key("lines") {
+        return None;
+    }
     let frames = sensor.health.get("frames")?;
     let message = format!("{} has heard {frames} frames, and all were broadcasts", sensor.name);
-    (sensor.health.get(MIRRORED) == Some(&0) && !has_other_source)
-        .then(|| Fault::failure("capture", message, NO_MIRROR_REMEDY).at(sensor.site.as_str()))
+    Some(Fault::failure("capture", message, NO_MIRROR_REMEDY).at(sensor.site.as_str()))
 }
 
 impl QueryApi {
     /// When the behaviour rules begin at a site, if that is still to come. They learn again after their history was lost.
     pub fn learning_until(&self, view: &View<'_>, site: &Site) -> Option<Timestamp> {
-        let relearned =
-            self.backend.rollups().zip(site.last_event).and_then(|(rollups, latest)| {
-                let first = rollups.first_hour(&site.tenant, &site.id).unwrap_or(latest);
-                Some(first.plus(history_needed(view.learning_period(site))))
-                    .filter(|end| *end > latest)
-            });
-        view.learning_until(site).or(relearned)
+        view.learning_until(site).or_else(|| {
+            let latest = site.last_event?;
+            let first =
+                self.backend.rollups()?.first_hour(&site.tenant, &site.id).unwrap_or(latest);
+            let end = first.plus(history_needed(view.learning_period(site)));
+            (end > latest).then_some(end)
+        })
     }
 
     pub(super) fn learning_fault(&self, view: &View<'_>, site: &Site) -> Option<Fault> {
