@@ -35,11 +35,14 @@ pub fn is_smb_administration(row: &Row) -> bool {
     matches!(row.behaviour(), Some("admin-share" | "service-control"))
 }
 
-/// Whether a flow can carry those.
+/// RPC's endpoint mapper, NetBIOS sessions and SMB.
+const fn is_windows_port(port: Option<u16>) -> bool {
+    matches!(port, Some(135 | 139 | 445))
+}
+
+/// Whether a flow can carry an admin share or service control.
 pub(super) fn is_windows_transport(row: &Row) -> bool {
-    row.transport == Transport::Tcp
-        && matches!(row.port, Some(135 | 139 | 445))
-        && row.is_answered()
+    row.transport == Transport::Tcp && is_windows_port(row.port) && row.is_answered()
 }
 
 impl Services {
@@ -75,7 +78,7 @@ impl Services {
     /// Those with which a host is controlled from another. Only a sensor's report tells that of SMB and RPC.
     pub fn administration(&self, with_smb: bool) -> Vec<String> {
         self.names_where(|port, protocol| {
-            with_smb && matches!(port, Some(135 | 139 | 445))
+            with_smb && is_windows_port(port)
                 || matches!(protocol, "rdp" | "vnc" | "ssh" | "telnet")
                 || matches!(port, Some(22 | 23 | 3_389 | 5_900 | 5_985 | 5_986))
         })
