@@ -139,9 +139,8 @@ impl Scan {
         self.earliest = Some(self.earliest.map_or(at, |earliest| earliest.min(at)));
         for ioc in self.matcher.matches(observed) {
             let Some(mut terms) = self.matcher.terms(&ioc, &stored.event, now) else { continue };
-            terms.is_caller = self.matcher.has_terms
-                && self.search.feed().is_some()
-                && crate::indicators::matcher::is_caller(&ioc, &stored.event);
+            terms.is_caller =
+                self.search.feed().is_some() && self.matcher.has_only_called(&ioc, &stored.event);
             if self.terms.get(&ioc).is_none_or(|known| terms.severity() > known.severity()) {
                 self.terms.insert(ioc.clone(), terms);
             }

@@ -27,7 +27,7 @@ pub fn observables(event: &Event) -> BTreeSet<Indicator> {
 const VISIT_BYTES_MIN: u64 = 100_000;
 
 /// Whether a listed address is the client of a connection that moved little data.
-pub(crate) fn is_caller(ioc: &Ioc, event: &Event) -> bool {
+fn is_caller(ioc: &Ioc, event: &Event) -> bool {
     let (Some(peer), Some(service)) = (event.peer, &event.service) else {
         // Such an event shows only that the address sent a packet.
         return event.device.ip.is_some_and(|ip| ioc.holds(ip));
@@ -78,7 +78,7 @@ pub(crate) struct Matcher {
     lengths: BTreeSet<u8>,
     limited: BTreeMap<Ioc, Listing>,
     /// The list has more than periods, so its cluster reads terms.
-    pub(crate) has_terms: bool,
+    has_terms: bool,
 }
 
 impl Matcher {
@@ -113,6 +113,11 @@ impl Matcher {
             .unseen
             .extend((terms.port.is_some() && sighting.is_proxied).then(|| "port".to_owned()));
         Some(terms)
+    }
+
+    /// Whether a listed address has only called in. Always false on a cluster that cannot store that.
+    pub(crate) fn has_only_called(&self, ioc: &Ioc, event: &Event) -> bool {
+        self.has_terms && is_caller(ioc, event)
     }
 
     /// The listed indicators that match any observed value.

@@ -21,7 +21,7 @@ mod entry;
 #[doc(hidden)]
 pub mod feed;
 mod listing;
-pub(crate) mod matcher;
+mod matcher;
 mod misp;
 mod pattern;
 mod stix;
