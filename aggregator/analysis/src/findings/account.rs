@@ -45,7 +45,7 @@ pub struct Account {
     pub advice: Vec<Advice>,
 }
 
-/// What to do about an acting host, or about the incident as a whole.
+/// Response advice for one acting host, or for the whole incident.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Advice {
     pub host: Option<Host>,

@@ -169,7 +169,9 @@ fn is_searchable(path: &str) -> bool {
 /// Splits a pattern and drops its commas. `None` if a string does not end.
 fn tokens(pattern: &str) -> Option<Vec<Token>> {
     let is_operator = |letter| matches!(letter, '=' | '!' | '<' | '>');
-    let (mut tokens, mut word, mut letters) = (Vec::new(), String::new(), pattern.chars());
+    let mut tokens = Vec::new();
+    let mut word = String::new();
+    let mut letters = pattern.chars();
     while let Some(letter) = letters.next() {
         // An index such as `[*]` belongs to its path.
         let is_gap = letter.is_whitespace()

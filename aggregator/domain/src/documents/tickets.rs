@@ -81,7 +81,7 @@ impl Kind for Ticket {
     const VERSION: u16 = 1;
 }
 
-/// What a ticket has been told of its subject. It has the ticket's key.
+/// The state of a ticket's subject when it was last sent to the ticket system. It has the ticket's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TicketContent {

@@ -29,7 +29,7 @@ impl Subject {
         finding_of(item).map(Self::Finding)
     }
 
-    /// What a ticket would say now.
+    /// The current content for its ticket.
     pub(crate) fn content(self, view: &View<'_>) -> Option<TicketContent> {
         let item = match self {
             Self::Finding(id) => return of_finding(view, id),
@@ -44,9 +44,9 @@ impl Subject {
     }
 }
 
-/// The difference between what a ticket has been told and what holds now.
+/// The difference between a ticket's last sent content and the current one.
 pub(crate) struct News {
-    /// What it has been told afterwards.
+    /// The content to record once the comment is sent.
     pub(crate) content: TicketContent,
     pub(crate) is_graver: bool,
     /// The units and steps that have joined.
