@@ -4,7 +4,7 @@
 
 use memchr::memmem;
 
-use super::message::{Message, Segment};
+use super::message::{Header, Message, Segment};
 use crate::dissect::clue::tag;
 use crate::dissect::{Clue, Use};
 
@@ -77,10 +77,11 @@ impl Activity {
     pub(super) fn clue(
         self,
         message: &Message<'_>,
+        header: &Header<'_>,
         is_device_message: bool,
         is_alone: bool,
     ) -> Option<Clue> {
-        let kind = message.header().first(9);
+        let kind = header.first(9);
         let is_result = matches!(kind.part(1), b"ORU" | b"OUL");
         let (sign, number) =
             match (self.status.or(self.event), self.event.is_some() || kind.part(2) == b"R42") {
@@ -95,7 +96,7 @@ impl Activity {
                 _ if self.is_pump || kind.part(2).starts_with(b"R4") => return None,
                 _ if !self.has_value => (Use::Link, 0),
                 _ if is_device_message => (Use::Measured, 0),
-                _ if message.header().first(11).part(1) == b"Q" => (Use::Orders, 0),
+                _ if header.first(11).part(1) == b"Q" => (Use::Orders, 0),
                 _ => (
                     Use::Orders,
                     if is_alone { message.segments(b"OBR").count() as u32 } else { 1 },

@@ -7,7 +7,7 @@
 use wardmesh_common::net::MacAddress;
 
 use super::device::{self, distinct};
-use super::message::{Field, Message, Segment};
+use super::message::{Field, Header, Message, Segment};
 use super::unit;
 use crate::dissect::Observation;
 
@@ -29,8 +29,7 @@ const MINDRAY_MONITOR: &str = "Mindray Monitor";
 
 /// What one message says of the devices and interfaces that it passed. MSH-10 is left out: it is another
 /// with each message, and without it equal messages are reported once in a while.
-fn describe_header(message: &Message<'_>) -> Observation {
-    let header = message.header();
+fn describe_header(message: &Message<'_>, header: &Header<'_>) -> Observation {
     let mut seen = Observation { attributes: Vec::with_capacity(8), ..Observation::default() };
     let sender = header.first(3);
     seen.say("hl7.sending_application", sender.name());
@@ -55,14 +54,15 @@ pub(super) fn describe(
     source: Option<MacAddress>,
     is_whole: bool,
 ) -> Vec<Observation> {
-    let mut header = describe_header(message);
-    let is_device_message = device::is_device_message(message.header());
+    let header = message.header();
+    let mut common = describe_header(message, &header);
+    let is_device_message = device::is_device_message(&header);
     let units = unit::units(message, is_device_message);
     if units.iter().all(|unit| unit.participants.is_empty()) {
-        header
+        common
             .say_all("hl7.device_id", distinct(message.segments(b"PRT").filter_map(product_name)));
     }
-    let mut found = vec![header; units.len().max(1)];
+    let mut found = vec![common; units.len().max(1)];
     for (unit, seen) in units.iter().zip(&mut found) {
         seen.say_all("hl7.equipment_id", distinct(unit.equipment.iter().map(|id| id.whole())));
         for (number, key) in PARTICIPANT {
@@ -71,13 +71,13 @@ pub(super) fn describe(
         }
         // The part that was cut off may have named another instrument.
         let may_be_sender = units.len() == 1 && (is_whole || unit.id.is_some());
-        device::describe(unit, may_be_sender.then(|| message.header().first(3)), source, seen);
+        device::describe(unit, may_be_sender.then(|| header.first(3)), source, seen);
     }
     // A truncated message may have lost the row that shows use.
     for (at, seen) in found.iter_mut().enumerate().filter(|_| is_whole) {
         let activity = units.get(at).map(|unit| unit.activity).unwrap_or_default();
         activity
-            .clue(message, is_device_message, units.len() == 1)
+            .clue(message, &header, is_device_message, units.len() == 1)
             .into_iter()
             .for_each(|clue| clue.add_to(seen));
     }

@@ -8,7 +8,7 @@ use std::net::Ipv4Addr;
 
 use wardmesh_common::net::MacAddress;
 
-use super::message::{Field, Segment};
+use super::message::{Field, Header, Segment};
 use super::unit::{Identifier, Unit};
 use super::versions;
 use crate::dissect::Observation;
@@ -149,7 +149,7 @@ fn is_sender(
 }
 
 /// An unsolicited observation report under a profile of IHE PCD, in any of its spellings.
-pub(super) fn is_device_message(header: Segment<'_>) -> bool {
+pub(super) fn is_device_message(header: &Header<'_>) -> bool {
     let is_profile = |profile: Field<'_>| {
         let name = profile.name();
         profile.component(3).starts_with(PROFILES)

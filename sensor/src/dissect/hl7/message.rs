@@ -11,6 +11,9 @@ use crate::dissect::reader::TEXT_BYTES_MAX;
 /// Segments that are allocated at once for the first message of a frame.
 const SEGMENTS_USUAL: usize = 32;
 
+/// The number of the last header field that is read.
+const HEADER_FIELDS_MAX: usize = 21;
+
 /// One message: its delimiters and its segments.
 #[derive(Debug)]
 pub(super) struct Message<'a> {
@@ -32,6 +35,13 @@ pub(super) struct Delimiters {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Segment<'a> {
     bytes: &'a [u8],
+    delimiters: Delimiters,
+}
+
+/// The MSH segment. Many of its fields are read, so it is split only once.
+pub(super) struct Header<'a> {
+    /// Each field with all its repetitions, by its number.
+    fields: [&'a [u8]; HEADER_FIELDS_MAX + 1],
     delimiters: Delimiters,
 }
 
@@ -104,10 +114,17 @@ impl Delimiters {
 }
 
 impl<'a> Message<'a> {
-    /// The message header.
-    pub(super) fn header(&self) -> Segment<'a> {
+    pub(super) fn header(&self) -> Header<'a> {
         let bytes = self.segments.first().copied().unwrap_or_default();
-        Segment { bytes, delimiters: self.delimiters }
+        let mut fields = [&b""[..]; HEADER_FIELDS_MAX + 1];
+        let ends = memchr_iter(self.delimiters.field, bytes).chain([bytes.len()]);
+        let mut start = 0;
+        // MSH-1 is the field separator itself, so MSH-2 follows the segment's name.
+        for (field, end) in fields.iter_mut().skip(1).zip(ends) {
+            *field = bytes.get(start..end).unwrap_or_default();
+            start = end + 1;
+        }
+        Header { fields, delimiters: self.delimiters }
     }
 
     /// The segments of this name, such as `OBX`, in wire order.
@@ -124,18 +141,31 @@ impl<'a> Message<'a> {
     }
 }
 
+impl<'a> Header<'a> {
+    fn repeated(&self, number: usize) -> &'a [u8] {
+        self.fields.get(number).copied().unwrap_or_default()
+    }
+
+    /// The repetitions of field `number`.
+    pub(super) fn field(&self, number: usize) -> impl Iterator<Item = Field<'a>> + use<'a> {
+        Field::each(self.repeated(number), self.delimiters)
+    }
+
+    /// The first repetition of field `number`.
+    pub(super) fn first(&self, number: usize) -> Field<'a> {
+        Field::first(self.repeated(number), self.delimiters)
+    }
+}
+
 impl<'a> Segment<'a> {
-    /// Field `number` with all its repetitions. In a header, the field separator itself is field 1.
+    /// Field `number` with all its repetitions. [`Header`] numbers the fields of MSH.
     fn repeated(self, number: usize) -> &'a [u8] {
-        let index = if self.bytes.starts_with(b"MSH") { number.wrapping_sub(1) } else { number };
-        piece(self.bytes, self.delimiters.field, index)
+        piece(self.bytes, self.delimiters.field, number)
     }
 
     /// The repetitions of field `number`.
     pub(super) fn field(self, number: usize) -> impl Iterator<Item = Field<'a>> {
-        let delimiters = self.delimiters;
-        let repetitions = self.repeated(number).split(move |byte| *byte == delimiters.repetition);
-        repetitions.map(move |bytes| Field { bytes, delimiters })
+        Field::each(self.repeated(number), self.delimiters)
     }
 
     /// Whether the segment has this name.
@@ -145,12 +175,20 @@ impl<'a> Segment<'a> {
 
     /// The first repetition of field `number`.
     pub(super) fn first(self, number: usize) -> Field<'a> {
-        let delimiters = self.delimiters;
-        Field { bytes: piece(self.repeated(number), delimiters.repetition, 0), delimiters }
+        Field::first(self.repeated(number), self.delimiters)
     }
 }
 
 impl<'a> Field<'a> {
+    fn each(repeated: &'a [u8], delimiters: Delimiters) -> impl Iterator<Item = Self> {
+        let repetitions = repeated.split(move |byte| *byte == delimiters.repetition);
+        repetitions.map(move |bytes| Self { bytes, delimiters })
+    }
+
+    fn first(repeated: &'a [u8], delimiters: Delimiters) -> Self {
+        Self { bytes: piece(repeated, delimiters.repetition, 0), delimiters }
+    }
+
     /// The components as they are on the wire, for comparisons.
     pub(super) fn parts(self) -> impl Iterator<Item = &'a [u8]> {
         self.bytes.split(move |byte| *byte == self.delimiters.component).map(<[u8]>::trim_ascii)
