@@ -4,7 +4,8 @@
 //! The aggregator groups unclassified hosts by these services. They are derived from flow events,
 //! so that packets, logs and NetFlow are treated alike.
 
-use std::fmt::Write;
+use std::borrow::Cow;
+use std::fmt;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -45,10 +46,76 @@ const EMPTY_FRAME_BYTES: u64 = 102;
 /// IPv4.
 const RESET_BYTES: u64 = 64;
 
+/// What tells the servers on a web port apart.
+#[derive(PartialEq)]
+enum WebServer<'a> {
+    Name(Cow<'a, str>),
+    Address(IpAddr),
+}
+
+#[derive(PartialEq)]
+struct Service<'a> {
+    transport: Transport,
+    port: u16,
+    web_server: Option<WebServer<'a>>,
+}
+
+impl<'a> Service<'a> {
+    /// `None` if [`telling_port`] rejects the port as useless for classifying the client, or if the
+    /// flow is not UDP and went unanswered.
+    fn of(flow: &'a Event) -> Option<Self> {
+        let service = flow.service.as_ref()?;
+        let transport = service.transport;
+        let port = telling_port(transport, service.port, service.protocol.as_deref())?;
+        let server = flow.peer?.ip?;
+        if transport != Transport::Udp && !is_answered(flow, service.protocol.is_some()) {
+            return None;
+        }
+        if !is_web(port) {
+            return Some(Self { transport, port, web_server: None });
+        }
+        let name = flow.values(REQUESTED_NAME).first().or(flow.values("peer.name").first());
+        let web_server = match name {
+            Some(name) if is_global(&server) || port == PROXY_PORT => {
+                WebServer::Name(owned_domain(name).into())
+            }
+            Some(name) => WebServer::Name(name.into()),
+            None => WebServer::Address(server),
+        };
+        // Count QUIC as TCP, because it reaches the same servers as TLS.
+        Some(Self { transport: Transport::Tcp, port, web_server: Some(web_server) })
+    }
+
+    fn to_static(&self) -> Service<'static> {
+        let web_server = self.web_server.as_ref().map(|server| match server {
+            WebServer::Name(name) => WebServer::Name(name.to_string().into()),
+            WebServer::Address(ip) => WebServer::Address(*ip),
+        });
+        Service { transport: self.transport, port: self.port, web_server }
+    }
+
+    const fn is_web(&self) -> bool {
+        self.web_server.is_some()
+    }
+
+    const fn is_high(&self) -> bool {
+        self.port >= HIGH_PORTS
+    }
+}
+
+impl fmt::Display for Service<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.transport, self.port)?;
+        match &self.web_server {
+            Some(WebServer::Name(name)) => write!(f, " {name}"),
+            Some(WebServer::Address(ip)) => write!(f, " {ip}"),
+            None => Ok(()),
+        }
+    }
+}
+
 struct Called {
-    service: Box<str>,
-    is_web: bool,
-    is_high: bool,
+    service: Service<'static>,
     used: Timestamp,
     reported: Timestamp,
 }
@@ -73,61 +140,48 @@ pub(super) struct Calls {
     callers: LruMap<Key, Caller>,
     leases: LruMap<Key, Lease>,
     lease_count: u64,
-    /// A reusable buffer for the service name of the current flow.
-    service: String,
 }
 
 /// Whether the server answered, and the flow carried data or completed a handshake. A flow marked
 /// `NO_DATA` does not count. Uses packet counts and sizes, which NetFlow and logs also provide.
 fn is_answered(flow: &Event, has_protocol: bool) -> bool {
-    let [packets, bytes, peer_packets, peer_bytes] =
-        ["packets", "bytes", "peer_packets", "peer_bytes"].map(|key| flow.count(key).unwrap_or(0));
-    let has_data = has_protocol
-        || bytes > packets.saturating_mul(EMPTY_FRAME_BYTES)
+    let count = |key| flow.count(key).unwrap_or(0);
+    let peer_packets = count("peer_packets");
+    if peer_packets == 0 || flow.count(NO_DATA).is_some() {
+        return false;
+    }
+    if has_protocol {
+        return true;
+    }
+    let packets = count("packets");
+    let peer_bytes = count("peer_bytes");
+    let has_data = count("bytes") > packets.saturating_mul(EMPTY_FRAME_BYTES)
         || peer_bytes > peer_packets.saturating_mul(EMPTY_FRAME_BYTES);
     let are_resets =
         packets == peer_packets && peer_bytes <= peer_packets.saturating_mul(RESET_BYTES);
     let has_handshake = packets > 2 && peer_packets > 1 && !are_resets;
-    peer_packets > 0 && (has_data || has_handshake) && flow.count(NO_DATA).is_none()
-}
-
-/// The transport and server port of a flow. `None` if [`telling_port`] rejects the port as useless
-/// for classifying the client, or if the flow is not UDP and went unanswered.
-fn called_port(flow: &Event) -> Option<(Transport, u16)> {
-    let service = flow.service.as_ref()?;
-    let port = telling_port(service.transport, service.port, service.protocol.as_deref())?;
-    let is_used =
-        service.transport == Transport::Udp || is_answered(flow, service.protocol.is_some());
-    // Count QUIC on a web port as TCP, because it reaches the same servers as TLS.
-    let transport = if is_web(port) { Transport::Tcp } else { service.transport };
-    is_used.then_some((transport, port))
+    has_data || has_handshake
 }
 
 impl Caller {
     /// Notes the use of a service. Returns the key of the attribute to report, if a report is due.
-    fn call(&mut self, service: &str, port: u16, at: Timestamp) -> Option<&'static str> {
-        let is_web = is_web(port);
+    fn call(&mut self, service: &Service<'_>, at: Timestamp) -> Option<&'static str> {
+        let is_web = service.is_web();
         let key = if is_web { WEB } else { PORT };
-        if let Some(known) = self.services.iter_mut().find(|known| *known.service == *service) {
+        if let Some(known) = self.services.iter_mut().find(|known| known.service == *service) {
             known.used = known.used.max(at);
             let is_due = at.since(known.reported) >= DAY;
             known.reported = if is_due { at } else { known.reported };
             return is_due.then_some(key);
         }
         self.services.retain(|known| at.since(known.used) < DAY);
-        let is_high = port >= HIGH_PORTS;
-        let alike = || self.services.iter().filter(|known| known.is_web == is_web);
-        let has_room = alike().count() < SERVICES_MAX
-            && (!is_high || alike().filter(|known| known.is_high).count() < HIGH_PORTS_MAX);
+        let alike = || self.services.iter().filter(|known| known.service.is_web() == is_web);
+        let high = alike().filter(|known| known.service.is_high());
+        let has_room =
+            alike().count() < SERVICES_MAX && (!service.is_high() || high.count() < HIGH_PORTS_MAX);
         if has_room {
             self.services.reserve_exact(1);
-            self.services.push(Called {
-                service: service.into(),
-                is_web,
-                is_high,
-                used: at,
-                reported: at,
-            });
+            self.services.push(Called { service: service.to_static(), used: at, reported: at });
             return Some(key);
         }
         let is_due = is_web && self.overflowed.is_none_or(|reported| at.since(reported) >= DAY);
@@ -138,12 +192,7 @@ impl Caller {
 
 impl Calls {
     pub(super) fn new(key: HashKey) -> Self {
-        Self {
-            callers: LruMap::new(key),
-            leases: LruMap::new(key),
-            lease_count: 0,
-            service: String::new(),
-        }
+        Self { callers: LruMap::new(key), leases: LruMap::new(key), lease_count: 0 }
     }
 
     /// Records a flow's service, appends an observation if one is due, and removes the flow's
@@ -169,42 +218,31 @@ impl Calls {
     }
 
     fn observation(&mut self, flow: &Event) -> Option<Event> {
-        let (transport, port) = called_port(flow)?;
-        let (client, server) = flow.device.ip.zip(flow.peer?.ip)?;
-        self.write_service(flow, transport, port, server);
+        let service = Service::of(flow)?;
+        let client = flow.device.ip?;
         let lease =
             self.leases.get(&Key::of(None, Some(client), None)).map_or(0, |lease| lease.number);
         let key = Key::of(flow.device.mac, Some(client), flow.device.vlan);
-        if self.callers.get(&key).is_none_or(|caller| caller.lease != lease) {
-            self.callers.put(key, Caller { lease, ..Caller::default() }, SIGHTINGS_MAX);
-        }
-        let due = self.callers.get(&key)?.call(&self.service, port, flow.observed_at)?;
+        let at = flow.observed_at;
+        let due = match self.callers.get(&key).filter(|caller| caller.lease == lease) {
+            Some(caller) => caller.call(&service, at),
+            None => {
+                let mut caller = Caller { lease, ..Caller::default() };
+                let due = caller.call(&service, at);
+                self.callers.put(key, caller, SIGHTINGS_MAX);
+                due
+            }
+        }?;
+        let value = if due == MANY { "yes".to_owned() } else { service.to_string() };
         Some(Event {
-            observed_at: flow.observed_at,
+            observed_at: at,
             kind: EventKind::Observation,
             interface: flow.interface,
             device: flow.device,
             peer: None,
             service: None,
-            attributes: vec![attribute(due, if due == MANY { "yes" } else { &self.service })],
+            attributes: vec![attribute(due, value)],
             counters: Vec::new(),
         })
-    }
-
-    fn write_service(&mut self, flow: &Event, transport: Transport, port: u16, server: IpAddr) {
-        self.service.clear();
-        // Writing to a `String` cannot fail.
-        let _ = write!(self.service, "{transport}/{port}");
-        if !is_web(port) {
-            return;
-        }
-        let name = flow.values(REQUESTED_NAME).first().or(flow.values("peer.name").first());
-        let _ = match name {
-            Some(name) if is_global(&server) || port == PROXY_PORT => {
-                write!(self.service, " {}", owned_domain(name))
-            }
-            Some(name) => write!(self.service, " {name}"),
-            None => write!(self.service, " {server}"),
-        };
     }
 }
