@@ -231,10 +231,17 @@ async fn connections_with_max_age_do_not_wait_for_a_rebuild_of_the_inventory() {
         Request::put("/api/v1/label-rules/none").header("content-type", "application/json");
     let rule = json!({"class": "printer", "owner": "IT"}).to_string();
     assert!(client.send(request.body(Body::from(rule)).unwrap()).await.status < 300);
-    let list = client.fetch("/api/v1/lists/connections?filter=client.class:printer&max_age=1h");
-    let list = tokio::time::timeout(DEADLINE, list).await.unwrap();
-    assert_eq!(list.json()["meta"]["updating"], true, "{}", list.text);
+    let written = node.state.lock().applied();
+    let path = "/api/v1/lists/connections?filter=client.class:printer&max_age=1h";
+    let first = tokio::time::timeout(DEADLINE, client.fetch(path)).await.unwrap().json();
+    assert_eq!(first["meta"]["updating"], true, "{first}");
+    let reused = client.fetch(path).await.json();
+    assert!(reused["meta"]["applied_index"].as_u64() < Some(written), "{reused}");
     blocked.is_reached().await;
+    drop(blocked);
+    // The cached sums are newer than the write, but the devices that they were filtered by are not.
+    let list = client.fetch(&format!("{path}&min_index={written}")).await.json();
+    assert_eq!(list["meta"]["applied_index"], written, "{list}");
 }
 
 #[tokio::test]

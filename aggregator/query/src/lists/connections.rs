@@ -18,7 +18,7 @@ use wardmesh_store::rollups::{self, End, Grain, Query};
 
 use self::totals::{Key, Totals};
 use super::{Job, ListQuery, Want};
-use crate::requester::Requester;
+use crate::requester::{Oldest, Requester, Stamp};
 use crate::scans::Weighed;
 use crate::traffic::rebuilding;
 use crate::view::View;
@@ -184,9 +184,16 @@ impl Row for Connection {
     }
 }
 
-impl Weighed for Vec<Connection> {
+/// The connections of a query, which later requests may reuse.
+struct Summed {
+    connections: Vec<Connection>,
+    /// That of the search index that chose their devices, which may be older than the traffic.
+    stamp: Option<Stamp>,
+}
+
+impl Weighed for Summed {
     fn bytes(&self) -> usize {
-        size_of_val(&self[..])
+        size_of_val(&self.connections[..])
     }
 }
 
@@ -306,12 +313,13 @@ async fn sum(
     query: ListQuery,
     mut extent: Query,
     needs_places: bool,
-) -> Result<Vec<Connection>, Error> {
+) -> Result<Summed, Error> {
     if extent.since.zip(extent.until).is_some_and(|(since, until)| since >= until) {
-        return Ok(Vec::new());
+        return Ok(Summed { connections: Vec::new(), stamp: None });
     }
     let terms = query.all_terms();
-    let early = api.search(&requester, move |found| {
+    let searcher = Requester { oldest: Oldest::default(), ..requester.clone() };
+    let early = api.search(&searcher, move |found| {
         Vec::from_iter(terms.into_iter().filter_map(|term| {
             let is_gathered = GATHERED.contains(&term.name()) && !term.is_negated;
             let devices = match is_gathered && term.path()?.kind == Type::Device {
@@ -326,6 +334,10 @@ async fn sum(
         }))
     });
     let early = early.await?;
+    let stamp = searcher.oldest.get();
+    if let Some(stamp) = stamp {
+        requester.oldest.include(stamp);
+    }
     let needed = early
         .iter()
         .filter(|one| !one.term.is_negated && !one.is_gathered())
@@ -351,7 +363,7 @@ async fn sum(
         let earlier = Query { since: None, until: extent.since, grain: Grain::Day, ..extent };
         date_back(&api, &requester, earlier, &mut all).await?;
     }
-    Ok(all)
+    Ok(Summed { connections: all, stamp })
 }
 
 /// A connection over time: its hosts may have had other addresses.
@@ -444,8 +456,18 @@ pub(super) async fn job(
             is_watch(query)
         )
     );
-    let scan = sum(api.clone(), requester.clone(), query.clone(), extent, needs_places);
-    let rows = api.reuse(requester, &key, scan).await?;
+    let scan = || sum(api.clone(), requester.clone(), query.clone(), extent.clone(), needs_places);
+    let mut summed = api.reuse(requester, &key, scan()).await?;
+    let min_index = requester.tolerance.map_or(0, |tolerance| tolerance.min_index);
+    if summed.stamp.is_some_and(|stamp| stamp.index < min_index) {
+        summed = Arc::new(scan().await?);
+    }
+    if let Some(stamp) = summed.stamp {
+        // The update of the index does not renew these sums.
+        requester.oldest.include(Stamp { is_updating: false, ..stamp });
+    }
     let recorded = super::recorded::extent(api, requester, query).await?;
-    Ok(Box::new(move |query, devices| Ok(query.answer_from(&rows, devices)?.limited_by(recorded))))
+    Ok(Box::new(move |query, devices| {
+        Ok(query.answer_from(&summed.connections, devices)?.limited_by(recorded))
+    }))
 }
