@@ -291,7 +291,7 @@ class Soak:
             before, last = statistics.median(sizes[-2 * fifth : -fifth]), statistics.median(sizes[-fifth:])
             print(f"{name}: {before} MiB, then {last} MiB; at most {max(sizes)} MiB")
             growths.append(last / before)
-        assert max(growths) <= GROWTH_MAX
+        assert max(growths) <= GROWTH_MAX, growths
 
 
 def main(folder: Path) -> None:
