@@ -266,16 +266,23 @@ impl Survey {
             .iter()
             .map(|own| sites.is_empty() || own.iter().any(|site| sites.contains(site)))
             .collect();
+        let is_unfiltered = devices.is_empty() && seen.is_none() && !is_there.contains(&false);
+        let wanted = BTreeSet::from_iter(devices);
         self.groups.iter().filter_map(move |group| {
-            if sites.is_empty() && devices.is_empty() && seen.is_none() {
-                return Some((group, Cow::Borrowed(group.members.as_slice())));
+            let all = group.members.as_slice();
+            if is_unfiltered {
+                return Some((group, Cow::Borrowed(all)));
             }
-            let passes = |one: &&Member| {
-                is_there[one.sites as usize]
-                    && seen.is_none_or(|seen| seen == one.is_seen)
-                    && (devices.is_empty() || devices.contains(&one.id))
+            let passes = |one: &Member| {
+                is_there[one.sites as usize] && seen.is_none_or(|seen| seen == one.is_seen)
             };
-            let members: Vec<_> = group.members.iter().filter(passes).copied().collect();
+            let members: Vec<_> = if wanted.is_empty() {
+                all.iter().copied().filter(passes).collect()
+            } else {
+                // The members are sorted by ID.
+                let find = |id: &&DeviceId| all.binary_search_by_key(*id, |one| one.id).ok();
+                wanted.iter().filter_map(|id| Some(all[find(id)?])).filter(passes).collect()
+            };
             (!members.is_empty()).then_some((group, Cow::Owned(members)))
         })
     }
