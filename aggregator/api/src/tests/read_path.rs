@@ -468,6 +468,27 @@ async fn pages_of_exposures_equal_those_of_a_whole_read() {
 }
 
 #[tokio::test]
+async fn sites_and_devices_select_among_equal_exposures() {
+    let mut hospital = Hospital::new();
+    for (station, site) in (1..).zip([0, 1, 0, 1, 0]) {
+        hospital.hear(site, event(station, 5, &["telnet.banner=login"]));
+        hospital.patch(&format!("devices/10.0.0.{station}"), pump("2.0")).await;
+    }
+    hospital.import(advisory(1, "3.0")).await;
+    for (path, count) in [
+        ("lists/exposures?site=north", 3),
+        ("lists/exposures?filter=-site:north", 2),
+        ("lists/exposures?filter=site:north+-device:10.0.0.3", 2),
+        ("exposures?site=south", 2),
+        ("exposures?site=north&site=south", 5),
+        ("exposures?device=10.0.0.5&device=10.0.0.2&device=10.0.0.5", 2),
+        ("exposures?device=10.0.0.5&device=10.0.0.2&site=south", 1),
+    ] {
+        assert_eq!(rows(&hospital.client, path).await.len(), count, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn a_prepared_page_leaves_its_first_visitor_no_scan() {
     let node = Arc::new(Fake { rollups: Some(Rollups::default()), ..fake() });
     let api = Api::new(Arc::clone(&node) as _);

@@ -86,8 +86,12 @@ impl<'a> Block<'a> {
     }
 }
 
+fn is_of_site(path: &Path) -> bool {
+    path.name == "site"
+}
+
 fn is_of_device(path: &Path) -> bool {
-    path.name == "site" || path.needs_devices()
+    is_of_site(path) || path.needs_devices()
 }
 
 fn passing<'a>(
@@ -104,6 +108,10 @@ fn passing<'a>(
 fn blocks<'a>(survey: &'a Survey, terms: Vec<Term>, index: Option<&Search<'_>>) -> Vec<Block<'a>> {
     let (of_devices, of_flaws): (Vec<_>, Vec<_>) =
         terms.into_iter().partition(|term| term.path().is_some_and(is_of_device));
+    let (of_sites, of_devices): (Vec<_>, Vec<_>) =
+        of_devices.into_iter().partition(|term| term.path().is_some_and(is_of_site));
+    // Devices share a few sets of sites, so each set is tested once.
+    let mut verdicts = BTreeMap::<&[SiteId], bool>::new();
     let each = survey.cohorts().filter_map(|cohort| {
         let (device, sites) = cohort.devices().next()?;
         let flaws = cohort.exposures().into_iter().map(|shared| Exposure {
@@ -115,6 +123,13 @@ fn blocks<'a>(survey: &'a Survey, terms: Vec<Term>, index: Option<&Search<'_>>) 
         let flaws = Vec::from_iter(passing(flaws.collect(), &of_flaws, index));
         let any = *flaws.first()?;
         let mut block = Block { flaws, devices: cohort.devices().collect() };
+        if !of_sites.is_empty() {
+            block.devices.retain(|&(device, sites)| {
+                let row = Exposure { device, sites, ..any };
+                let passes = || passing(vec![row], &of_sites, index).next().is_some();
+                *verdicts.entry(sites).or_insert_with(passes)
+            });
+        }
         if !of_devices.is_empty() {
             block.devices = passing(block.rows(any).collect(), &of_devices, index)
                 .map(|row| (row.device, row.sites))
