@@ -145,7 +145,8 @@ def check_listings(lab: Lab, policy: str) -> None:
         listing = lab.write("listing.txt", run("nft list ruleset"))
         return attempt(lab.command(f"policies confirm {policy} --site local --format nftables --loaded {listing}")).returncode
 
-    [table] = run("nft list tables").splitlines()
+    # iptables leaves its own tables after the checks with Suricata.
+    [table] = (line for line in run("nft list tables").splitlines() if "wardmesh" in line)
     rules = lab.export(policy, "nftables")
     for fault in (f"add {table} {{ flags dormant; }}", f"flush {table}"):
         run("nft -f -", fault)
