@@ -46,7 +46,7 @@ const EMPTY_FRAME_BYTES: u64 = 102;
 /// IPv4.
 const RESET_BYTES: u64 = 64;
 
-/// What tells the servers on a web port apart.
+/// The name or address of a server on a web port.
 #[derive(PartialEq)]
 enum WebServer<'a> {
     Name(Cow<'a, str>),
