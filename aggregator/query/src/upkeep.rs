@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::packs::StoredPack;
@@ -30,6 +30,8 @@ const BUSY_PROBE: Duration = Duration::from_secs(1);
 
 /// Half of the time for which the pages reuse a scan.
 const PAGES_INTERVAL: Duration = Duration::from_mins(30);
+
+/// The first pause before a failed page is visited again. It doubles, because a page that times out may always do so.
 const PAGES_RETRY: Duration = Duration::from_mins(1);
 
 const OVERVIEW: &str = "/console";
@@ -164,13 +166,7 @@ impl QueryApi {
                 sleep(TICK).await;
             }
             self.refresh(&TenantId::default_tenant()).await;
-            let mut has_failed = false;
-            for page in self.pages_to_prepare(PREPARED_DEVICES_MIN) {
-                let started = Instant::now();
-                has_failed |= !BACKGROUND.scope((), visit(page)).await;
-                sleep(started.elapsed()).await;
-            }
-            sleep(if has_failed { PAGES_RETRY } else { PAGES_INTERVAL }).await;
+            prepare(self.pages_to_prepare(PREPARED_DEVICES_MIN), visit).await;
         }
     }
 
@@ -239,5 +235,56 @@ impl QueryApi {
 
     fn device_count(&self, tenant: &TenantId) -> u64 {
         self.backend.state().sites(tenant).map(|site| site.devices).sum()
+    }
+}
+
+/// Visits the pages and retries those that failed, until the next round is due.
+async fn prepare(pages: Vec<String>, visit: Visit<'_>) {
+    let mut failed = visit_each(pages, visit).await;
+    let next_round = Instant::now() + PAGES_INTERVAL;
+    let mut pause = PAGES_RETRY;
+    while !failed.is_empty() && Instant::now() + pause < next_round {
+        sleep(pause).await;
+        failed = visit_each(failed, visit).await;
+        pause *= 2;
+    }
+    sleep_until(next_round).await;
+}
+
+/// Returns the pages that failed. It rests as long as each visit took, and so stays within half a core.
+async fn visit_each(pages: Vec<String>, visit: Visit<'_>) -> Vec<String> {
+    let mut failed = Vec::new();
+    for page in pages {
+        let started = Instant::now();
+        if !BACKGROUND.scope((), visit(page.clone())).await {
+            failed.push(page);
+        }
+        sleep(started.elapsed()).await;
+    }
+    failed
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_failed_pages_are_retried_with_growing_pauses() {
+        let started = Instant::now();
+        let visits = Mutex::new(Vec::new());
+        let visit = |page: String| {
+            let minute = started.elapsed().as_secs() / 60;
+            visits.lock().push(format!("{minute} {page}"));
+            let is_served = page == "quick" || page == "late" && minute > 0;
+            std::future::ready(is_served).boxed()
+        };
+        prepare(["quick", "late", "never"].map(str::to_owned).into(), &visit).await;
+        assert_eq!(
+            visits.lock().join(", "),
+            "0 quick, 0 late, 0 never, 1 late, 1 never, 3 never, 7 never, 15 never"
+        );
+        assert_eq!(started.elapsed().as_secs(), PAGES_INTERVAL.as_secs());
     }
 }
