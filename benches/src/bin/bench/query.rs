@@ -48,6 +48,9 @@ const KINDS: u64 = 20;
 /// How long classification may take after the devices are introduced.
 const CLASSIFIED_WITHIN: Duration = Duration::from_mins(5);
 
+/// On two shared cores, the nodes take a quarter of an hour to classify and index a million devices.
+const IDLE_WITHIN: Duration = Duration::from_mins(30);
+
 /// Each term passes nearly every device, so that none spares the others their work.
 const TEN_TERMS: &str = "lists/devices?group=vendor&filter=-class:printer+-category:building+has:site+risk:0..99+seen:7d+-lifecycle:retired\
     +no:owner+-service:telnet+-vlan:4000..4095+-firmware:9.*&";
@@ -238,7 +241,7 @@ fn wait_until_idle(mesh: &Mesh) -> anyhow::Result<()> {
             .filter_map(|node| Some(Usage::of(node.child()?.id())?.cpu_seconds))
             .sum()
     };
-    let deadline = Instant::now() + 2 * CLASSIFIED_WITHIN;
+    let deadline = Instant::now() + IDLE_WITHIN;
     loop {
         let before = used();
         std::thread::sleep(WINDOW);
