@@ -17,7 +17,8 @@ use wardmesh_benches::events::event_of;
 use wardmesh_benches::latencies::Latencies;
 use wardmesh_benches::process::Usage;
 use wardmesh_benches::report::{Report, Target};
-use wardmesh_cli::local::Mesh;
+use wardmesh_cli::failure::Failure;
+use wardmesh_cli::local::{Mesh, Node};
 use wardmesh_common::clock;
 use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::net::MacAddress;
@@ -111,7 +112,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
     };
     // The snapshot of the loaded fleet would otherwise fall into one query's seconds.
     for node in cluster.mesh.nodes() {
-        node.client().post("/api/v1/cluster/snapshot", &serde_json::json!({}))?;
+        start_snapshot(node)?;
     }
     wait_until_idle(&cluster.mesh)?;
     let stop = Arc::new(AtomicBool::new(false));
@@ -228,6 +229,14 @@ fn wait_until_classified(address: &str, devices: u64) -> anyhow::Result<()> {
         }
         anyhow::ensure!(Instant::now() < deadline, "the devices were not classified: {answer}");
         std::thread::sleep(Duration::from_millis(250));
+    }
+}
+
+/// A large snapshot outlasts its request, and the node goes on building it.
+fn start_snapshot(node: &Node) -> Result<(), Failure> {
+    match node.client().post("/api/v1/cluster/snapshot", &serde_json::json!({})) {
+        Err(Failure::Problem(problem)) if problem.code == "timed-out" => Ok(()),
+        answer => answer.map(drop),
     }
 }
 
