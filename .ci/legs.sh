@@ -142,7 +142,8 @@ need_browser() {
 # Chromium uses the console of a three-node demo, signed in through an OIDC provider.
 leg_console() {
     need_browser || return
-    programs && within 900 node --test-reporter=spec tests/system/console/console.test.js
+    # It takes 330 s, most of it in Chromium, and over three times as long on a slow machine.
+    programs && within 1800 node --test-reporter=spec tests/system/console/console.test.js
 }
 
 # Chromium goes from an empty `serve` to named people, with Mailpit and the age program.
