@@ -162,12 +162,18 @@ impl QueryApi {
 
     async fn keep_pages(&self, visit: Visit<'_>) {
         loop {
-            while !self.is_prepared() || self.is_busy().await {
-                sleep(TICK).await;
-            }
-            self.refresh(&TenantId::default_tenant()).await;
-            prepare(self.pages_to_prepare(PREPARED_DEVICES_MIN), visit).await;
+            self.wait_until_ready_for_pages().await;
+            let pages = self.pages_to_prepare(PREPARED_DEVICES_MIN);
+            prepare(pages, visit, || self.wait_until_ready_for_pages()).await;
         }
+    }
+
+    /// Waits until the inventory is large enough, no spools are draining and the index is current.
+    async fn wait_until_ready_for_pages(&self) {
+        while !self.is_prepared() || self.is_busy().await {
+            sleep(TICK).await;
+        }
+        self.refresh(&TenantId::default_tenant()).await;
     }
 
     /// The tenants to keep current, each with the time between two refreshes.
@@ -238,13 +244,14 @@ impl QueryApi {
     }
 }
 
-/// Visits the pages and retries those that failed, until the next round is due.
-async fn prepare(pages: Vec<String>, visit: Visit<'_>) {
+/// Visits the pages and retries those that failed, until the next round is due. Each retry first awaits `ready`.
+async fn prepare<F: Future>(pages: Vec<String>, visit: Visit<'_>, ready: impl Fn() -> F) {
     let mut failed = visit_each(pages, visit).await;
     let next_round = Instant::now() + PAGES_INTERVAL;
     let mut pause = PAGES_RETRY;
     while !failed.is_empty() && Instant::now() + pause < next_round {
         sleep(pause).await;
+        ready().await;
         failed = visit_each(failed, visit).await;
         pause *= 2;
     }
@@ -270,8 +277,8 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test(start_paused = true)]
-    async fn only_failed_pages_are_retried_with_growing_pauses() {
+    /// The visits of one round, each with its minute, on a node that is busy for its first minutes.
+    async fn visits_of_a_round(busy_minutes: u64) -> String {
         let started = Instant::now();
         let visits = Mutex::new(Vec::new());
         let visit = |page: String| {
@@ -280,11 +287,25 @@ mod tests {
             let is_served = page == "quick" || page == "late" && minute > 0;
             std::future::ready(is_served).boxed()
         };
-        prepare(["quick", "late", "never"].map(str::to_owned).into(), &visit).await;
+        let ready = || sleep_until(started + Duration::from_mins(busy_minutes));
+        prepare(["quick", "late", "never"].map(str::to_owned).into(), &visit, ready).await;
+        assert_eq!(started.elapsed().as_secs(), PAGES_INTERVAL.as_secs());
+        visits.lock().join(", ")
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_failed_pages_are_retried_with_growing_pauses() {
         assert_eq!(
-            visits.lock().join(", "),
+            visits_of_a_round(0).await,
             "0 quick, 0 late, 0 never, 1 late, 1 never, 3 never, 7 never, 15 never"
         );
-        assert_eq!(started.elapsed().as_secs(), PAGES_INTERVAL.as_secs());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_retry_waits_while_the_node_is_busy() {
+        assert_eq!(
+            visits_of_a_round(20).await,
+            "0 quick, 0 late, 0 never, 20 late, 20 never, 22 never, 26 never"
+        );
     }
 }
