@@ -60,8 +60,21 @@ leg_shell() {
     return $status
 }
 
+has_node() {
+    node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null
+}
+
+# Debian's Node.js is too old.
+need_node() {
+    local own=$PWD/target/node
+    has_node || PATH=$own/bin:$PATH
+    has_node \
+        || micromamba create --quiet --yes --prefix "$own" --channel conda-forge --override-channels nodejs=26 \
+        || left_out 'Node.js 26 is not installed, and micromamba cannot install it'
+}
+
 need_console_tools() {
-    command -v npm >/dev/null || need nodejs npm
+    need_node || return
     within 300 tests/system/console/install || left_out 'the packages of tests/system/console/package.json cannot be installed'
 }
 
@@ -136,7 +149,6 @@ need_browser() {
     need chromium procps
     need_console_tools || return
     [ -x "${CHROMIUM:-/usr/bin/chromium}" ] || { left_out 'Chromium is not installed; CHROMIUM names its path'; return; }
-    node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { left_out 'Node.js is older than 20'; return; }
 }
 
 # Chromium uses the console of a three-node demo, signed in through an OIDC provider.
@@ -157,14 +169,13 @@ leg_access() {
 
 # Runs the commands of the manual's start and guides parts.
 leg_manual() {
-    command -v node >/dev/null || need nodejs
     need_console_tools || return
     programs && within 400 node --test-reporter=spec tests/system/console/manual.test.js
 }
 
 leg_fhir() {
-    need nodejs npm
-    npm install --silent --ignore-scripts --prefix target/fhir @medplum/core@4.5.2 @medplum/definitions@4.5.2 ajv@8.17.1 \
+    need_node || return
+    npm install --silent --ignore-scripts --prefix target/fhir @medplum/core@5.2.13 @medplum/definitions@5.2.13 ajv@8.21.0 \
         || { left_out 'the FHIR validators cannot be installed'; return; }
     programs && within 180 python3 tests/system/fhir.py target/fhir
 }

@@ -31,7 +31,7 @@ if (!ajv.validate({ definitions, $ref: "#/definitions/Bundle" }, bundle)) throw 
 def errors(bundle: str) -> str:
     """Returns the validators' complaint, or nothing."""
     done = subprocess.run(
-        ["node", "--experimental-websocket", "-e", VALIDATOR],
+        ["node", "-e", VALIDATOR],
         input=bundle, cwd=sys.argv[1], capture_output=True, text=True, check=False,
     )
     return f"status {done.returncode}: {done.stderr[-1500:]}" if done.returncode else ""
