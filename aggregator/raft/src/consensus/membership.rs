@@ -264,6 +264,9 @@ impl Node {
 
     /// Commits a membership change, and returns the index of its last log entry.
     async fn commit_change(&self, changes: Changes) -> Result<u64, ChangeError> {
+        // This commits an entry of this leader's term first. Otherwise two leaders could each end
+        // one joint membership, with voters that do not overlap.
+        self.confirm_leadership().await?;
         let agreeing = self.raft.change_membership(changes, false);
         let unknown = |_| ChangeError::Unknown(format!("nothing after {COMMIT_TIMEOUT:?}"));
         match tokio::time::timeout(COMMIT_TIMEOUT, agreeing).await.map_err(unknown)? {

@@ -139,8 +139,14 @@ impl Node {
         handled.map(Reply::TransferLeader).map_err(stopped)
     }
 
-    async fn append(&self, append: AppendEntriesRequest<TypeConfig>) -> Result<Reply, Failure> {
+    pub(super) async fn append(
+        &self,
+        mut append: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<Reply, Failure> {
         self.room_for(&append)?;
+        // A deposed leader can send its old entries with its successor's commit (openraft #2245).
+        // The successor may have overwritten those entries, so they must not be applied.
+        append.leader_commit.take_if(|commit| commit.leader_id > append.vote.leader_id);
         for entry in &append.entries {
             // If this node becomes leader, its timestamps must not precede those already in its
             // log.

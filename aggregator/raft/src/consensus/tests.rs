@@ -14,6 +14,7 @@ mod admission;
 mod disk_space;
 mod init;
 mod members;
+mod stale_leader;
 mod strangers;
 mod transfer_leader;
 mod trio;
