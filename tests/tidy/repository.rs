@@ -9,7 +9,15 @@ const TERMS: &[&str] =
     &["[lints]\nworkspace = true", "license.workspace = true", "publish.workspace = true"];
 
 /// Dependencies whose behaviour was measured at one version: an update is a decision.
-const PINNED: &[&str] = &["openraft", "oui-data", "raft-log", "sled"];
+const PINNED: &[&str] = &[
+    "openraft",
+    "openraft-macros",
+    "openraft-rt",
+    "openraft-rt-tokio",
+    "oui-data",
+    "raft-log",
+    "sled",
+];
 
 /// Paths that exist on the machine of whoever wrote them. Split, so that this file has none.
 const LOCAL: &[&str] = &[

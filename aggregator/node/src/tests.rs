@@ -104,7 +104,11 @@ fn the_packs_of_apply_version_1_are_frozen() {
         ("makers", "1028b89a7f8dc9e0187603081989f7c8e02c9c03f222bd0243590e89ea8ca45d"),
     ] {
         let path = format!("{}/../packs/{name}.toml", env!("CARGO_MANIFEST_DIR"));
-        assert_eq!(format!("{:x}", Sha256::digest(std::fs::read(path).unwrap())), hash, "{name}");
+        assert_eq!(
+            data_encoding::HEXLOWER.encode(&Sha256::digest(std::fs::read(path).unwrap())),
+            hash,
+            "{name}"
+        );
     }
 }
 

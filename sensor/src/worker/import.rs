@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Context;
+use digest_io::IoWrapper;
 use sha2::{Digest, Sha256};
 
 use super::follow::ARCHIVES_MAX;
@@ -67,11 +68,11 @@ impl Ward {
     /// Returns the checkpoint's key, made from the hash of the file's content, and rewinds the
     /// file. Returns `None` if the sensor stops first.
     fn checkpoint_key(&self, mut file: &File) -> io::Result<Option<Vec<u8>>> {
-        let mut hash = Sha256::new();
+        let mut hash = IoWrapper(Sha256::new());
         while !self.is_stopped() {
             if io::copy(&mut file.take(HASH_STEP), &mut hash)? == 0 {
                 file.rewind()?;
-                return Ok(Some([b"capture ", &hash.finalize()[..]].concat()));
+                return Ok(Some([b"capture ", &hash.0.finalize()[..]].concat()));
             }
         }
         Ok(None)

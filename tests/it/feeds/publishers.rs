@@ -14,7 +14,7 @@ use crate::imports::{Desk, fixture};
 const FEEDS: [&str; 6] = ["csaf", "kev", "epss", "nvd", "osv", "recalls"];
 
 pub(super) fn sha256(bytes: &[u8]) -> String {
-    format!("{:X}", Sha256::digest(bytes))
+    data_encoding::HEXUPPER.encode(&Sha256::digest(bytes))
 }
 
 pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {

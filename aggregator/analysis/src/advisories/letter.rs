@@ -1,5 +1,6 @@
 //! Turns a manufacturer's letter into an advisory.
 
+use data_encoding::HEXUPPER;
 use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
@@ -29,7 +30,7 @@ impl Letter {
         let Model { vendor, name, firmware } = &self.model;
         let subject = [vendor, name, firmware, &self.title, &self.cves.concat()]
             .map(|text| text.to_lowercase());
-        format!("{PREFIX}{:.8}", format!("{:X}", Sha256::digest(subject.join("\n"))))
+        format!("{PREFIX}{:.8}", HEXUPPER.encode(&Sha256::digest(subject.join("\n"))))
     }
 
     pub fn into_publication(self, id: String, now: Timestamp) -> Publication {

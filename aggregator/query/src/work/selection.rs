@@ -1,5 +1,6 @@
 //! Work on devices that a person has selected. No later device joins it.
 
+use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::work::{self, SELECTION_PREFIX};
@@ -56,5 +57,5 @@ pub fn subject(units: &[Unit], title: Option<&str>) -> Result<String, Error> {
     let hash = units.iter().fold(Sha256::new_with_prefix(title), |hash, unit| {
         hash.chain_update(unit.device.to_string())
     });
-    Ok(format!("{SELECTION_PREFIX}{:.12}", format!("{:x}", hash.finalize())))
+    Ok(format!("{SELECTION_PREFIX}{:.12}", HEXLOWER.encode(&hash.finalize())))
 }

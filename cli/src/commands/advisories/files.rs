@@ -5,6 +5,9 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
+use data_encoding::HEXLOWER;
+use digest_io::IoWrapper;
+use sha2::digest::Update;
 use sha2::{Digest, Sha256, Sha512};
 use wardmesh_aggregator::analysis::files::text;
 
@@ -84,16 +87,20 @@ pub(super) fn verify_stream(path: &Path) -> anyhow::Result<()> {
     checksums(path)?.iter().try_for_each(|checksum| verify(&mut File::open(path)?, checksum))
 }
 
+/// The hash of all that `from` holds, in lower-case hexadecimal.
+pub(super) fn hex_digest<D: Digest + Update>(mut from: impl Read) -> io::Result<String> {
+    let mut hash = IoWrapper(D::new());
+    io::copy(&mut from, &mut hash)?;
+    Ok(HEXLOWER.encode(&hash.0.finalize()))
+}
+
 /// Compares a document with the content of its `.sha512` or `.sha256` file.
 pub(super) fn verify(document: &mut impl Read, checksum: &[u8]) -> anyhow::Result<()> {
     let checksum = text(checksum)?;
     let published = checksum.split_whitespace().next().unwrap_or_default();
-    let (mut short, mut long) = (Sha256::new(), Sha512::new());
     let (kind, hash) = match published.len() {
-        64 => {
-            io::copy(document, &mut short).map(|_| ("sha256", format!("{:x}", short.finalize())))?
-        }
-        _ => io::copy(document, &mut long).map(|_| ("sha512", format!("{:x}", long.finalize())))?,
+        64 => ("sha256", hex_digest::<Sha256>(document)?),
+        _ => ("sha512", hex_digest::<Sha512>(document)?),
     };
     ensure!(
         published.eq_ignore_ascii_case(&hash),

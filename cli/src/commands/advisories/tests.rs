@@ -40,7 +40,7 @@ fn a_folder_is_read_whole_and_what_is_refused_is_named() {
     fs::create_dir(path("2026")).unwrap();
     fs::write(path("2026/good.json"), DOCUMENT).unwrap();
     fs::write(path("kev.json"), CATALOGUE).unwrap();
-    let hash = format!("{:X}", Sha512::digest(DOCUMENT.as_bytes()));
+    let hash = data_encoding::HEXUPPER.encode(&Sha512::digest(DOCUMENT.as_bytes()));
     fs::write(path("2026/good.json.sha512"), format!("{hash}  good.json\n")).unwrap();
     let root = folder.path().to_str().unwrap();
     let (summary, done) = dry_run(root);

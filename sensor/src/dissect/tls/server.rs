@@ -3,6 +3,7 @@
 //! ServerHello and the first certificate are waited for together, so that they are one observation; the
 //! chain behind it and all that follows is dropped unread. TLS 1.3 encrypts its certificates.
 
+use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
 use super::carried::carried;
@@ -65,7 +66,7 @@ fn describe(messages: &[u8], port: Option<u16>, seen: &mut Observation) -> Resul
     }
     if let Some(certificate) = leaf(&mut reader)? {
         let names = Names::read(certificate).ok_or(Fault::Malformed("certificate_malformed"))?;
-        seen.say("tls.certificate", format!("{:x}", Sha256::digest(certificate)));
+        seen.say("tls.certificate", HEXLOWER.encode(&Sha256::digest(certificate)));
         seen.say("tls.subject", names.subject);
         seen.say("tls.issuer", names.issuer);
     }

@@ -5,7 +5,7 @@ use std::io::{self, Read, Seek};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use sha2::{Digest, Sha512};
+use sha2::Sha512;
 use wardmesh_aggregator::analysis::advisories::records::sweep::Sweep;
 use wardmesh_aggregator::analysis::exposures::WatchList;
 use wardmesh_aggregator::state::feeds::Feed;
@@ -163,13 +163,13 @@ fn cursor_file(folder: &Path, feed: Feed) -> PathBuf {
 
 /// Writes a file and its checksum.
 fn save(folder: &Path, name: &str, from: &mut (impl Read + Seek)) -> Result<(), Failure> {
-    let (path, mut hash) = (folder.join(name), Sha512::new());
+    let path = folder.join(name);
     from.rewind().context("cannot read the download")?;
     write(&path, from)?;
-    File::open(&path)
-        .and_then(|mut file| io::copy(&mut file, &mut hash))
+    let hash = File::open(&path)
+        .and_then(files::hex_digest::<Sha512>)
         .with_context(|| format!("cannot read {}", path.display()))?;
-    let checksum = format!("{:x}  {}\n", hash.finalize(), name.rsplit('/').next().unwrap_or(name));
+    let checksum = format!("{hash}  {}\n", name.rsplit('/').next().unwrap_or(name));
     write(&folder.join(format!("{name}.sha512")), &mut checksum.as_bytes())
 }
 

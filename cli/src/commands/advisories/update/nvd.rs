@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::ensure;
 use flate2::bufread::MultiGzDecoder;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
+use sha2::Sha256;
 use wardmesh_aggregator::analysis::advisories::records::time;
 use wardmesh_aggregator::analysis::feeds::freshness::{
     NVD_FIRST_YEAR, SYNCED, last_nvd_year, year_of,
@@ -19,6 +19,7 @@ use wardmesh_common::time::Timestamp;
 
 use super::fetch::Status;
 use super::sync::{Outages, Run};
+use crate::commands::advisories::files::hex_digest;
 use crate::commands::prelude::*;
 
 const MODIFIED: &str = "modified";
@@ -54,12 +55,12 @@ fn meta(run: &Run<'_>, name: &str) -> anyhow::Result<Meta> {
 }
 
 fn download(run: &Run<'_>, name: &str, meta: &Meta) -> anyhow::Result<File> {
-    let (mut file, mut hash) = (run.updater.fetcher.download(&run.below(&[name]))?, Sha256::new());
-    let mut unpacked = io::Read::take(MultiGzDecoder::new(BufReader::new(&file)), FEED_BYTES_MAX);
-    io::copy(&mut unpacked, &mut hash)
+    let mut file = run.updater.fetcher.download(&run.below(&[name]))?;
+    let unpacked = io::Read::take(MultiGzDecoder::new(BufReader::new(&file)), FEED_BYTES_MAX);
+    let hash = hex_digest::<Sha256>(unpacked)
         .map_err(|cause| anyhow::anyhow!("cannot unpack it: {cause}"))?;
     ensure!(
-        format!("{:x}", hash.finalize()) == meta.sha256,
+        hash == meta.sha256,
         "its hash differs from its .meta file: it was changed or is incomplete"
     );
     file.rewind()?;

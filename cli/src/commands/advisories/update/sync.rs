@@ -4,6 +4,7 @@ use std::io::{Read, Seek};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use anyhow::ensure;
+use data_encoding::HEXLOWER;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -258,5 +259,5 @@ impl Outages {
 }
 
 pub(super) fn fingerprint(bytes: impl AsRef<[u8]>) -> String {
-    format!("{:.16x}", Sha256::digest(bytes))
+    HEXLOWER.encode(&Sha256::digest(bytes)[..8])
 }
