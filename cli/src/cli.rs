@@ -291,7 +291,6 @@ pub(crate) fn commands() -> clap::Command {
 
 /// Reads the command line and carries the command out; errors go to standard error. The program is also a node or a
 /// sensor where it is called so: a container's image has one file for all.
-#[must_use]
 pub fn run() -> ExitCode {
     wardmesh_common::name_service::use_built_in_services();
     let called = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();

@@ -246,11 +246,15 @@ macro_rules! minted {
 
 minted!(
     /// A device that the fleet knows.
-    DeviceId, "dev", "a device id such as dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX"
+    DeviceId,
+    "dev",
+    "a device id such as dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX"
 );
 minted!(
     /// What a rule raised.
-    FindingId, "fnd", "a finding id such as fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX"
+    FindingId,
+    "fnd",
+    "a finding id such as fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX"
 );
 
 #[cfg(test)]

@@ -192,7 +192,6 @@ struct Arguments {
 }
 
 /// Reads the command line of `wardmesh-sensor` and carries the command out.
-#[must_use]
 pub fn start() -> ExitCode {
     wardmesh_common::name_service::use_built_in_services();
     let matches = Arguments::command().get_matches();
@@ -201,14 +200,12 @@ pub fn start() -> ExitCode {
 }
 
 /// Carries a command out; errors go to standard error.
-#[must_use]
 pub fn run(command: Command) -> ExitCode {
     run_parsed(command, &ArgMatches::default())
 }
 
 /// The same, with the flags that the command's type lacks.
 #[doc(hidden)]
-#[must_use]
 pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
     let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
     let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));

@@ -41,8 +41,7 @@ fn twice_the_input_is_at_most_some_more_than_twice_the_work() {
     let counts = count(folder.path(), &cases);
     let mut faults = Vec::new();
     let mut dearest = (0, "");
-    for (case, pair) in cases.iter().zip(counts.chunks_exact(2)) {
-        let (short, long) = (pair[0], pair[1]);
+    for (case, &[short, long]) in cases.iter().zip(counts.as_chunks().0) {
         dearest = dearest.max((long, &case.name));
         if long * 10 > short * TENTHS_MAX + FREE * 10 {
             faults.push(format!("{}: {short} instructions, then {long}", case.name));

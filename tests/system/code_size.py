@@ -33,7 +33,8 @@ def code_kilobytes(library: Path) -> int:
 def main(folder: str) -> int:
     status = 0
     for crate, budget in BUDGETS.items():
-        library = max(Path(folder, "deps").glob(f"libwardmesh_{crate}-*.rlib"), key=lambda path: path.stat().st_mtime)
+        builds = Path(folder, "build").glob(f"wardmesh-{crate}/*/out/libwardmesh_{crate}-*.rlib")
+        library = max(builds, key=lambda path: path.stat().st_mtime)
         size = code_kilobytes(library)
         is_within = 0 < size <= budget
         print(f"{crate:<12}{size:>6} of {budget} kB{'' if is_within else ': NOT within its budget'}")

@@ -1,6 +1,7 @@
 //! What a clean clone on another machine needs: one registry, no local paths, the workspace's terms.
 
 use crate::source::{Source, places};
+use crate::workspace::HACK;
 
 const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
@@ -43,7 +44,8 @@ pub(crate) fn manifest_faults(source: &Source) -> Vec<String> {
     if !source.path.ends_with("/Cargo.toml") {
         return Vec::new();
     }
-    let missing = TERMS.iter().filter(said);
+    let is_exempt = |term: &str| source.path == HACK && term.starts_with("[lints]");
+    let missing = TERMS.iter().filter(said).filter(|term| !is_exempt(term));
     missing.map(|term| source.fault(0, &format!("does not say {term:?}"))).collect()
 }
 

@@ -117,7 +117,7 @@ fn console_prose(code: &str) -> Vec<Range<usize>> {
     for line in product.split_inclusive('\n') {
         let quotes = line.match_indices('"').map(|(at, _)| at);
         let quotes = Vec::from_iter(quotes.filter(|at| !line[..*at].ends_with('\\')));
-        for pair in quotes.chunks_exact(2) {
+        for pair in quotes.as_chunks::<2>().0 {
             let text = &line[pair[0] + 1..pair[1]];
             if text.contains(' ') || text.starts_with(char::is_uppercase) {
                 ranges.push(start + pair[0]..start + pair[1]);

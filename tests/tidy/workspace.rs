@@ -2,7 +2,7 @@
 
 use crate::source::Source;
 
-const HACK: &str = "tests/workspace-hack/Cargo.toml";
+pub(crate) const HACK: &str = "tests/workspace-hack/Cargo.toml";
 
 /// Packages that lack the workspace-hack, and dependencies that it lacks.
 pub(crate) fn faults(files: &[Source]) -> Vec<String> {

@@ -69,7 +69,6 @@ struct Arguments {
 }
 
 /// Parses the command line of `wardmesh-aggregator` and runs the command.
-#[must_use]
 pub fn start() -> ExitCode {
     wardmesh_common::name_service::use_built_in_services();
     let matches = Arguments::command().get_matches();
@@ -78,14 +77,12 @@ pub fn start() -> ExitCode {
 }
 
 /// Runs a command, and prints any error to standard error.
-#[must_use]
 pub fn run(command: Command) -> ExitCode {
     run_parsed(command, &ArgMatches::default())
 }
 
 /// Like [`run`]. Reads the flags that are not fields of [`Command`] from `matches`.
 #[doc(hidden)]
-#[must_use]
 pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
     let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
     let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));

@@ -136,6 +136,8 @@ use tokio::sync::Semaphore;
 #[cfg(feature = "testkit")]
 use utoipa::ToSchema;
 use wardmesh_common::quota::Shares;
+#[cfg(feature = "testkit")]
+use wardmesh_describe as _;
 #[cfg(not(feature = "testkit"))]
 use wardmesh_describe::ToSchema;
 use wardmesh_domain::profiling::Library;

@@ -78,7 +78,6 @@ impl Scenario {
     }
 
     /// The frames of a view, with episodes at even intervals in the given order.
-    #[must_use]
     pub fn view_with(&self, view: View, episodes: &[Episode]) -> Frames {
         let scenario = self.clamped();
         let hospital = self.hospital_for(view, episodes);

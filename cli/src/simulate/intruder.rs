@@ -27,7 +27,6 @@ impl Scenario {
     }
 
     /// As [`with_intruder`](Self::with_intruder), for a view. The intruder is on the office VLAN.
-    #[must_use]
     pub fn view_with_intruder(&self, view: View, comes: u32) -> Frames {
         self.hospital_with_intruder(view, &[], comes)
     }

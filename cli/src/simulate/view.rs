@@ -57,7 +57,6 @@ impl SimulatedDevice {
 impl Scenario {
     /// The frames of a view. Beyond [`traffic`](Self::traffic), the PACS sends studies, the
     /// interface engine forwards device reports, and more hosts use the internet.
-    #[must_use]
     pub fn view(&self, view: View) -> Frames {
         self.view_with(view, &[])
     }

@@ -167,9 +167,9 @@ fn address_of(station: &[u8]) -> Ipv4Addr {
 /// Of what routers tell each other: for which networks one is there.
 fn network_message(reader: &mut Reader<'_>, seen: &mut Observation) -> Option<()> {
     if reader.u8()? == I_AM_ROUTER {
-        let networks = reader.rest().chunks_exact(2).take(NETWORKS_MAX);
-        let number = |pair: &[u8]| pair.iter().fold(0_u16, |sum, byte| sum << 8 | u16::from(*byte));
-        seen.say_all("bacnet.routes", networks.map(|pair| number(pair).to_string()).collect());
+        let networks = reader.rest().as_chunks().0.iter().take(NETWORKS_MAX);
+        let numbers = networks.map(|pair| u16::from_be_bytes(*pair).to_string());
+        seen.say_all("bacnet.routes", numbers.collect());
     }
     Some(())
 }

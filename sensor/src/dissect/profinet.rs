@@ -92,7 +92,7 @@ fn say(kind: [u8; 2], value: &[u8], seen: &mut Observation) {
     match (kind, value) {
         ([1, 2], [a, b, c, d, ..]) => {
             let address = Ipv4Addr::new(*a, *b, *c, *d);
-            seen.device_ip = Some(IpAddr::V4(address)).filter(|_| !address.is_unspecified());
+            seen.device_ip = (!address.is_unspecified()).then_some(IpAddr::V4(address));
         }
         ([2, 1], kind) => seen.say_once("profinet.station_type", text(kind)),
         ([2, 2], name) => seen.say_once("profinet.station", text(name)),

@@ -49,7 +49,7 @@ fn base64(before: usize, bytes: &[u8]) -> Vec<u8> {
         .chain(bytes)
         .flat_map(|byte| (0..8).rev().map(move |bit| byte >> bit & 1))
         .collect();
-    let characters = bits.chunks_exact(6).map(|six| {
+    let characters = bits.as_chunks::<6>().0.iter().map(|six| {
         let value = six.iter().fold(0, |value, bit| value << 1 | usize::from(*bit));
         BASE64[value]
     });

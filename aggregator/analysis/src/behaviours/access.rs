@@ -86,7 +86,7 @@ impl Case<'_> {
         let mut changes = BTreeMap::<_, Vec<_>>::new();
         let mut statements = Vec::new();
         let verdicts = self.weigh(deeds);
-        let scans = Some(scans).filter(|_| verdicts.len() >= SCAN_USES_MIN && !is_worm);
+        let scans = (verdicts.len() >= SCAN_USES_MIN && !is_worm).then_some(scans);
         for verdict in verdicts {
             let Topic::Uses(service) = verdict.deed.topic else { continue };
             let own = by_service.entry(service).or_default();

@@ -33,8 +33,8 @@ const TOOLS: [(&str, &str); 22] = [
 /// A visit to the maker's web site is no use of its tool.
 pub(super) fn tool(name: &str) -> Option<Cow<'static, str>> {
     let (host, _) = name.split_once('.').filter(|(_, rest)| rest.contains('.'))?;
-    let domain = Some(owned_domain(name))
-        .filter(|_| !matches!(host, "www" | "download" | "docs" | "support" | "static"))?;
+    let is_website = matches!(host, "www" | "download" | "docs" | "support" | "static");
+    let domain = (!is_website).then(|| owned_domain(name))?;
     let tool = TOOLS[TOOLS.binary_search_by_key(&domain, |(domain, _)| domain).ok()?].1;
     // These name the customer's instance, which tells the help desk's from an attacker's.
     let instance = host.trim_end_matches("-relay").trim_end_matches("-web");

@@ -112,7 +112,7 @@ pub fn inherit<'a>(stored: impl Iterator<Item = &'a ListEntry>, lines: &mut [Lin
     pairing.by(Ambiguity::Skip, |_, listed| serial(listed), is_same_unit);
     pairing.by(
         Ambiguity::Skip,
-        |key, listed| Some((key.to_owned(), listed.name())).filter(|_| !listed.name().is_empty()),
+        |key, listed| (!listed.name().is_empty()).then(|| (key.to_owned(), listed.name())),
         |_, _| true,
     );
     pairing.by(

@@ -73,7 +73,7 @@ impl Check {
     fn advisory(&self, id: String, sites: BTreeSet<SiteId>) -> Advised {
         let is_everywhere = self.sites == sites;
         let ScanCheck { title, cves, cvss, remedy, .. } = &self.stated;
-        let cve = Some(id.clone()).filter(|_| !cves.is_empty());
+        let cve = (!cves.is_empty()).then(|| id.clone());
         let remedy = Some(remedy.clone()).filter(|text| is_everywhere && !text.is_empty());
         let title = if is_everywhere { title.clone() } else { id.clone() };
         let details = Details {

@@ -188,7 +188,7 @@ impl Uses {
                 evidence.insert(Sign::Declaration, standing);
             }
             let shared = Shared { kind, standing, address: addresses, evidence };
-            return Some(shared).filter(|_| kind != Use::Single);
+            return (kind != Use::Single).then_some(shared);
         }
         let site = site_of(row);
         for ip in current_ips(row) {

@@ -45,6 +45,7 @@ pub struct AttachmentView {
 impl AttachmentView {
     pub fn of((site, place): (&SiteId, &Attachment)) -> Self {
         let known = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+        let is_counted = place.shared > 1 || matches!(place.source.as_str(), "import" | "snmp");
         Self {
             summary: place.to_string(),
             site: site.to_string(),
@@ -55,10 +56,7 @@ impl AttachmentView {
             access_point: known(&place.access_point),
             ssid: known(&place.ssid),
             vlan: place.vlan,
-            addresses_on_port: Some(place.shared).filter(|_| {
-                (place.shared > 1 || matches!(place.source.as_str(), "import" | "snmp"))
-                    && !place.port.is_empty()
-            }),
+            addresses_on_port: (is_counted && !place.port.is_empty()).then_some(place.shared),
             source: place.source.clone(),
             first_seen: time(place.first_seen),
             last_seen: time(place.last_seen),

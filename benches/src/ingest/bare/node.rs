@@ -24,7 +24,6 @@ use super::{address_file, link};
 const SENT_AT_ONCE: usize = 64;
 
 /// Runs the process until its standard input closes.
-#[must_use]
 pub fn run(arguments: &[String]) -> ExitCode {
     std::thread::spawn(|| {
         // Whatever comes in: at its end the parent has gone, or wants us to.

@@ -172,8 +172,7 @@ fn hosts(
     let count = finding[count].as_u64().unwrap_or_default();
     writeln!(out, "\n{heading} ({count})")?;
     let attached = Column { heading: "ATTACHMENT", cell: |host| at(host, "/attachment") };
-    let attached =
-        Some(&attached).filter(|_| rows.iter().any(|host| host["attachment"].is_string()));
+    let attached = rows.iter().any(|host| host["attachment"].is_string()).then_some(&attached);
     Table::of(DEVICES.iter().take(HOST).chain(attached), rows).write(out)?;
     if count > rows.len() as u64 {
         writeln!(out, "List all with: wardmesh findings devices {}", visible(&at(finding, "/id")))?;

@@ -36,7 +36,7 @@ pub(crate) fn named_host(response: &[u8], is_wanted: fn(&IpAddr) -> bool) -> Opt
     let record = all.next().filter(|_| all.next().is_none())?;
     let name_at = |at| Some(Name::read(response, at).ok()?.0.to_ascii_lower());
     if let Some(ip) = address((record.kind, record.value)) {
-        let name = name_at(Some(record.name_at).filter(|_| is_wanted(&ip))?)?;
+        let name = name_at(is_wanted(&ip).then_some(record.name_at)?)?;
         return Some(NamedHost { name, ip, is_reverse: false });
     }
     let reversed: Ipv4Addr = name_at(Header::BYTES)?.strip_suffix(".in-addr.arpa")?.parse().ok()?;

@@ -57,7 +57,7 @@ pub(super) fn unhex(hex: &str) -> Vec<u8> {
         .map(|c| c.to_digit(16).unwrap_or_else(|| panic!("{c} is no hexadecimal digit")) as u8)
         .collect();
     assert_eq!(digits.len() % 2, 0, "an odd number of digits");
-    digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect()
+    digits.as_chunks().0.iter().map(|[high, low]| high << 4 | low).collect()
 }
 
 /// Hexadecimal digits of a text.

@@ -28,7 +28,7 @@ fn is_document(value: &Value) -> bool {
 
 impl Desk {
     fn incident(&self, at: usize) -> Value {
-        let marker = Some(&self.tickets[at]["correlation_id"]).filter(|_| !self.lacks_correlation);
+        let marker = (!self.lacks_correlation).then(|| &self.tickets[at]["correlation_id"]);
         json!({"sys_id": at.to_string(), "number": format!("T-{at}"), "state": if self.is_closed { "6" } else { "2" }, "correlation_id": marker})
     }
 

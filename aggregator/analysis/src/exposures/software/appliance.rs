@@ -83,8 +83,7 @@ fn implied(model: &Software, stated: Option<&Software>) -> Option<Software> {
     let named =
         Some(system(text, source)).filter(|one| one.known.is_some() || one.windows.is_some());
     if let Some(windows) = stated.and_then(|one| one.windows) {
-        return Some(Software::of_windows(windows.refined(text), source))
-            .filter(|_| text.contains('.'));
+        return text.contains('.').then(|| Software::of_windows(windows.refined(text), source));
     }
     named.or_else(|| {
         let version = image_version(text)

@@ -173,8 +173,8 @@ pub(super) fn package(banner: &str, known: &Known, version: &str) -> Option<Iden
         _ => return None,
     };
     let package = format!("pkg:deb/{namespace}/{}", known.packages.first()?);
-    let version = Some(format!("{version}-{revision}")).filter(|_| has_digit(revision));
-    Some(Identifier { package, version: Some(version?), ..Identifier::default() })
+    let version = has_digit(revision).then(|| format!("{version}-{revision}"))?;
+    Some(Identifier { package, version: Some(version), ..Identifier::default() })
 }
 
 #[cfg(test)]

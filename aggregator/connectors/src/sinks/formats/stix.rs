@@ -116,7 +116,7 @@ impl Bundle {
     }
 
     fn indicator(&mut self, finding: &Finding) -> Option<String> {
-        let value = Some(&finding.cause.subject).filter(|_| finding.rule == INDICATOR_SEEN)?;
+        let value = (finding.rule == INDICATOR_SEEN).then_some(&finding.cause.subject)?;
         let indicator = json!({
             "name": value,
             "description": "Seen in network traffic.",

@@ -89,7 +89,7 @@ impl Email {
         tls: &TlsParameters,
     ) -> Result<SmtpConnection, Error> {
         let hello = &self.hello.clone().unwrap_or_else(|| literal(local_address(server)));
-        let implicit = Some(tls).filter(|_| self.tls == Tls::Implicit);
+        let implicit = (self.tls == Tls::Implicit).then_some(tls);
         let mut connection =
             SmtpConnection::connect(server, Some(2 * TIMEOUT), hello, implicit, None)?;
         if self.tls == Tls::Required || self.tls == Tls::IfOffered && connection.can_starttls() {
@@ -318,7 +318,7 @@ const fn literal(ip: IpAddr) -> ClientId {
 /// The name in `EHLO`, which is a full domain name or an address literal (RFC 5321 section 4.1.1.1).
 fn hello(url: &Url, names: [&str; 2]) -> Result<Option<ClientId>, String> {
     let read = |name: &str| match name.parse::<IpAddr>() {
-        Ok(ip) => Some(literal(ip)).filter(|_| !ip.is_unspecified() && !ip.is_loopback()),
+        Ok(ip) => (!ip.is_unspecified() && !ip.is_loopback()).then(|| literal(ip)),
         Err(_) => (name.contains('.') && host_name(name) == name)
             .then(|| ClientId::Domain(name.to_owned())),
     };

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_common::time::Timestamp;
-
 use super::super::{Blindness, Outage, Rule, Severity, Subject, Verdict, Watch};
 
 /// Raises `sensor-silent`; counts outages.
@@ -97,8 +95,8 @@ impl Rule for SiteBlind {
             sites: vec![(*site).clone()],
             devices: Vec::new(),
             count: u64::from(*out),
-            first_seen: Timestamp::clone(at),
-            last_seen: Timestamp::clone(at),
+            first_seen: *at,
+            last_seen: *at,
             evidence: Vec::new(),
             detail: BTreeMap::new(),
             over,

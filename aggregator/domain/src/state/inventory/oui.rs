@@ -75,7 +75,7 @@ fn first_of(digits: &str) -> Option<u8> {
 fn registrant<'a>(newer: &'a Table<Blocks>, tenant: &TenantId, digits: &str) -> Option<&'a str> {
     // The registry of the build takes nothing but digits.
     let first = first_of(digits)?;
-    let row = Some(first).filter(|_| newer.len() > 0);
+    let row = (newer.len() > 0).then_some(first);
     let row = row.and_then(|first| newer.get(&(tenant.clone(), first)));
     row.and_then(|row| row.of(digits)).or_else(|| built_in::registrant(digits))
 }

@@ -259,7 +259,7 @@ impl Device {
         let at = known.unwrap_or(self.sites.len().saturating_sub(1));
         let presence = self.sites.get_mut(at).filter(|presence| presence.site == *sight.site);
         let Some(presence) = presence else { return false };
-        presence.see(sight.at, Some(sight.sensor).filter(|_| !sight.hearsay), sight.evidence);
+        presence.see(sight.at, (!sight.hearsay).then_some(sight.sensor), sight.evidence);
         if !sight.suspect {
             presence.stay(sight.at);
         }
