@@ -147,7 +147,7 @@ fn domains(name: &str) -> impl Iterator<Item = Indicator> {
 /// Parses a STIX 2.1 pattern (section 9) whose comparisons are joined only by `OR`, such as
 /// `[ipv4-addr:value = '203.0.113.7' OR domain-name:value = 'x.example']`.
 fn of_pattern(pattern: &str) -> Option<Vec<Indicator>> {
-    let inner = pattern.trim().strip_prefix('[')?.strip_suffix(']')?;
+    let inner = pattern.trim().strip_circumfix('[', ']')?;
     if inner.contains('[') {
         return None;
     }
@@ -156,7 +156,7 @@ fn of_pattern(pattern: &str) -> Option<Vec<Indicator>> {
 
 fn of_comparison(text: &str) -> Option<Indicator> {
     let (path, value) = text.split_once('=')?;
-    let value = value.trim().strip_prefix('\'')?.strip_suffix('\'')?;
+    let value = value.trim().strip_circumfix('\'', '\'')?;
     let path = path.trim();
     let is_known = ["ipv4-addr:value", "ipv6-addr:value", "domain-name:value"].contains(&path)
         || (path.starts_with("x509-certificate:hashes") && path.contains("SHA-256"))

@@ -354,7 +354,7 @@ pub fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
     for entry in entries {
         let path = entry?.path();
         let name = path.file_name().and_then(|name| name.to_str());
-        let cluster = name.and_then(|name| name.strip_prefix(RESTORED)?.strip_suffix(ENDING));
+        let cluster = name.and_then(|name| name.strip_circumfix(RESTORED, ENDING));
         if let Some(cluster) = cluster.and_then(|id| id.parse().ok()) {
             return Ok(Some((path, cluster)));
         }

@@ -5,6 +5,7 @@
 //! Written as text at once, which takes a quarter of the instructions that a general serialiser does: a busy
 //! network has thousands of events a second.
 
+use core::fmt::NumBuffer;
 use std::net::IpAddr;
 
 use super::{Attribute, Counter, Event, Name, Party, Peer, Service};
@@ -145,7 +146,7 @@ fn write_number(number: Option<impl Into<u64>>, out: &mut Vec<u8>) {
             out.extend_from_slice(&text.to_be_bytes());
             out.truncate(out.len() - zeros as usize);
         }
-        Some(many) => out.extend_from_slice(itoa::Buffer::new().format(many).as_bytes()),
+        Some(many) => out.extend_from_slice(many.format_into(&mut NumBuffer::new()).as_bytes()),
         None => out.extend_from_slice(b"null"),
     }
 }

@@ -11,7 +11,7 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = (usize, Cells)> {
     std::iter::from_fn(move || {
         loop {
             let (number, line) = lines.next()?;
-            let block = line.trim().strip_prefix("lease ").and_then(|rest| rest.strip_suffix('{'));
+            let block = line.trim().strip_circumfix("lease ", '{');
             let cells = match block {
                 Some(ip) => Some(lease(
                     ip.trim(),

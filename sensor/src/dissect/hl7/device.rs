@@ -88,8 +88,7 @@ pub(super) fn describe(
 /// The instrument's own addresses in a status report (IHE PCD-15), such as `MDC_NCC_WIRELESS_MAC`.
 fn addresses<T: ToString>(unit: &Unit<'_>, end: &str, read: fn(&str) -> Option<T>) -> Vec<String> {
     let is_own = |name: &[u8]| {
-        let link =
-            name.strip_prefix(b"MDC_NCC_").and_then(|rest| rest.strip_suffix(end.as_bytes()));
+        let link = name.strip_circumfix(b"MDC_NCC_", end.as_bytes());
         // An access point, a gateway or a server has a further word in its name.
         link.is_some_and(|link| !link.contains(&b'_'))
     };

@@ -141,7 +141,7 @@ fn program(word: &[u8]) -> Option<&[u8]> {
     }
     let bracket = word.iter().position(|byte| *byte == b'[')?;
     let (name, id) = word.split_at(bracket);
-    let id = id.strip_prefix(b"[")?.strip_suffix(b"]")?;
+    let id = id.strip_circumfix(b"[", b"]")?;
     let is_id = !id.is_empty() && id.iter().all(u8::is_ascii_digit);
     (is_id && !name.is_empty()).then_some(name)
 }
