@@ -14,7 +14,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::issuer::Issuer;
-use super::key::{Fingerprint, fingerprint};
+use super::key::{Fingerprint, fingerprint, generate};
 use super::{
     Identity, Principal, TlsError, Validity, certificates, private_key, server_name, unfit,
 };
@@ -107,7 +107,7 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, name);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        let key = KeyPair::generate().map_err(unfit)?;
+        let key = generate()?;
         let certificate = params.self_signed(&key).map_err(unfit)?.der().clone();
         let text = key.serialize_pem();
         Ok((Self::of(certificate, key, Vec::new())?, text))
@@ -176,7 +176,7 @@ impl Authority {
         principal: &Principal,
         validity: Option<Validity>,
     ) -> Result<Issued, TlsError> {
-        let key = KeyPair::generate().map_err(unfit)?;
+        let key = generate()?;
         let chain = self.certify(principal, &key, validity)?;
         let accepted = self.accepted();
         Ok(Issued {
@@ -220,7 +220,7 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, "wardmesh-api");
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-        let key = KeyPair::generate().map_err(unfit)?;
+        let key = generate()?;
         let leaf = self.issuer.sign(&params, &key)?;
         Ok((to_pem(&[&leaf, &self.certificate]), key.serialize_pem()))
     }
@@ -278,6 +278,16 @@ mod tests {
             identity.server(super::super::INGEST_ALPN).unwrap();
             identity.client(super::super::INGEST_ALPN).unwrap();
             assert!(!format!("{issued:?}").contains("PRIVATE"));
+        }
+    }
+
+    #[test]
+    fn generated_keys_are_p256() {
+        let (authority, own) = Authority::draw("test").unwrap();
+        let issued = authority.issue(&Principal::Node { cluster: "demo".into(), node: 7 }).unwrap();
+        for text in [&own, &issued.key] {
+            let key = KeyPair::from_pem(text).unwrap();
+            assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
         }
     }
 

@@ -18,6 +18,11 @@ pub type Fingerprint = [u8; 32];
 /// The length of an uncompressed P-256 point, in bytes.
 const POINT_LENGTH: usize = 65;
 
+/// Generates a P-256 key. rcgen's default curve differs between its releases.
+pub(super) fn generate() -> Result<KeyPair, TlsError> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(unfit)
+}
+
 /// The fingerprint of a certificate's key; `None` if the certificate cannot be parsed.
 #[must_use]
 pub fn fingerprint(certificate: &CertificateDer<'_>) -> Option<Fingerprint> {
@@ -53,7 +58,7 @@ impl OwnKey {
     /// # Errors
     /// [`TlsError::Unfit`] if the cryptography library fails.
     pub fn draw() -> Result<Self, TlsError> {
-        KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map(Self).map_err(unfit)
+        generate().map(Self)
     }
 
     /// Reads the first private key of a PEM text.

@@ -17,6 +17,7 @@ use rustls::{
 };
 
 use super::authority::{Authority, AuthorityFiles, to_pem};
+use super::key::generate;
 use super::{Identity, Principal, provider};
 
 const SENSOR: &str = "spiffe://demo/tenant/default/sensor/11111111-1111-1111-1111-111111111111";
@@ -42,11 +43,11 @@ fn authority(constraints: Option<NameConstraints>) -> (CertificateParams, KeyPai
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     params.name_constraints = constraints;
-    (params, KeyPair::generate().unwrap())
+    (params, generate().unwrap())
 }
 
 fn signed(params: &CertificateParams, issuer: &Issuer<'_, KeyPair>) -> CertificateDer<'static> {
-    params.signed_by(&KeyPair::generate().unwrap(), issuer).unwrap().der().clone()
+    params.signed_by(&generate().unwrap(), issuer).unwrap().der().clone()
 }
 
 /// The reason why a node that trusts `root` refuses `leaf`, or `None` if it accepts the sensor.
@@ -60,7 +61,7 @@ fn refusal_with(
     leaf: &CertificateDer<'static>,
     shown: &[CertificateDer<'static>],
 ) -> Option<String> {
-    let (own, key) = (sensor(), KeyPair::generate().unwrap());
+    let (own, key) = (sensor(), generate().unwrap());
     let chain = vec![own.self_signed(&key).unwrap().der().clone()];
     let node = Identity::new(chain, PrivateKeyDer::from(key), vec![root.clone()]).unwrap();
     refusal_by(&node, leaf, shown)
@@ -129,7 +130,7 @@ fn who_was_signed_by_nobody_known_is_refused() {
     let (params, key) = authority(None);
     let root = params.self_signed(&key).unwrap().der().clone();
     let issuer = Issuer::new(params, key);
-    let own = KeyPair::generate().unwrap();
+    let own = generate().unwrap();
     let itself = sensor().self_signed(&own).unwrap().der().clone();
     let (other, other_key) = authority(None);
     let elsewhere = signed(&sensor(), &Issuer::new(other, other_key));
@@ -169,7 +170,7 @@ fn two_authorities_are_trusted_while_one_takes_the_others_place() {
         let (authority, key) = Authority::draw(name).unwrap();
         std::fs::write(file(&format!("{name}.pem")), to_pem(&authority.accepted())).unwrap();
         std::fs::write(file(&format!("{name}.key")), key).unwrap();
-        let key = KeyPair::generate().unwrap();
+        let key = generate().unwrap();
         authority.certify(&SENSOR.parse().unwrap(), &key, None).unwrap().remove(0)
     });
     let node = Principal::Node { cluster: "demo".into(), node: 1 };
@@ -231,7 +232,7 @@ fn weak_signatures_are_refused() {
 fn nobody_comes_back_by_a_ticket() {
     let (authority, _) = Authority::draw("demo").unwrap();
     let issue = |name: &str| {
-        let key = KeyPair::generate().unwrap();
+        let key = generate().unwrap();
         let chain = authority.certify(&name.parse().unwrap(), &key, None).unwrap();
         Identity::new(chain, PrivateKeyDer::from(key), authority.accepted()).unwrap()
     };

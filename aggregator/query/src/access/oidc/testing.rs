@@ -21,7 +21,7 @@ pub struct Issuer {
 
 impl Issuer {
     pub fn new(id: &str) -> Self {
-        let key = rcgen::KeyPair::generate().unwrap();
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         Self { key: EncodingKey::from_ec_der(&key.serialize_der()), id: id.to_owned() }
     }
 
