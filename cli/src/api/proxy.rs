@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use ureq::http::Response;
 use ureq::{Proxy, ProxyProtocol};
+use wardmesh_aggregator::outbound::tunnelling;
 
 use super::{Ask, Client, NoAnswer, is_distrusted, why};
 use crate::access::Server;
@@ -60,7 +61,8 @@ impl Client {
         };
         let mut failures = Vec::new();
         for proxy in ways {
-            match self.send(url, ask, proxy) {
+            let tunnel = proxy.map(|proxy| tunnelling(proxy.clone(), url));
+            match self.send(url, ask, tunnel.as_ref()) {
                 Err(NoAnswer { cause, unsent: true }) => {
                     let through = proxy
                         .map(|proxy| format!("through proxy {}:{}: ", proxy.host(), proxy.port()));

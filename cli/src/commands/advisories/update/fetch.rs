@@ -13,7 +13,7 @@ use ureq::http::Response;
 use ureq::{Agent, Body, Proxy};
 use url::Url;
 use wardmesh_aggregator::analysis::files::FileError;
-use wardmesh_aggregator::outbound::{Trust, is_exempt};
+use wardmesh_aggregator::outbound::{Trust, is_exempt, tunnelling};
 
 use crate::commands::advisories::bulk::{ARCHIVE_BYTES_MAX, to_file};
 use crate::commands::prelude::*;
@@ -156,12 +156,14 @@ impl Fetcher {
             "only http and https URLs can be fetched"
         );
         let agent = self.agent.get_or_init(|| self.trust.agent(url, self.timeout));
+        let proxy = Proxy::try_from_env().filter(|_| !is_exempt(url));
+        let proxy = proxy.map(|proxy| tunnelling(proxy, url.as_str()));
         let mut attempt = 0;
         loop {
             let mut request = agent
                 .get(url.as_str())
                 .config()
-                .proxy(Proxy::try_from_env().filter(|_| !is_exempt(url)))
+                .proxy(proxy.clone())
                 .timeout_global(Some(total))
                 .build();
             for (name, value) in headers {
