@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+use serde_json::{Value, json};
 use utoipa::openapi::path::HttpMethod;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{Content, Ref, ResponseBuilder};
@@ -93,6 +94,28 @@ fn requirements(permit: Permit) -> Option<String> {
     roles.into_iter().chain(scope).reduce(|roles, scope| format!("{roles} {scope}"))
 }
 
+/// Corrects two faults in the output of utoipa 6.0, at any depth.
+fn correct(value: &mut Value) {
+    // OpenAPI 3.1 requires a response's description, even if it is empty.
+    let responses = value.get_mut("responses").and_then(Value::as_object_mut);
+    for response in responses.into_iter().flat_map(|all| all.values_mut()) {
+        if response.get("description").is_none() {
+            response.as_object_mut().unwrap().shift_insert(0, "description".into(), "".into());
+        }
+    }
+    // The description of an inline schema comes as a second schema, which only an object satisfies.
+    if let Some([schema, note]) = value.get("allOf").and_then(Value::as_array).map(Vec::as_slice)
+        && *note == json!({"type": "object", "description": note["description"]})
+    {
+        *value = json!({"oneOf": [schema], "description": note["description"]});
+    }
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(correct),
+        Value::Object(members) => members.values_mut().for_each(correct),
+        _ => {}
+    }
+}
+
 fn generate() -> String {
     let content = Content::new(Some(Ref::from_schema_name(ProblemBody::name())));
     let error = ResponseBuilder::new().content("application/problem+json", content).build();
@@ -112,6 +135,8 @@ fn generate() -> String {
         document.paths.add_path_operation(row.path, vec![method], operation);
         document.merge(described);
     }
+    let mut document = serde_json::to_value(document).unwrap();
+    correct(&mut document);
     serde_json::to_string_pretty(&document).unwrap() + "\n"
 }
 
