@@ -232,11 +232,12 @@ fn apply_is_frozen() {
     let mut fleet = Fleet::of_version(1, &["east", "west"]);
     fleet.enrol(3, "east");
     fleet.open(3, 3, &[]);
-    let mut chaos = Chaos::new(77);
-    let said: Vec<Event> = (0..200).map(|_| chaos.event()).collect();
-    for number in 1..=3 {
-        let mut feed = fleet.feed(number);
-        said.chunks(50).for_each(|events| fleet.hear(&mut feed, events));
+    // The frames are recorded: the digest covers their bytes, which vary with the compressor.
+    for line in include_str!("../../../../golden/batches-v1.hex").lines() {
+        let (sensor, hex) = line.split_once(' ').unwrap();
+        let feed = fleet.feed(sensor.parse().unwrap());
+        let frame = data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap();
+        assert_eq!(fleet.submit(&feed, frame.into()), BatchReceipt::Applied);
     }
     fleet.apply(Action::Tick);
     assert_eq!(fleet.state.digest().value, 669_113_511_522_296_011);
