@@ -265,7 +265,7 @@ impl Client {
             .header("via", "1.1 wardmesh")
             .header("accept", self.accept);
         if let Some(Credential { header, value }) = &self.credential {
-            request = request.header(*header, value);
+            request = request.header(*header, value.as_bytes());
         }
         let response = match body {
             Some(body) => request

@@ -389,7 +389,8 @@ pub(crate) fn link(asked: &Asked, page: &Page) -> Option<HeaderValue> {
     let kept = asked.raw.split('&').filter(|pair| !pair.is_empty() && !pair.starts_with("cursor="));
     let query = kept.chain([format!("cursor={next}").as_str()]).collect::<Vec<_>>().join("&");
     let query = query.replace('<', "%3C").replace('>', "%3E");
-    HeaderValue::from_str(&format!("<{}?{query}>; rel=\"next\"", asked.path)).ok()
+    // Some clients send letters beyond ASCII unescaped, which `from_str` refuses.
+    HeaderValue::from_bytes(format!("<{}?{query}>; rel=\"next\"", asked.path).as_bytes()).ok()
 }
 
 #[cfg(test)]

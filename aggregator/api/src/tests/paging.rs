@@ -32,6 +32,14 @@ async fn walk(client: &Client, path: &str, limit: usize) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn the_link_keeps_letters_that_were_sent_unescaped() {
+    let list = "/api/v1/devices?filter=-vendor:dräger&limit=1";
+    let answer = client().fetch(list).await;
+    assert_eq!(answer.status, 200, "{}", answer.text);
+    assert!(answer.headers["link"].as_bytes().starts_with(format!("<{list}&cursor=").as_bytes()));
+}
+
+#[tokio::test]
 async fn every_list_is_complete_and_names_each_item_once() {
     let client = client();
     let by_sensor = format!("/events?sensor={}", sensor(1));

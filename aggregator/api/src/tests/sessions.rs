@@ -37,7 +37,9 @@ pub(super) async fn post(
 }
 
 pub(super) async fn get(client: &Client, path: &str, cookie: &str) -> Answer {
-    client.send(Request::get(path).header("cookie", cookie).body(Body::empty()).unwrap()).await
+    client
+        .send(Request::get(path).header("cookie", cookie.as_bytes()).body(Body::empty()).unwrap())
+        .await
 }
 
 /// The first cookie of a redirect, as a browser sends it back.

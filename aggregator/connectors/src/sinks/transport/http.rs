@@ -223,7 +223,7 @@ fn header(line: &str) -> Result<(HeaderName, HeaderValue), String> {
     let name = HeaderName::try_from(name.trim())
         .ok()
         .filter(|name| !OWN.contains(&name.as_str()) && !name.as_str().starts_with("webhook-"));
-    name.zip(HeaderValue::try_from(value.trim()).ok()).ok_or_else(|| {
+    name.zip(HeaderValue::from_bytes(value.trim().as_bytes()).ok()).ok_or_else(|| {
         "the secret has a header that is invalid, or that Wardmesh sets itself".to_owned()
     })
 }
@@ -234,4 +234,15 @@ fn signing_key(secret: &str) -> Result<hmac::Key, String> {
     let key = BASE64_NOPAD.decode(encoded.as_bytes()).ok().filter(|key| !key.is_empty());
     let key = key.ok_or("a webhook secret is base64, optionally after 'whsec_': create one with 'openssl rand -base64 32'. A line 'Name: value' is sent as a header")?;
     Ok(hmac::Key::new(hmac::HMAC_SHA256, &key))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_may_have_letters_beyond_ascii() {
+        let (name, value) = header("X-Site: Zürich").unwrap();
+        assert_eq!((name.as_str(), value.as_bytes()), ("x-site", "Zürich".as_bytes()));
+    }
 }
