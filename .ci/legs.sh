@@ -505,15 +505,10 @@ leg_planted() {
     done
 }
 
-LLVM_TOOLS=$PWD/target/llvm-tools
-
 # Makes the optimised build once for the two legs that use it.
 build_packages() {
-    local llvm PATH=$PATH:$LLVM_TOOLS/bin
     command -v dpkg-deb >/dev/null || { left_out 'dpkg-deb is not installed'; return; }
-    llvm=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
-    [ -x "$LLVM_TOOLS/bin/llvm-profdata-$llvm" ] \
-        || micromamba create --quiet --yes --prefix "$LLVM_TOOLS" --channel conda-forge --override-channels "llvm-tools=$llvm" \
+    rustup component add llvm-tools \
         || left_out 'llvm-profdata cannot be installed: the sensor may lack profile-guided optimisation' || true
     [ -e "$scratch/packages/SHA256SUMS" ] \
         || CARGO_TARGET_DIR=$PWD/target/packages within 3600 deploy/package/build "$scratch/packages"
@@ -521,7 +516,7 @@ build_packages() {
 
 leg_packages() {
     local helm=$PWD/target/helm
-    local flags=() PATH=$PATH:$LLVM_TOOLS/bin:$helm/bin
+    local flags=() PATH=$PATH:$helm/bin
     [ "$install" = no ] || flags=(--install)
     need systemd iproute2 curl openssh-client
     command -v helm >/dev/null \
