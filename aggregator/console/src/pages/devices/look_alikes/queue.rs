@@ -140,7 +140,9 @@ impl<'a> Queue<'a> {
                 (page.form(page.link(PATH).join(answer["id"].text()).join("undo"), html! {
                     (ui::hidden("service", answer["service"].text()))
                     (ui::hidden("maker", answer["registrants"][0].text()))
-                    button.small aria-label={ "Undo " (name) } aria-keyshortcuts=[is_last_step.then_some("U")] { "Undo" @if is_last_step { (key("U")) } }
+                    button.small aria-keyshortcuts=[is_last_step.then_some("U")] {
+                        "Undo" span.sr-only { " " (name) } @if is_last_step { (key("U")) }
+                    }
                 }))
             }
             @if names_a_class(answer) { b { (ui::number(answer["devices"].number())) } }
