@@ -107,6 +107,8 @@ export class Deployment {
     const { http_address: address } = this.#members[this.#turn++ % this.#members.length];
     const { method, headers } = request;
     const upstream = http.request(`http://${address}${request.url}`, { method, headers, agent: false }, (answer) => {
+      // The browser may have left, and `pipeline` throws for a closed stream.
+      if (response.destroyed) return upstream.destroy();
       pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => upstream.destroy());
     });
     request.pipe(upstream).on("error", () => response.destroy());
