@@ -27,6 +27,8 @@ def start(hospital: Hospital) -> None:
         )
         controller.run(f"samba-tool user create {USER} {DOMAIN_PASSWORD}")
     controller.start("samba --foreground --debug-stdout", port=389)
+    # Samba can open that port for UDP long before it does for TCP.
+    controller.eventually("ldapsearch -x -H ldap://127.0.0.1 -s base")
     controller.eventually(f"smbclient //dc01/sysvol -U {USER}%{DOMAIN_PASSWORD} -c ls")
     start_ssh(controller)
 
