@@ -23,6 +23,7 @@
 //! | Ticks, clock checks, snapshots and log purges | `upkeep`, `purge` |
 //! | Low disk space | `disk_space` |
 //! | Handling requests from other nodes | `service` |
+//! | Avoiding known faults of openraft | `safeguards` |
 //! | Copying archive files between nodes | `history` |
 
 use std::collections::BTreeMap;
@@ -57,6 +58,7 @@ mod probe;
 mod propose;
 mod purge;
 mod read;
+mod safeguards;
 mod service;
 mod settings;
 #[cfg(feature = "runtime-stats")]

@@ -120,7 +120,7 @@ impl Node {
     async fn vote(&self, vote: VoteRequest<TypeConfig>) -> Result<Reply, Failure> {
         // A vote must be stored before it is granted, which needs disk space.
         self.room_for_marks()?;
-        self.raft.vote(vote).await.map(Reply::Vote).map_err(stopped)
+        self.vote_safely(vote).await.map(Reply::Vote).map_err(stopped)
     }
 
     async fn pre_vote(&self, vote: VoteRequest<TypeConfig>) -> Result<Reply, Failure> {
@@ -139,14 +139,8 @@ impl Node {
         handled.map(Reply::TransferLeader).map_err(stopped)
     }
 
-    pub(super) async fn append(
-        &self,
-        mut append: AppendEntriesRequest<TypeConfig>,
-    ) -> Result<Reply, Failure> {
+    async fn append(&self, append: AppendEntriesRequest<TypeConfig>) -> Result<Reply, Failure> {
         self.room_for(&append)?;
-        // A deposed leader can send its old entries with its successor's commit (openraft #2245).
-        // The successor may have overwritten those entries, so they must not be applied.
-        append.leader_commit.take_if(|commit| commit.leader_id > append.vote.leader_id);
         for entry in &append.entries {
             // If this node becomes leader, its timestamps must not precede those already in its
             // log.
@@ -155,7 +149,7 @@ impl Node {
             }
             self.gate.logged.fetch_add(length(entry) as u64, Ordering::Relaxed);
         }
-        let appended = self.raft.append_entries(append).await.map_err(stopped)?;
+        let appended = self.append_safely(append).await.map_err(stopped)?;
         if appended.is_success() {
             self.heard();
         }
@@ -245,7 +239,7 @@ impl Node {
             let why = format!("its file stands for {}, not for {}", snapshot.meta, offer.meta);
             return Err(Failure::Refused(why));
         }
-        let installed = self.raft.install_full_snapshot(offer.vote, snapshot).await;
+        let installed = self.install_safely(offer.vote, snapshot).await;
         let response = installed.map_err(stopped)?;
         tracing::info!(from, snapshot = %offer.meta, "installed a snapshot");
         Ok(Reply::Snapshot(response.vote))

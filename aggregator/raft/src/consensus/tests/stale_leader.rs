@@ -1,17 +1,25 @@
-//! Tests what a leader may still do when it may have been deposed.
+//! Tests the safeguards around a change of leader.
 
 use openraft::async_runtime::WatchReceiver as _;
-use openraft::raft::AppendEntriesRequest;
+use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use wardmesh_common::id::NodeId;
+use wardmesh_domain::state::command::{Action, Command};
 
-use super::bounded;
 use super::trio::Trio;
-use crate::consensus::{Change, ChangeError};
-use crate::types::{Entry, LeaderId, LogId, Payload};
+use super::{PATIENCE, bounded};
+use crate::consensus::node::Node;
+use crate::consensus::safeguards::heartbeat;
+use crate::consensus::{Change, ChangeError, Timing};
+use crate::types::{Entry, LeaderId, LogId, Payload, Snapshot, SnapshotMeta, Vote};
+
+/// Timings whose leases outlast a test.
+fn long_leases() -> Timing {
+    Timing::of(PATIENCE)
+}
 
 /// A cluster of three with committed batches, and its leader.
-async fn working() -> (Trio, NodeId) {
-    let trio = Trio::start().await;
+async fn working(timing: Timing) -> (Trio, NodeId) {
+    let trio = Trio::start_with(timing).await;
     trio.initialise(1).await;
     trio.submit_all(trio.leader().await, 1, 0..10).await;
     trio.agree(10).await;
@@ -25,19 +33,24 @@ async fn halt_all_but(trio: &mut Trio, kept: NodeId) {
     }
 }
 
+async fn last_entry(node: &Node) -> LogId {
+    node.raft.with_raft_state(|state| state.log_ids.last().copied()).await.unwrap().unwrap()
+}
+
+fn snapshot_at(node: &Node, end: LogId) -> Snapshot {
+    let last_membership = (*node.membership()).clone();
+    let meta = SnapshotMeta { last_log_id: Some(end), last_membership };
+    node.snapshots.write(&meta, &*node.machine.freeze()).unwrap()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_later_leaders_commit_does_not_commit_an_earlier_leaders_entry() {
     bounded(async {
-        let (mut trio, leader) = working().await;
+        let (mut trio, leader) = working(Timing::default()).await;
         let follower = trio.other_than(leader);
         halt_all_but(&mut trio, follower).await;
         let node = &trio.node(follower).node;
-        let last = node
-            .raft
-            .with_raft_state(|state| state.log_ids.last().copied())
-            .await
-            .unwrap()
-            .unwrap();
+        let last = last_entry(node).await;
         let vote = node.raft.metrics().borrow_watched().vote;
         let next = LogId::new(vote.leader_id, last.index + 1);
         let committed_after = async |leader_commit: LogId| {
@@ -47,7 +60,7 @@ async fn a_later_leaders_commit_does_not_commit_an_earlier_leaders_entry() {
                 entries: vec![Entry { log_id: next, payload: Payload::Blank }],
                 leader_commit: Some(leader_commit),
             };
-            node.append(append).await.unwrap();
+            node.append_safely(append).await.unwrap();
             node.raft.with_raft_state(|state| state.cluster_committed().copied()).await.unwrap()
         };
 
@@ -62,7 +75,7 @@ async fn a_later_leaders_commit_does_not_commit_an_earlier_leaders_entry() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_unconfirmed_leader_proposes_no_membership() {
     bounded(async {
-        let (mut trio, leader) = working().await;
+        let (mut trio, leader) = working(Timing::default()).await;
         let removal = Change::Remove { node: trio.other_than(leader), force: true };
         halt_all_but(&mut trio, leader).await;
         let node = &trio.node(leader).node;
@@ -70,6 +83,117 @@ async fn an_unconfirmed_leader_proposes_no_membership() {
 
         assert_eq!(node.change_here(&removal).await, Err(ChangeError::NoLeader));
         assert_eq!(node.membership(), before);
+        trio.shutdown().await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restarted_follower_honours_its_leaders_lease() {
+    bounded(async {
+        let (mut trio, leader) = working(long_leases()).await;
+        let follower = trio.other_than(leader);
+        halt_all_but(&mut trio, follower).await;
+        trio.halt(follower).await;
+        trio.restart(follower).await;
+        let node = &trio.node(follower).node;
+        let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
+        let last = last_entry(node).await;
+        let request = VoteRequest::new(Vote::new(last.leader_id.term + 1, candidate), Some(last));
+
+        assert!(!node.vote_safely(request).await.unwrap().vote_granted);
+        trio.shutdown().await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_transfer_overrides_only_the_lease_of_the_leader_that_asked() {
+    bounded(async {
+        let (mut trio, leader) = working(long_leases()).await;
+        let follower = trio.other_than(leader);
+        halt_all_but(&mut trio, follower).await;
+        let node = &trio.node(follower).node;
+        let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
+        let last = last_entry(node).await;
+        let term = last.leader_id.term;
+        let newer = Vote::new_committed(term + 1, leader);
+        node.append_safely(heartbeat(newer, None)).await.unwrap();
+        let grants_transfer = async |last: LogId| {
+            let mut request = VoteRequest::new(Vote::new(term + 2, candidate), Some(last));
+            request.leadership_transfer = true;
+            node.vote_safely(request).await.unwrap().vote_granted
+        };
+
+        assert!(!grants_transfer(last).await);
+        assert!(grants_transfer(LogId::new(newer.leader_id, last.index + 1)).await);
+        trio.shutdown().await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_snapshot_that_ends_inside_the_log_commits_its_entries() {
+    bounded(async {
+        let (mut trio, leader) = working(long_leases()).await;
+        let successor = trio.other_than(leader);
+        halt_all_but(&mut trio, leader).await;
+        let node = &trio.node(leader).node;
+        let mut proposals = Vec::new();
+        for _ in 0..3 {
+            let tick = Command::new(trio.machine(leader).last(), Action::Tick);
+            let (responder, answer) = openraft::impls::ProgressResponder::complete_only();
+            node.raft.client_write_ff(tick, Some(responder)).await.unwrap();
+            proposals.push(answer);
+        }
+        let last = last_entry(node).await;
+        let vote = Vote::new_committed(last.leader_id.term + 1, successor);
+        let deposing = AppendEntriesRequest { prev_log_id: Some(last), ..heartbeat(vote, None) };
+        node.append_safely(deposing).await.unwrap();
+        let end = LogId::new(last.leader_id, last.index - 1);
+
+        assert_eq!(node.install_safely(vote, snapshot_at(node, end)).await.unwrap().vote, vote);
+        assert_eq!(proposals.remove(1).await.unwrap().unwrap().log_id, end);
+        node.append_safely(heartbeat(vote, Some(last))).await.unwrap();
+        assert_eq!(proposals.remove(1).await.unwrap().unwrap().log_id, last);
+        trio.shutdown().await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_append_waits_for_a_snapshot() {
+    bounded(async {
+        let (mut trio, leader) = working(long_leases()).await;
+        let follower = trio.other_than(leader);
+        halt_all_but(&mut trio, follower).await;
+        let node = &trio.node(follower).node;
+        let last = last_entry(node).await;
+        let vote = node.raft.metrics().borrow_watched().vote;
+        let end = LogId::new(last.leader_id, last.index + 5);
+        let next = LogId::new(last.leader_id, end.index + 1);
+        let entries = vec![Entry { log_id: next, payload: Payload::Blank }];
+        let request = AppendEntriesRequest { entries, ..heartbeat(vote, Some(end)) };
+        // Pausing the state machine keeps the installation in progress.
+        let (resume, paused) = tokio::sync::oneshot::channel::<()>();
+        let pause =
+            node.raft.external_state_machine_request(|_| Box::pin(async { paused.await.unwrap() }));
+        pause.await.unwrap();
+
+        let install = node.install_safely(vote, snapshot_at(node, end));
+        let append = async {
+            node.raft.wait(None).log_index(Some(end.index), "snapshot accepted").await.unwrap();
+            let mut append = Box::pin(node.append_safely(request));
+            assert!(futures::poll!(append.as_mut()).is_pending());
+            assert_eq!(last_entry(node).await, end);
+            resume.send(()).unwrap();
+            append.await
+        };
+        let (installed, appended) = tokio::join!(install, append);
+
+        assert_eq!(installed.unwrap().vote, vote);
+        assert!(appended.unwrap().is_success());
+        assert_eq!(last_entry(node).await, next);
         trio.shutdown().await;
     })
     .await;
