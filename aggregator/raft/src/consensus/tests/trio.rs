@@ -252,8 +252,7 @@ impl Trio {
             let machine = Arc::new(Tally::default());
             let started = Consensus::start(node.settings.clone(), Arc::clone(&machine) as _).await;
             match started {
-                // Another socket may hold the port briefly.
-                Err(StartError::Bind(_)) if begun.elapsed() < Duration::from_secs(5) => {
+                Err(cause) if is_transient(&cause) && begun.elapsed() < Duration::from_secs(5) => {
                     pause().await;
                 }
                 started => return node.running = Some((started.unwrap(), machine)),
@@ -404,6 +403,15 @@ impl Trio {
             self.node(on).snapshot_and_purge().await.unwrap();
             pause().await;
         }
+    }
+}
+
+/// Another socket may hold the port briefly, and a halted node's aborted tasks the log's lock.
+fn is_transient(error: &StartError) -> bool {
+    match error {
+        StartError::Bind(_) => true,
+        StartError::Storage { cause, .. } => cause.kind() == io::ErrorKind::WouldBlock,
+        _ => false,
     }
 }
 
