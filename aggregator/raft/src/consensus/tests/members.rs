@@ -132,6 +132,7 @@ async fn a_wiped_member_neither_votes_nor_takes_the_log() {
         }
         let mut voters = vec![leader, other, 4];
         voters.sort_unstable();
+        trio.node(other).read_index(Consistency::Linearizable).await.unwrap();
         assert_eq!(trio.node(other).status().voters, voters);
         trio.halt(wiped).await;
         trio.submit_all(4, 1, 5..10).await;
