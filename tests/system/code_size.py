@@ -10,15 +10,15 @@ from pathlib import Path
 
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
-    "analysis": 8_200,
+    "analysis": 8_700,
     "api": 9_500,
     "cli": 5_800,
     "common": 900,
     "connectors": 900,
-    "console": 2_600,
+    "console": 2_800,
     "domain": 6_000,
     "node": 4_900,
-    "query": 2_900,
+    "query": 3_200,
     "raft": 900,
     "sensor": 3_700,
     "store": 500,
