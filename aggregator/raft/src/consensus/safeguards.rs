@@ -75,6 +75,24 @@ impl Node {
         if is_logged.await? && self.raft.append_entries(heartbeat(vote, end)).await?.is_success() {
             return Ok(SnapshotResponse::new(vote));
         }
+        if let Some(end) = end {
+            self.truncate_later_terms(vote, end).await?;
+        }
         Ok(self.raft.install_full_snapshot(vote, snapshot).await?)
+    }
+
+    /// Truncates a tail that is shorter than a snapshot, but from a later term than its `end`. Such
+    /// entries were never committed. openraft keeps them, and the log then refuses the next append.
+    async fn truncate_later_terms(&self, vote: Vote, end: LogId) -> Outcome<()> {
+        let first_later = self.raft.with_raft_state(move |state| {
+            let last = state.log_ids.last().filter(|last| last.index < end.index)?;
+            (0..=last.index).rev().take_while(|index| state.log_ids.get(*index) > Some(end)).last()
+        });
+        let Some(index) = first_later.await? else { return Ok(()) };
+        // An append truncates the log from a previous entry that does not match.
+        let prev_log_id = Some(LogId::new(end.leader_id, index));
+        let conflicting = AppendEntriesRequest { prev_log_id, ..heartbeat(vote, None) };
+        self.raft.append_entries(conflicting).await?;
+        Ok(())
     }
 }

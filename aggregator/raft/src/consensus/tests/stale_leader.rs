@@ -162,6 +162,44 @@ async fn a_snapshot_that_ends_inside_the_log_commits_its_entries() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_snapshot_replaces_a_shorter_tail_of_a_later_term() {
+    bounded(async {
+        let (mut trio, leader) = working(long_leases()).await;
+        let follower = trio.other_than(leader);
+        halt_all_but(&mut trio, follower).await;
+        let node = &trio.node(follower).node;
+        let last = last_entry(node).await;
+        let append_after = async |vote: Vote, prev: LogId| {
+            let log_id = LogId::new(vote.leader_id, prev.index + 1);
+            let entries = vec![Entry { log_id, payload: Payload::Blank }];
+            let request =
+                AppendEntriesRequest { entries, prev_log_id: Some(prev), ..heartbeat(vote, None) };
+            assert!(node.append_safely(request).await.unwrap().is_success());
+            log_id
+        };
+        let earlier = Vote::new_committed(last.leader_id.term + 1, leader);
+        let deposed = Vote::new_committed(last.leader_id.term + 2, leader);
+        let current = Vote::new_committed(last.leader_id.term + 3, leader);
+        let tail = append_after(deposed, append_after(deposed, last).await).await;
+        let end = LogId::new(earlier.leader_id, tail.index + 5);
+
+        let stale = node.install_safely(earlier, snapshot_at(node, end)).await.unwrap();
+        assert_eq!(stale.vote, deposed);
+        assert_eq!(last_entry(node).await, tail);
+
+        let installed = node.install_safely(current, snapshot_at(node, end)).await.unwrap();
+        assert_eq!(installed.vote, current);
+        let next = append_after(current, end).await;
+        trio.halt(follower).await;
+        trio.restart(follower).await;
+        assert_eq!(last_entry(&trio.node(follower).node).await, next);
+        assert_eq!(trio.node(follower).log().kept(), next.index..next.index + 1);
+        trio.shutdown().await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_append_waits_for_a_snapshot() {
     bounded(async {
         let (mut trio, leader) = working(long_leases()).await;
