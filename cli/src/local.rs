@@ -22,7 +22,8 @@ mod child;
 mod enrolment;
 mod files;
 mod nodes;
-pub(crate) mod ports;
+#[doc(hidden)]
+pub mod ports;
 
 pub use child::Child;
 pub(crate) use files::write_private;

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
+use wardmesh_cli::local::ports;
 use wardmesh_common::shutdown::UNTIL_STDIN_CLOSES;
 
 use crate::harness::volume::on_a_network;
@@ -72,6 +73,15 @@ impl Machine {
 
     fn spawn(&self, flags: &str) -> Server<'_> {
         let mut command = self.command(&format!("serve --data data {flags}"));
+        // Ports that `serve` draws itself are free for other tests whenever it is down. Those
+        // drawn here stay reserved. Later starts and restores must remember them.
+        if !self.path("data/serve.toml").exists() && !flags.contains("--restore") {
+            for (flag, address) in
+                ["--ingest-port", "--raft-port"].iter().zip(ports::draw(2).unwrap())
+            {
+                command.arg(format!("{flag}={}", address.port()));
+            }
+        }
         command.env("NOTIFY_SOCKET", self.path("notify"));
         // One override each for the node and the sensor. The small spool keeps a replay in progress.
         command.env("WARDMESH__DISK__LOW_BYTES", "134217728");

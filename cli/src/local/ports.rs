@@ -58,7 +58,7 @@ fn is_free(address: &SocketAddr) -> bool {
 ///
 /// # Errors
 /// Where there are not as many.
-pub(crate) fn draw(count: usize) -> io::Result<Vec<SocketAddr>> {
+pub fn draw(count: usize) -> io::Result<Vec<SocketAddr>> {
     let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);
     let addresses = reserved.by_ref().map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
     let found: Vec<_> = addresses.filter(is_free).take(count).collect();
