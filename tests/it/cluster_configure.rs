@@ -1,8 +1,9 @@
 //! The files and commands of `cluster configure` start a cluster, which the CLI reaches through a proxy.
 
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+
+use wardmesh_cli::local::ports;
 
 use crate::harness::firewall::Firewall;
 use crate::harness::{PROGRAM, wait_until};
@@ -28,10 +29,8 @@ fn run(folder: &Path, line: &str, variables: &[(&str, &str)]) -> Result<String, 
 fn the_printed_steps_start_three_nodes() {
     let folder = tempfile::tempdir().unwrap();
     let run = |line: &str, variables: &[(&str, &str)]| run(folder.path(), line, variables);
-    // Holding a port on 127.0.0.1 keeps other runs from choosing it. Clients use higher ones.
-    let held: Vec<_> =
-        (10_000..12_000).flat_map(|port| TcpListener::bind(("127.0.0.1", port))).take(4).collect();
-    let [ingest, raft, api, metrics] = [0, 1, 2, 3].map(|at| held[at].local_addr().unwrap().port());
+    let drawn = ports::draw(4).unwrap();
+    let [ingest, raft, api, metrics] = [0, 1, 2, 3].map(|at| drawn[at].port());
     let line = format!(
         "cluster configure nodes --in-place --hosts 127.0.0.2,127.0.0.3,127.0.0.4 \
          --ingest-port {ingest} --raft-port {raft} --api-port {api} --metrics-port {metrics}"
