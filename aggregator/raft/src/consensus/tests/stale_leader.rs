@@ -33,6 +33,20 @@ async fn halt_all_but(trio: &mut Trio, kept: NodeId) {
     }
 }
 
+/// A cluster in which only one follower still runs.
+struct LoneFollower {
+    trio: Trio,
+    leader: NodeId,
+    follower: NodeId,
+}
+
+async fn lone_follower(timing: Timing) -> LoneFollower {
+    let (mut trio, leader) = working(timing).await;
+    let follower = trio.other_than(leader);
+    halt_all_but(&mut trio, follower).await;
+    LoneFollower { trio, leader, follower }
+}
+
 async fn last_entry(node: &Node) -> LogId {
     node.raft.with_raft_state(|state| state.log_ids.last().copied()).await.unwrap().unwrap()
 }
@@ -46,9 +60,7 @@ fn snapshot_at(node: &Node, end: LogId) -> Snapshot {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_later_leaders_commit_does_not_commit_an_earlier_leaders_entry() {
     bounded(async {
-        let (mut trio, leader) = working(Timing::default()).await;
-        let follower = trio.other_than(leader);
-        halt_all_but(&mut trio, follower).await;
+        let LoneFollower { trio, follower, .. } = lone_follower(Timing::default()).await;
         let node = &trio.node(follower).node;
         let last = last_entry(node).await;
         let vote = node.raft.metrics().borrow_watched().vote;
@@ -91,9 +103,7 @@ async fn an_unconfirmed_leader_proposes_no_membership() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_follower_honours_its_leaders_lease() {
     bounded(async {
-        let (mut trio, leader) = working(long_leases()).await;
-        let follower = trio.other_than(leader);
-        halt_all_but(&mut trio, follower).await;
+        let LoneFollower { mut trio, leader, follower } = lone_follower(long_leases()).await;
         trio.halt(follower).await;
         trio.restart(follower).await;
         let node = &trio.node(follower).node;
@@ -110,9 +120,7 @@ async fn a_restarted_follower_honours_its_leaders_lease() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_overrides_only_the_lease_of_the_leader_that_asked() {
     bounded(async {
-        let (mut trio, leader) = working(long_leases()).await;
-        let follower = trio.other_than(leader);
-        halt_all_but(&mut trio, follower).await;
+        let LoneFollower { trio, leader, follower } = lone_follower(long_leases()).await;
         let node = &trio.node(follower).node;
         let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
         let last = last_entry(node).await;
@@ -164,9 +172,7 @@ async fn a_snapshot_that_ends_inside_the_log_commits_its_entries() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_replaces_a_shorter_tail_of_a_later_term() {
     bounded(async {
-        let (mut trio, leader) = working(long_leases()).await;
-        let follower = trio.other_than(leader);
-        halt_all_but(&mut trio, follower).await;
+        let LoneFollower { mut trio, leader, follower } = lone_follower(long_leases()).await;
         let node = &trio.node(follower).node;
         let last = last_entry(node).await;
         let append_after = async |vote: Vote, prev: LogId| {
@@ -202,9 +208,7 @@ async fn a_snapshot_replaces_a_shorter_tail_of_a_later_term() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_append_waits_for_a_snapshot() {
     bounded(async {
-        let (mut trio, leader) = working(long_leases()).await;
-        let follower = trio.other_than(leader);
-        halt_all_but(&mut trio, follower).await;
+        let LoneFollower { trio, follower, .. } = lone_follower(long_leases()).await;
         let node = &trio.node(follower).node;
         let last = last_entry(node).await;
         let vote = node.raft.metrics().borrow_watched().vote;
