@@ -1,7 +1,7 @@
-//! `wardmesh-aggregator`: see `wardmesh_aggregator::cli`.
+//! `wardmesh-aggregator`: see `wardmesh_node::cli`.
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    wardmesh_aggregator::cli::start()
+    wardmesh_node::cli::start()
 }

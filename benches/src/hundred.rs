@@ -5,17 +5,6 @@ use std::time::Duration;
 
 use anyhow::Context;
 use bytes::Bytes;
-use wardmesh_aggregator::analysis::profiling::{Profiler, Work};
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_aggregator::state::command::{
-    Action, Command, DefineSite, Enrol, OpenEpoch, Submission,
-};
-use wardmesh_aggregator::state::decisions::{Decision, Intent};
-use wardmesh_aggregator::state::evidence::Field;
-use wardmesh_aggregator::state::packs::Pack;
-use wardmesh_aggregator::state::policies::Policy;
-use wardmesh_aggregator::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::id::{ClusterId, SensorId, TenantId};
 use wardmesh_common::map::HashKey;
@@ -24,6 +13,15 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::frame::{Frame, Schema, Seal, seal};
 use wardmesh_common::wire::v1::BatchBuilder;
 use wardmesh_common::wire::{EVENTS_PER_BATCH_MAX, Lane};
+use wardmesh_domain::profiling::{Profiler, Work};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
+use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
+use wardmesh_domain::state::resources::packs::Pack;
+use wardmesh_domain::state::resources::v1::policies::Policy;
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
 
 use crate::events::mixed;
 use crate::stopwatch::Stopwatch;

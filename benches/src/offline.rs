@@ -4,12 +4,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use serde_json::Value;
-use wardmesh_aggregator::http::LocalApi;
-use wardmesh_aggregator::offline::Offline;
+use wardmesh_api::http::LocalApi;
 use wardmesh_common::event::Event;
 use wardmesh_common::id::SensorId;
 use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::v1::BatchBuilder;
+use wardmesh_node::offline::Offline;
 
 /// Applies a sensor's events in full batches.
 ///

@@ -160,7 +160,7 @@ pub enum Command {
         after_help = "Example:\n  wardmesh config check --config /etc/wardmesh-aggregator/aggregator.toml\n\n\
         For a sensor, use 'wardmesh-sensor config check'."
     )]
-    Config(wardmesh_aggregator::cli::ConfigCommand),
+    Config(wardmesh_node::cli::ConfigCommand),
     /// Run a local demo with three nodes, three sites and synthetic traffic
     #[command(after_help = demo::EXAMPLES)]
     #[cfg(feature = "sensor")]
@@ -180,7 +180,7 @@ pub enum Command {
     Sensor(wardmesh_sensor::cli::Command),
     /// Run an aggregator command
     #[command(subcommand, hide = true)]
-    Node(wardmesh_aggregator::cli::Command),
+    Node(wardmesh_node::cli::Command),
 }
 
 /// What a cluster can be asked.
@@ -295,7 +295,7 @@ pub fn run() -> ExitCode {
     wardmesh_common::name_service::use_built_in_services();
     let called = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
     match called.file_name().and_then(OsStr::to_str) {
-        Some("wardmesh-aggregator") => return wardmesh_aggregator::cli::start(),
+        Some("wardmesh-aggregator") => return wardmesh_node::cli::start(),
         #[cfg(feature = "sensor")]
         Some("wardmesh-sensor") => return wardmesh_sensor::cli::start(),
         _ => {}
@@ -419,10 +419,10 @@ pub fn run() -> ExitCode {
         Command::Man(args) => manual::pages(&args, Program::command()),
         #[cfg(feature = "sensor")]
         Command::Sensor(command) => return wardmesh_sensor::cli::run_parsed(command, &matches),
-        Command::Node(command) => return wardmesh_aggregator::cli::run_parsed(command, &matches),
+        Command::Node(command) => return wardmesh_node::cli::run_parsed(command, &matches),
         Command::Config(command) => {
-            let command = wardmesh_aggregator::cli::Command::Config(command);
-            return wardmesh_aggregator::cli::run_parsed(command, &matches);
+            let command = wardmesh_node::cli::Command::Config(command);
+            return wardmesh_node::cli::run_parsed(command, &matches);
         }
     };
     exit(done).into()

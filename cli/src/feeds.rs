@@ -1,7 +1,7 @@
 //! The state of the vulnerability feeds: reading it, recording it, and warning about it.
 
 use serde_json::{Value, json};
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use crate::access::note;
 use crate::api::Client;

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use serde_json::Value;
-use wardmesh_aggregator::analysis::files::{self, FILE_BYTES_MAX, FileError, STREAM_BYTES_MAX};
+use wardmesh_analysis::files::{self, FILE_BYTES_MAX, FileError, STREAM_BYTES_MAX};
 
 use crate::failure::Failure;
 

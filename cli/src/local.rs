@@ -22,7 +22,6 @@ mod child;
 mod enrolment;
 mod files;
 mod nodes;
-#[doc(hidden)]
 pub mod ports;
 
 pub use child::Child;

@@ -29,7 +29,6 @@ fn machine() -> Timestamp {
 }
 
 /// Gives this thread another clock, or the machine's again.
-#[doc(hidden)]
 pub fn substitute(clock: Option<Clock>) {
     STAND_IN.set(clock);
 }

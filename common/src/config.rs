@@ -29,7 +29,6 @@ mod error;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use defaults::Defaults;
 pub use error::{ConfigError, EXIT_CODE};
 
@@ -96,7 +95,6 @@ impl Layers {
     ///
     /// # Errors
     /// [`ConfigError`] where a layer cannot be read.
-    #[doc(hidden)]
     pub fn show_with(&self, origin: bool, defaults: Defaults) -> Result<String, ConfigError> {
         let set = self.origins()?.into_iter();
         let all: BTreeMap<_, _> =

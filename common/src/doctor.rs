@@ -3,8 +3,6 @@
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod mirror;
 mod unread;
 
@@ -62,7 +60,6 @@ pub struct Finding {
 
 impl Finding {
     /// Creates a result without a remedy.
-    #[doc(hidden)]
     pub fn new(check: &'static str, verdict: Verdict, says: impl Into<String>) -> Self {
         let (of, fix, figures) = (String::new(), String::new(), Map::new());
         Self { check, of, verdict, says: says.into(), fix, figures }

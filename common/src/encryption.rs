@@ -24,7 +24,6 @@ const WITHOUT_CIPHER: [&str; 3] = ["VERITY", "INTEGRITY", "SUBDEV"];
 /// A volume's encryption, as far as the kernel shows it. The variants are ordered from weakest to
 /// strongest, and a volume that spans several devices gets the weakest of their results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Encryption {
     /// Some data reaches a disk without passing dm-crypt.
     NotFound,

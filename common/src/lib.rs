@@ -33,33 +33,24 @@
 //! ```
 
 pub mod advisory;
-#[doc(hidden)]
 pub mod calls;
 pub mod clock;
 pub mod config;
-#[doc(hidden)]
 pub mod doctor;
-#[doc(hidden)]
 pub mod domain_name;
-#[doc(hidden)]
 pub mod encryption;
 pub mod event;
-#[doc(hidden)]
 pub mod fault;
 pub mod fingerprint;
-#[doc(hidden)]
 pub mod golden;
 pub mod id;
 pub mod indicator;
 pub mod link;
 pub mod map;
-#[doc(hidden)]
 pub mod memory_limit;
 pub mod mud;
-#[doc(hidden)]
 pub mod name_service;
 pub mod net;
-#[doc(hidden)]
 pub mod no_proxy;
 pub mod offload;
 pub mod quota;
@@ -69,17 +60,14 @@ pub mod shutdown;
 pub mod sighting;
 pub mod space;
 pub mod supervisor;
-#[doc(hidden)]
 pub mod switch_ports;
 pub mod telemetry;
 #[cfg(feature = "testkit")]
-#[doc(hidden)]
 pub mod testkit;
 pub mod text;
 pub mod time;
 pub mod tls;
 pub mod wire;
-#[doc(hidden)]
 pub mod wording;
 
 // Makes Cargo compile this crate and its dependants again when deploy/package/build changes their profile flags.

@@ -75,7 +75,6 @@ pub fn is_public(ip: &IpAddr) -> bool {
 }
 
 /// Whether no router forwards packets from an address (RFC 3927, RFC 4291).
-#[doc(hidden)]
 #[must_use]
 #[inline]
 pub const fn is_link_local(ip: IpAddr) -> bool {
@@ -86,14 +85,12 @@ pub const fn is_link_local(ip: IpAddr) -> bool {
 }
 
 /// Orders a device's addresses for display: routable before link-local, and then IPv4 before IPv6.
-#[doc(hidden)]
 #[must_use]
 pub fn display_rank(ip: IpAddr) -> impl Ord {
     (is_link_local(ip), ip.is_ipv6())
 }
 
 /// Whether an address is public, or in a documentation range, which stands for the internet in examples and tests.
-#[doc(hidden)]
 #[must_use]
 #[inline]
 pub fn is_global(ip: &IpAddr) -> bool {

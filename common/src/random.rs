@@ -29,7 +29,6 @@ pub fn u64() -> u64 {
 }
 
 /// Replaces the current thread's random source. `None` restores the system's.
-#[doc(hidden)]
 pub fn substitute(source: Option<Source>) {
     STAND_IN.set(source);
 }

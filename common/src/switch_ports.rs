@@ -26,7 +26,6 @@ pub fn is_virtual(port: &str) -> bool {
 }
 
 /// The facts about a switch port that decide whether it is an uplink.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Port<'a> {
     pub name: &'a str,

@@ -70,7 +70,6 @@ impl Timestamp {
     }
 
     /// Nanoseconds by which this time is later than another; negative if it is earlier. Saturates.
-    #[doc(hidden)]
     #[must_use]
     pub fn offset_from(self, other: Self) -> i64 {
         let nanos = i64::try_from(self.0.abs_diff(other.0)).unwrap_or(i64::MAX);

@@ -2,31 +2,25 @@
 
 /// The prefix of a policy simulation's warnings about what may be blocked in future. The warnings
 /// are stored with this prefix, so it must not change.
-#[doc(hidden)]
 pub const FORECAST_MARK: &str = "Forecast: ";
 
 /// The advice for an imported table that lacks a required column heading. The console replaces it
 /// with a reference to its own form.
-#[doc(hidden)]
 pub const COLUMN_ADVICE: &str = "use --column FIELD=HEADING";
 
 /// The end of the warning about unknown statuses in a CMMS inventory. The console replaces it with
 /// the name of its own table.
-#[doc(hidden)]
 pub const STATUS_ADVICE: &str = "with --status TEXT=MEANING";
 
 /// The end of the advice for a workbook with several tables. The console replaces it with the name
 /// of its own field.
-#[doc(hidden)]
 pub const SHEET_ADVICE: &str = "with --sheet";
 
 /// The hint for a request without a token. The CLI replaces it with its own commands.
-#[doc(hidden)]
 pub const TOKEN_HINT: &str =
     "Send 'Authorization: Bearer TOKEN' with an API token from your administrator.";
 
 /// The hint for a read that needs a leader. The console performs this retry automatically.
-#[doc(hidden)]
 pub const LOCAL_READ_HINT: &str = "Retry with consistency=local to read the last known state.";
 
 const ACRONYMS: &[&str] = &[
@@ -50,7 +44,6 @@ pub fn label(keyword: &str) -> String {
 }
 
 /// The display name of a detection rule, in standard security terms.
-#[doc(hidden)]
 pub fn rule_name(rule: &str) -> String {
     label(match rule {
         "unlike-its-kind" => return "Peer-group anomaly".to_owned(),
@@ -66,7 +59,6 @@ pub fn rule_name(rule: &str) -> String {
 
 /// Formats the day of an RFC 3339 date or time as `1 Mar 2026`. `None` if the text does not start
 /// with a date.
-#[doc(hidden)]
 pub fn date(text: &str) -> Option<String> {
     let mut parts = text
         .get(..10)
@@ -81,7 +73,6 @@ pub fn date(text: &str) -> Option<String> {
 
 /// Formats an RFC 3339 time as `1 Mar 2026, 10:14 UTC`. `None` unless the text is a time that ends
 /// in `Z`.
-#[doc(hidden)]
 pub fn minute(text: &str) -> Option<String> {
     let clock = text.get(10..16)?.strip_prefix('T').filter(|_| text.ends_with('Z'))?;
     Some(format!("{}, {clock} UTC", date(text)?))
@@ -91,7 +82,6 @@ pub fn minute(text: &str) -> Option<String> {
 /// names.
 ///
 /// A site's ID may be an ordinary word, so it is replaced only after `at`, `site` or `Site`.
-#[doc(hidden)]
 pub fn prose<'a>(text: &str, site_name: impl Fn(&str) -> Option<&'a str>) -> String {
     let mut before = "";
     let words = text.split(' ').map(|word| {
@@ -110,7 +100,6 @@ pub fn prose<'a>(text: &str, site_name: impl Fn(&str) -> Option<&'a str>) -> Str
 }
 
 /// Whether a text contains an age or PEM private key, and so must not be quoted.
-#[doc(hidden)]
 pub fn has_private_key(text: &str) -> bool {
     let text = text.to_ascii_uppercase();
     ["AGE-SECRET-KEY-1", "AGE-SECRET-KEY-PQ-1", "PRIVATE KEY-----"]
@@ -119,13 +108,11 @@ pub fn has_private_key(text: &str) -> bool {
 }
 
 /// A number with a noun whose plural adds an `s`: `1 host`, `3 hosts`.
-#[doc(hidden)]
 pub fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// Joins items as `a`, `a and b`, or, beyond `named_max` items, `a, b, c and 2 more`.
-#[doc(hidden)]
 pub fn listed(items: &[String], named_max: usize) -> String {
     match items {
         _ if let Some((first, rest @ [_, ..])) = items.split_at_checked(named_max) => {
@@ -137,7 +124,6 @@ pub fn listed(items: &[String], named_max: usize) -> String {
 }
 
 /// A size in binary units: `1.5 MiB`.
-#[doc(hidden)]
 pub fn bytes(count: u64) -> String {
     let units = [(40, "TiB"), (30, "GiB"), (20, "MiB"), (10, "KiB")];
     match units.into_iter().find(|(bits, _)| count >> bits > 0) {

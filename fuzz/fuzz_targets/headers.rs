@@ -3,5 +3,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    _ = wardmesh_aggregator::fuzzing::headers(bytes);
+    _ = wardmesh_node::fuzzing::headers(bytes);
 });

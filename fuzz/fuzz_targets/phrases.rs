@@ -3,5 +3,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    wardmesh_aggregator::fuzzing::phrases(bytes);
+    wardmesh_node::fuzzing::phrases(bytes);
 });

@@ -3,5 +3,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    wardmesh_aggregator::fuzzing::tables(bytes);
+    wardmesh_node::fuzzing::tables(bytes);
 });

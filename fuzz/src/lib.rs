@@ -11,7 +11,7 @@ mod records;
 pub mod wire;
 
 pub use records::record;
-use wardmesh_aggregator::fuzzing;
+use wardmesh_node::fuzzing;
 
 /// A target by its name, which is also that of its file of inputs.
 #[derive(Clone, Copy, Debug)]

@@ -205,7 +205,6 @@ pub fn run(command: Command) -> ExitCode {
 }
 
 /// The same, with the flags that the command's type lacks.
-#[doc(hidden)]
 pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
     let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
     let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));

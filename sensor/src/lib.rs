@@ -65,6 +65,5 @@ pub mod uplink;
 pub mod vitals;
 pub mod worker;
 
-#[doc(hidden)]
 #[cfg(any(test, feature = "testkit"))]
 pub use snmp::fuzzing::run as fuzz_snmp;

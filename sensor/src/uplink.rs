@@ -28,7 +28,6 @@ mod window;
 
 use backoff::{Backoff, dial_patience};
 use dial::{Dial, Dialler};
-#[doc(hidden)]
 pub use proxy::fuzz as fuzz_proxy;
 pub use session::SessionEnd;
 

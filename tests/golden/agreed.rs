@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use wardmesh_aggregator::offline::Offline;
 use wardmesh_common::event::Event;
 use wardmesh_common::id::SensorId;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::v1::BatchBuilder;
+use wardmesh_node::offline::Offline;
 use wardmesh_sensor::capture::{CaptureFile, LinkType};
 use wardmesh_sensor::dissect::DISSECTORS;
 use wardmesh_sensor::flow::Limits;

@@ -6,10 +6,10 @@ use std::path::Path;
 use serde_json::Value;
 use tokio::runtime::Runtime;
 use ureq::http::Request;
-use wardmesh_aggregator::http::LocalApi;
-use wardmesh_aggregator::state::command::Action;
+use wardmesh_api::http::LocalApi;
 use wardmesh_cli::advisories::files::documents;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::command::Action;
 
 use crate::agreed::Agreed;
 

@@ -4,15 +4,15 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use wardmesh_aggregator::exposures::{Catalogue, Matcher};
-use wardmesh_aggregator::state::advisories::Notice;
-use wardmesh_aggregator::state::command::Action;
-use wardmesh_aggregator::state::devices::Device;
-use wardmesh_aggregator::state::evidence::Field;
+use wardmesh_analysis::exposures::{Catalogue, Matcher};
 use wardmesh_cli::advisories::files::documents;
 use wardmesh_common::advisory::Advisory;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::net::MacAddress;
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 
 use crate::agreed::{Agreed, captures};
 use crate::inspected::{committed, shared, shared_captures};

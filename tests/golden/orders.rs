@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::evidence::Field;
 use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::event::Event;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::random::SplitMix64;
 use wardmesh_common::testkit::sized;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_sensor::capture::LinkType;
 
 use crate::agreed::{Agreed, read};

@@ -4,13 +4,13 @@ use std::process::{Command, Output};
 use std::sync::Arc;
 
 use serde_json::Value;
-use wardmesh_aggregator::raft::snapshot::Snapshots;
-use wardmesh_aggregator::raft::state_machine::Machine;
-use wardmesh_aggregator::replica::{Replica, Rows};
-use wardmesh_aggregator::state::command::{self, Action, DefineSite};
-use wardmesh_aggregator::state::effects::AppliedBatch;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::command::{self, Action, DefineSite};
+use wardmesh_domain::state::effects::AppliedBatch;
+use wardmesh_node::replica::{Replica, Rows};
+use wardmesh_raft::snapshot::Snapshots;
+use wardmesh_raft::state_machine::Machine;
 
 use crate::harness::{PROGRAM, World, wait_until};
 

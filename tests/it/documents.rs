@@ -4,13 +4,13 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::process::Command as Process;
 
-use wardmesh_aggregator::raft::snapshot::{SnapshotFile, Snapshots};
-use wardmesh_aggregator::raft::state_machine::Frozen;
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::command::Command;
-use wardmesh_aggregator::state::decisions::Intent;
-use wardmesh_aggregator::state::documents::{Batch, Change, Content, Document};
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::command::Command;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::documents::{Batch, Change, Content, Document};
+use wardmesh_raft::snapshot::{SnapshotFile, Snapshots};
+use wardmesh_raft::state_machine::Frozen;
 
 use crate::harness::{NODES, PROGRAM, World, wait_until};
 use crate::restore::{restore, wardmesh};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use wardmesh_aggregator::raft::proposer::Unavailable;
-use wardmesh_aggregator::state::command::{Action, DefineSite};
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::command::{Action, DefineSite};
+use wardmesh_raft::proposer::Unavailable;
 
 use crate::judge::{Answer, Fact};
 use crate::network::HostId;

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::Deserialize;
-use wardmesh_aggregator::raft::types::{Entry, LeaderId, LogId};
-use wardmesh_aggregator::state::digest::Digest;
-use wardmesh_aggregator::state::findings::{Cause, Finding};
 use wardmesh_common::id::FindingId;
 use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::frame::Frame;
+use wardmesh_domain::state::detection::findings::{Cause, Finding};
+use wardmesh_domain::state::storage::digest::Digest;
+use wardmesh_raft::types::{Entry, LeaderId, LogId};
 
 use crate::invariants::{self, Invariant};
 use crate::log::Held;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
-use wardmesh_aggregator::raft::types::{Entry, LogId, TypeConfig, Vote};
+use wardmesh_raft::types::{Entry, LogId, TypeConfig, Vote};
 
 use crate::dice::Dice;
 use crate::disk::{Platter, Step};

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
-use wardmesh_aggregator::raft::network::{CallError, Carrier, Peer};
+use wardmesh_raft::network::{CallError, Carrier, Peer};
 
 use crate::clock;
 use crate::dice::Dice;

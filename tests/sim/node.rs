@@ -10,23 +10,23 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::sync::mpsc;
-use wardmesh_aggregator::ingest::{Ingest, Live, Registry, session};
-use wardmesh_aggregator::metrics::Metrics;
-use wardmesh_aggregator::raft::consensus::{Compaction, Consensus, Parts, Settings, Timing};
-use wardmesh_aggregator::raft::log_store::{LogStore, end_process};
-use wardmesh_aggregator::raft::network::Peers;
-use wardmesh_aggregator::raft::snapshot::Snapshots;
-use wardmesh_aggregator::raft::state_machine::{Frozen, Machine};
-use wardmesh_aggregator::raft::types::Member;
-use wardmesh_aggregator::replica::{Replica, Rows};
-use wardmesh_aggregator::state::command::{Action, Command};
-use wardmesh_aggregator::state::effects::AppliedBatch;
-use wardmesh_aggregator::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_common::id::{NodeId, TenantId};
 use wardmesh_common::space::{Limits, Room, Space};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::authority::Authority;
 use wardmesh_common::tls::{Identity, Principal};
+use wardmesh_domain::state::command::{Action, Command};
+use wardmesh_domain::state::effects::AppliedBatch;
+use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
+use wardmesh_node::ingest::{Ingest, Live, Registry, session};
+use wardmesh_node::replica::{Replica, Rows};
+use wardmesh_query::metrics::Metrics;
+use wardmesh_raft::consensus::{Compaction, Consensus, Parts, Settings, Timing};
+use wardmesh_raft::log_store::{LogStore, end_process};
+use wardmesh_raft::network::Peers;
+use wardmesh_raft::snapshot::Snapshots;
+use wardmesh_raft::state_machine::{Frozen, Machine};
+use wardmesh_raft::types::Member;
 
 use crate::client;
 use crate::dice::Dice;
@@ -84,7 +84,7 @@ fn digest_said(what: &impl Debug) -> u64 {
 }
 
 /// A digest of an entry's payload.
-pub(crate) fn digest_of(payload: &wardmesh_aggregator::raft::types::Payload) -> u64 {
+pub(crate) fn digest_of(payload: &wardmesh_raft::types::Payload) -> u64 {
     match payload {
         openraft::EntryPayload::Normal(command) => digest_command(command),
         other => digest_said(other),

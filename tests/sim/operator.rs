@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use wardmesh_aggregator::raft::rpc::{Change, ChangeError, Changed, Role};
+use wardmesh_raft::rpc::{Change, ChangeError, Changed, Role};
 
 use crate::dice::Dice;
 use crate::nemesis::NOTHING;

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tempfile::TempDir;
-use wardmesh_aggregator::raft::consensus::Compaction;
-use wardmesh_aggregator::state::command::{Action, DefineSite, Enrol};
 use wardmesh_common::id::{ClusterId, SiteId, TenantId};
 use wardmesh_common::map::HashKey;
+use wardmesh_domain::state::command::{Action, DefineSite, Enrol};
+use wardmesh_raft::consensus::Compaction;
 
 use crate::clock;
 use crate::dice::Dice;

@@ -149,7 +149,7 @@ const STATE_FOLDER: &str = "aggregator/domain/src/state/";
 /// The folders of `state/`, lowest first. A folder may name those in earlier rows.
 const STATE: &[&[&str]] = &[
     &["storage"],
-    &["fleet", "inventory"],
+    &["sensing", "inventory"],
     &["resources"],
     &["vulnerabilities"],
     &["detection"],
@@ -188,7 +188,21 @@ const PACKAGES: &[(&str, &[&str])] = &[
         "aggregator/",
         &["analysis", "api", "common", "connectors", "domain", "node", "query", "raft", "store"],
     ),
-    ("cli/", &["aggregator", "common", "console", "sensor"]),
+    (
+        "cli/",
+        &[
+            "analysis",
+            "api",
+            "common",
+            "connectors",
+            "console",
+            "domain",
+            "node",
+            "query",
+            "sensor",
+            "store",
+        ],
+    ),
 ];
 
 /// The paths that these rules name.
@@ -222,7 +236,7 @@ pub(crate) fn faults(source: &Source) -> Vec<String> {
     faults
 }
 
-/// Imports in a folder of `state/` that point upward, sideways or at a compatibility re-export.
+/// Imports in a folder of `state/` that point upward or sideways.
 fn state_faults(source: &Source, code: &str) -> Vec<String> {
     let Some(inside) = source.path.strip_prefix(STATE_FOLDER) else { return Vec::new() };
     let rank = |name: &str| STATE.iter().position(|row| row.contains(&name));
@@ -316,8 +330,8 @@ fn a_use_of_a_higher_layer_is_a_fault() {
         ("aggregator/node/src/replica.rs", "use crate::tasks;"),
         ("aggregator/api/src/tls.rs", "use crate::routes;"),
         ("aggregator/src/logic.rs", ""),
-        ("aggregator/domain/src/state/fleet/a.rs", "use crate::state::inventory::devices;"),
-        ("aggregator/domain/src/state/fleet/a.rs", "use super::super::detection::raise;"),
+        ("aggregator/domain/src/state/sensing/a.rs", "use crate::state::inventory::devices;"),
+        ("aggregator/domain/src/state/sensing/a.rs", "use super::super::detection::raise;"),
         ("aggregator/domain/src/state/pipeline/a.rs", "use crate::state::devices::Device;"),
         ("aggregator/domain/src/state/storage/a.rs", "use crate::state::State;"),
         ("common/src/novel.rs", ""),
@@ -332,7 +346,7 @@ fn a_use_of_a_higher_layer_is_a_fault() {
         ("sensor/src/decode/ip.rs", "#[cfg(test)]\nmod tests { use crate::flow; }"),
         (
             "aggregator/domain/src/state/detection/a.rs",
-            "use crate::state::{State, actor, fleet::sites};",
+            "use crate::state::{State, actor, sensing::sites};",
         ),
         ("sensor/src/cli.rs", "use crate::uplink;"),
     ];
@@ -343,7 +357,7 @@ fn a_use_of_a_higher_layer_is_a_fault() {
 
 #[test]
 fn a_side_that_knows_the_other_is_a_fault() {
-    let text = "[dependencies]\nserde = \"1\"\nwardmesh-aggregator.workspace = true\n";
+    let text = "[dependencies]\nserde = \"1\"\nwardmesh-node.workspace = true\n";
     assert_eq!(manifest_faults(&Source::of("sensor/Cargo.toml", text)).len(), 1);
     assert_eq!(manifest_faults(&Source::of("cli/Cargo.toml", text)).len(), 0);
 }

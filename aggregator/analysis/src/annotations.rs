@@ -1,7 +1,7 @@
 //! Checks and normalises tags and the values of custom fields.
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::annotations::{CustomField, TAGS_MAX};
+use wardmesh_domain::state::inventory::annotations::{CustomField, TAGS_MAX};
 
 use crate::feeds::freshness::iso_date;
 use crate::files::Notation;

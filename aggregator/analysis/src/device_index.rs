@@ -13,8 +13,8 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::summary::respelt_vendor;
 
@@ -87,7 +87,6 @@ impl Facets {
     }
 
     /// Advances a cursor and returns the devices that were touched or lost meanwhile; `None` if that is unknown.
-    #[doc(hidden)]
     pub fn changes(&self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
         self.journal.lock().read(cursor)
     }

@@ -11,46 +11,34 @@
 //!
 //! Derived beside the state, so matching costs ingest nothing and can improve without a format change.
 
-use wardmesh_domain::state::advisories::AdvisedProduct;
-use wardmesh_domain::state::device_dispositions::{Remedy, Treatment};
+use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatment};
 
 mod advice;
 mod advised;
 mod assessment;
-#[allow(missing_docs)]
 mod carry;
 mod catalogue;
 mod components;
-#[allow(missing_docs)]
 mod coverage;
 mod flaws;
 mod guidance;
 mod installed;
-#[allow(missing_docs)]
 mod matcher;
 mod memo;
-#[allow(missing_docs)]
 mod part;
-#[allow(missing_docs)]
 mod priority;
-#[allow(missing_docs)]
 mod products;
-#[allow(missing_docs)]
 mod reach;
-#[allow(missing_docs)]
 mod recorded;
 mod scanned;
-#[allow(missing_docs)]
 mod software;
-#[allow(missing_docs)]
 mod stated;
 mod support;
 mod survey;
 #[cfg(test)]
 mod tests;
-#[allow(missing_docs)]
 mod unseen;
-#[allow(missing_docs)]
 mod urgency;
 mod vendors;
 mod verdict;
@@ -72,7 +60,6 @@ pub(crate) use software::known;
 pub(crate) use software::names_software;
 pub(crate) use software::windows::Windows;
 pub use survey::{Counts, InstalledCount, Survey, Surveyed, Surveyor};
-#[doc(hidden)]
 pub use {
     coverage::{Checked, Coverage, Feeds, Gap, OTHER_FILE, Question, coverage_print},
     matcher::{Assessed, Equipment, Rated, SOFTWARE_PREFIX},

@@ -3,8 +3,8 @@
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::{ImportedPack, Knowledge};
-use wardmesh_domain::state::sboms::Model;
-use wardmesh_domain::state::segmentation::{Peer, Ports, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Peer, Ports, Protocol};
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::advisories::records::archive::{Item, Walker, spool_in_memory};
 use super::advisories::records::products::Collected;

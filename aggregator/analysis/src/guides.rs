@@ -7,7 +7,6 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
-#[doc(hidden)]
 pub mod cards;
 
 /// What to do about the findings of one rule.
@@ -137,7 +136,6 @@ guides! {
 }
 
 /// The rules that have a guide, in alphabetical order.
-#[doc(hidden)]
 pub fn rules() -> impl Iterator<Item = &'static str> {
     GUIDES.iter().map(|(name, _)| *name)
 }

@@ -1,9 +1,9 @@
 //! The kinds of host that segmentation and detection both tell apart, by a device's record.
 
 use wardmesh_common::wording::{counted, label};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
 
 use crate::summary::built_in;
 

@@ -6,10 +6,10 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Spell;
-use wardmesh_domain::state::hunts::{Gap, Search, SearchReport};
-use wardmesh_domain::state::indicator_hits::{IndicatorHit, spanning};
-use wardmesh_domain::state::indicator_terms::Terms;
-use wardmesh_domain::state::v1::hunts::{HITS_MAX, Progress};
+use wardmesh_domain::state::detection::hunts::{Gap, Search, SearchReport};
+use wardmesh_domain::state::detection::indicator_hits::{IndicatorHit, spanning};
+use wardmesh_domain::state::detection::indicator_terms::Terms;
+use wardmesh_domain::state::detection::v1::hunts::{HITS_MAX, Progress};
 use wardmesh_store::{EventPage, EventRef, StoredEvent};
 
 use super::indicators::{Ioc, Matcher, observables};

@@ -14,10 +14,10 @@ mod shared;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::devices::Device;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::links::{Link, Regrouping};
-use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::links::{Link, Regrouping};
+use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{Feature, State, Stored};
 
 use self::grounds::Modalities;
@@ -48,7 +48,7 @@ pub fn actions(state: &State) -> Vec<Action> {
 /// The time of the latest `cluster upgrade` that the audit log still has.
 fn upgraded_at(state: &State) -> Timestamp {
     let tenant = TenantId::default_tenant();
-    let latest = state.deeds(&tenant, None).find(|entry| entry.what == "upgrade");
+    let latest = state.audit_entries(&tenant, None).find(|entry| entry.what == "upgrade");
     latest.map_or(Timestamp::EPOCH, |entry| entry.at)
 }
 

@@ -2,9 +2,9 @@
 //!
 //! A label wins over the class. A value is unknown while the device has neither.
 
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Criticality, Field, Lifecycle};
-use wardmesh_domain::state::unseen::is_stand_in;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Criticality, Field, Lifecycle};
+use wardmesh_domain::state::inventory::unseen::is_stand_in;
 
 use crate::cmms::service::{Absence, IN_SERVICE, LEAVING, OUT_OF_SERVICE};
 use crate::exposures;

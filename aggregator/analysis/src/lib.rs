@@ -43,61 +43,38 @@
 //! ```
 
 pub mod advisories;
-#[allow(missing_docs)]
 pub mod annotations;
-#[allow(missing_docs)]
 pub mod behaviours;
-#[allow(missing_docs)]
 pub mod cmms;
 pub mod device_index;
 pub mod exposures;
 pub mod feeds;
 pub mod files;
-#[allow(missing_docs)]
 pub mod findings;
-#[allow(missing_docs)]
 pub mod flows;
 #[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
 pub mod guides;
 mod host_kinds;
-#[allow(missing_docs)]
 pub mod hunts;
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod identity;
 pub mod in_effect;
 pub mod indicators;
-#[allow(missing_docs)]
 pub mod lists;
 pub mod local_time;
-#[allow(missing_docs)]
 pub mod networks;
 pub mod oui_registry;
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod questions;
 pub mod recalls;
-#[allow(missing_docs)]
 pub mod remote_access;
-#[allow(missing_docs)]
 pub mod risk;
-#[allow(missing_docs)]
 pub mod rulesets;
 pub mod sbom;
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod scans;
-#[allow(missing_docs)]
 pub mod search;
-#[allow(missing_docs)]
 pub mod segmentation;
-#[allow(missing_docs)]
 pub mod summary;
-#[allow(missing_docs)]
 pub mod utilisation;
-#[doc(hidden)]
 #[cfg(test)]
 mod ward;
-#[allow(missing_docs)]
 pub mod work;

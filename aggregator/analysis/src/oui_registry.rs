@@ -1,6 +1,6 @@
 //! The IEEE's MA-L, MA-M and MA-S registries of MAC address blocks.
 
-use wardmesh_domain::state::oui::Block;
+use wardmesh_domain::state::inventory::oui::Block;
 
 use super::files::{Choices, Faults, Headings, Layout, Sheet};
 

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::segmentation::site::Site;
 
@@ -46,7 +46,6 @@ pub enum Write {
 
 /// The part of a question that like subjects share.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Topic {
     pub kind: &'static str,
     pub text: String,
@@ -61,7 +60,6 @@ pub struct Topic {
 
 /// The devices that an answer affects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Dependents {
     /// The known exploited flaws that it may open.
     pub exploited: u32,
@@ -83,7 +81,6 @@ impl std::iter::Sum for Dependents {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Subject {
     /// The address, prefix, device ID or model that the write names.
     pub key: String,
@@ -99,7 +96,6 @@ struct Doubt {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Question {
     /// `None` if the answer holds for all sites.
     pub site: Option<SiteId>,

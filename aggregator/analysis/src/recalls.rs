@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use sha2::{Digest, Sha256};
-use wardmesh_domain::state::recalls::Recall;
+use wardmesh_domain::state::vulnerabilities::recalls::Recall;
 
 use super::files;
 

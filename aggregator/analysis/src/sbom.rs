@@ -10,7 +10,7 @@ mod xml;
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use wardmesh_domain::state::sboms::{Component, Model, Sbom, Statement};
+use wardmesh_domain::state::vulnerabilities::sboms::{Component, Model, Sbom, Statement};
 
 use super::advisories::identifier::Identifier;
 use super::advisories::words::{fold, is_among};

@@ -9,9 +9,9 @@ use serde::ser::{Serialize, SerializeStruct, Serializer};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::{MacAddress, display_rank};
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::identity::Identity;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::identity::Identity;
 
 /// A device as other resources refer to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,7 +100,6 @@ fn unit_name(device: &Device) -> Option<&str> {
 }
 
 /// The most recent IPv4 address, or else the most recent IPv6 address. A link-local address is the last resort.
-#[doc(hidden)]
 pub fn primary_ip(device: &Device) -> Option<IpAddr> {
     let best = device.ips.iter().min_by_key(|one| (display_rank(one.ip), Reverse(one.last_seen)));
     best.map(|address| address.ip)

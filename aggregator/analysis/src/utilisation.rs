@@ -7,8 +7,8 @@ use std::ops::Range;
 use jiff::tz::TimeZone;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::HourOfUse;
 
 pub const BEDSIDE: &str = "Use is inferred from network traffic. Confirm at the bedside before you disconnect, move or update a device.";

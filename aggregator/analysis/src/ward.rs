@@ -25,9 +25,9 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::profiling::Profiler;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::{Action, Command};
-use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::labels::{Label, Speaker};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::testkit::{Feed, Fleet, at, tenant};
 use wardmesh_store::rollups::{DAY, HOUR, Rollups};
 

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Evidence, Field};
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::source::Source;
-use wardmesh_domain::state::work::{Origin, Progress, Task, Unit};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::work::{Origin, Progress, Task, Unit};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::source::Source;
 
 use crate::exposures::{Equipment, Rated, Standing};
 use crate::risk::{Remedy, Risk};

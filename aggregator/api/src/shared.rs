@@ -6,7 +6,7 @@ use axum::Router;
 use futures::future::BoxFuture;
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::state::connectors::Connector;
+use wardmesh_domain::state::resources::connectors::Connector;
 
 use crate::Api;
 use crate::access::principal::Principal;

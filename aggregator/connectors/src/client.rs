@@ -9,7 +9,7 @@ use url::Url;
 use wardmesh_analysis::files::{self, FILE_BYTES_MAX};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::connectors::{Connector, Settings, Source};
+use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
 
 use crate::outbound::{describe, retry_after, take_login};
 use crate::sinks::Environment;

@@ -1,6 +1,6 @@
 //! Clients of other inventories: NetBox, and an equipment list at a URL. Also the checks of any connector's settings.
 
-use wardmesh_domain::state::connectors::{Settings, Source};
+use wardmesh_domain::state::resources::connectors::{Settings, Source};
 
 use crate::client::parse_url;
 use crate::sinks::settings::{Address, is_name};

@@ -17,19 +17,16 @@
 //! ```
 //! use wardmesh_common::{id::TenantId, time::Timestamp};
 //! use wardmesh_connectors::sinks::{formats::render, message::Message};
-//! use wardmesh_domain::state::sinks::Format;
+//! use wardmesh_domain::state::detection::sinks::Format;
 //!
 //! let message = Message::test(&TenantId::default_tenant(), "siem", "", Timestamp::EPOCH);
 //! assert!(render(Format::Cef, &[message]).starts_with("CEF:0|Wardmesh|"));
 //! ```
 
 pub mod clickhouse;
-#[allow(missing_docs)]
 pub mod client;
-#[allow(missing_docs)]
 pub mod inventories;
 pub mod outbound;
 pub mod sinks;
 pub mod taxii;
-#[allow(missing_docs)]
 pub mod tickets;

@@ -16,7 +16,6 @@ pub(crate) mod destinations;
 mod pinned;
 mod tunnel;
 
-#[doc(hidden)]
 pub use tunnel::tunnelling;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -138,14 +137,12 @@ pub(crate) fn take_login(url: &mut Url) -> Option<Vec<u8>> {
 }
 
 /// The environment's proxy, unless the host is loopback or `NO_PROXY` exempts it.
-#[doc(hidden)]
 pub fn proxy_for(url: &Url) -> Option<ureq::Proxy> {
     let proxy = ureq::Proxy::try_from_env().filter(|_| !is_loopback(url) && !is_exempt(url))?;
     Some(tunnelling(proxy, url.as_str()))
 }
 
 /// Whether `NO_PROXY` names a URL's host.
-#[doc(hidden)]
 pub fn is_exempt(url: &Url) -> bool {
     let list = ["no_proxy", "NO_PROXY"]
         .into_iter()

@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde_json::Value;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::RemoteTicket;
-use wardmesh_domain::state::connectors::{Settings, Source};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::resources::connectors::{Settings, Source};
 
 use crate::client::{Client, Fault};
 pub use crate::sinks::formats::line;

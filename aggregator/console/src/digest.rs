@@ -11,7 +11,6 @@ use crate::report::{self, ReportScope};
 const BYTES_MAX: usize = 2 << 20;
 
 /// A scheduled delivery.
-#[non_exhaustive]
 pub struct Digest {
     /// Named counts, which the next delivery is compared with.
     pub figures: Vec<(String, u64)>,

@@ -1,7 +1,7 @@
 //! The pages on which an invited person sets a password and a second factor. The node handles their form.
 
-use axum::response::Html;
-use maud::{Markup, html};
+use axum::response;
+use maud::{Html, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use url::form_urlencoded::byte_serialize;
 
@@ -13,7 +13,6 @@ const QUIET_ZONE: i32 = 4;
 
 /// The form behind an invitation's link.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct EnrolmentForm<'a> {
     /// The link's token.
     pub token: &'a str,
@@ -33,7 +32,7 @@ pub struct EnrolmentForm<'a> {
 
 impl EnrolmentForm<'_> {
     /// The whole document.
-    pub fn render(&self) -> Html<String> {
+    pub fn render(&self) -> response::Html<String> {
         let account: String =
             byte_serialize(if self.is_first { b"administrator" } else { self.address.as_bytes() })
                 .collect();
@@ -60,7 +59,7 @@ impl EnrolmentForm<'_> {
                 button.primary type="submit" { "Create account" }
             }
         };
-        Html(
+        response::Html(
             bare(
                 if self.is_first {
                     "Create the first administrator"
@@ -75,8 +74,8 @@ impl EnrolmentForm<'_> {
 }
 
 /// Black on white in both themes, because some apps read no other.
-fn qr_code(text: &str) -> Markup {
-    let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Medium) else { return Markup::default() };
+fn qr_code(text: &str) -> Html {
+    let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Medium) else { return Html::default() };
     let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
     let dark = modules.filter(|(x, y)| code.get_module(*x, *y));
     let path: String =
@@ -91,11 +90,11 @@ fn qr_code(text: &str) -> Markup {
 }
 
 /// The page that shows a new account's recovery codes, once.
-pub fn recovery_codes(codes: &[String]) -> Html<String> {
+pub fn recovery_codes(codes: &[String]) -> response::Html<String> {
     let body = html! {
         p { "Each code signs you in once if you lose your authenticator. " strong { "Store them safely now: they are not shown again." } }
         (ui::code(&codes.join("\n")))
         a.button.primary href="/console" { "Continue" }
     };
-    Html(bare("Your recovery codes", &body).into_string())
+    response::Html(bare("Your recovery codes", &body).into_string())
 }

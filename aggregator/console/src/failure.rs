@@ -5,7 +5,7 @@ use std::fmt::Display;
 use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, Render, html};
+use maud::{ToHtml, html};
 use serde_json::Value;
 use wardmesh_common::wording::LOCAL_READ_HINT;
 
@@ -96,10 +96,12 @@ impl Display for Failure {
 
 impl std::error::Error for Failure {}
 
-impl Render for Failure {
-    fn render(&self) -> Markup {
+impl ToHtml for Failure {
+    fn append_html_to(&self, output: &mut maud::Output) {
         let body = html! { @for line in self.detail.lines().chain(self.hints.iter().map(String::as_str)) { p { (line) } } };
-        html! { div role="alert" { (ui::notice(ui::Tone::Critical, self.title(), body)) } }
+        output.push(
+            html! { div role="alert" { (ui::notice(ui::Tone::Critical, self.title(), body)) } },
+        );
     }
 }
 

@@ -52,13 +52,7 @@ impl Figures {
     }
 
     /// A tile that opens what it counts. Zero has no colour.
-    pub(crate) fn stat(
-        &self,
-        page: &Page,
-        key: &str,
-        tone: Tone,
-        note: impl maud::Render,
-    ) -> Markup {
+    pub(crate) fn stat(&self, page: &Page, key: &str, tone: Tone, note: impl maud::ToHtml) -> Html {
         let value = self.value(key);
         html! {
             div.stat.(if value > 0 { tone } else { Tone::Neutral }) {
@@ -69,7 +63,7 @@ impl Figures {
     }
 
     /// The note under a count of vulnerable devices: the unchecked ones, or else its change.
-    pub(crate) fn unchecked_or_change(&self, page: &Page, key: &str) -> Markup {
+    pub(crate) fn unchecked_or_change(&self, page: &Page, key: &str) -> Html {
         match self.value("unchecked") {
             0 => self.change(page, key),
             count => {
@@ -128,8 +122,8 @@ impl Figures {
     }
 
     /// The change in a week, which opens the devices behind it. Empty if it is not known.
-    pub(crate) fn change(&self, page: &Page, key: &str) -> Markup {
-        let Some(difference) = self.difference(key, WEEK_AGO) else { return Markup::default() };
+    pub(crate) fn change(&self, page: &Page, key: &str) -> Html {
+        let Some(difference) = self.difference(key, WEEK_AGO) else { return Html::default() };
         let words = format!("{} this week", more_or_fewer(difference));
         html! {
             @if self.get(key)["counts_devices"].flag() { a href=(page.link("").with("week", key)) { (words) } }
@@ -138,7 +132,7 @@ impl Figures {
     }
 
     /// The recorded days and today. A day without a record keeps its place on the axis.
-    pub(crate) fn chart(&self) -> Markup {
+    pub(crate) fn chart(&self) -> Html {
         let now = ui::timestamp(&self.list["meta"]["as_of"]).unwrap_or_default();
         let dates = (0..=TREND_DAYS).rev().map(|age| {
             format!("{:.10}", now.minus(Duration::from_hours(24 * age)).to_rfc3339_millis())
@@ -174,7 +168,7 @@ impl Figures {
         mut sites: Vec<&Value>,
         most: usize,
         is_linked: bool,
-    ) -> Markup {
+    ) -> Html {
         let count = |key: &str, site: &Value| self.at_site(key, site);
         sites.sort_by_cached_key(|site| {
             std::cmp::Reverse(
@@ -213,7 +207,7 @@ impl Figures {
     }
 
     /// A figure's change since an earlier time, above its value then.
-    fn change_cell(&self, key: &str, since: &str) -> Markup {
+    fn change_cell(&self, key: &str, since: &str) -> Html {
         let figure = self.get(key);
         let Some(difference) = self.difference(key, since) else {
             return html! { td.num { (NOT_MEASURED) } };
@@ -232,7 +226,7 @@ impl Figures {
     }
 
     /// Some figures now, with their changes. An earlier value lacks the listed devices, so it never stands beside the present one.
-    pub(crate) fn over_time(&self, keys: &[&str]) -> Markup {
+    pub(crate) fn over_time(&self, keys: &[&str]) -> Html {
         let table = Table::new("Figures over time").columns(&["Figure"]);
         let table = table.numbers(&["Now", "In a week", "In 30 days", "In a quarter"]);
         table.rows(keys, |key| html! {

@@ -1,6 +1,6 @@
 //! The frame around every page: menu, top bar and heading.
 
-use maud::{DOCTYPE, Render};
+use maud::{DOCTYPE, ToHtml};
 
 use crate::prelude::*;
 use crate::ui::icon;
@@ -14,8 +14,8 @@ const STALE_MS: u64 = 5000;
 pub(crate) struct Heading {
     title: String,
     parent: Option<(String, Link)>,
-    lead: Markup,
-    actions: Markup,
+    lead: Html,
+    actions: Html,
 }
 
 impl Heading {
@@ -29,12 +29,12 @@ impl Heading {
     }
 
     /// A sentence or badges below the title.
-    pub(crate) fn lead(self, lead: impl Render) -> Self {
-        Self { lead: lead.render(), ..self }
+    pub(crate) fn lead(self, lead: impl ToHtml) -> Self {
+        Self { lead: lead.to_html(), ..self }
     }
 
     /// Buttons beside the title.
-    pub(crate) fn actions(self, actions: Markup) -> Self {
+    pub(crate) fn actions(self, actions: Html) -> Self {
         Self { actions, ..self }
     }
 }
@@ -45,7 +45,7 @@ impl From<&str> for Heading {
     }
 }
 
-fn document(title: &str, body: &Markup) -> Markup {
+fn document(title: &str, body: &Html) -> Html {
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -62,17 +62,17 @@ fn document(title: &str, body: &Markup) -> Markup {
     }
 }
 
-fn brand() -> Markup {
+fn brand() -> Html {
     html! { a.brand href="/console" { img src=(assets::url("icon.svg")) alt="" width="26" height="26"; span { "Wardmesh" } } }
 }
 
 /// A document with one centred card and no navigation, for visitors who are not signed in.
 #[must_use]
-pub fn bare(title: &str, body: &Markup) -> Markup {
+pub fn bare(title: &str, body: &Html) -> Html {
     document(title, &html! { main.bare { (brand()) div.card.stack { h1 { (title) } (body) } } })
 }
 
-pub(crate) fn frame(page: &Page, heading: &Heading, body: &Markup) -> Markup {
+pub(crate) fn frame(page: &Page, heading: &Heading, body: &Html) -> Html {
     let content = html! {
         a.skip href="#content" { "Skip to content" }
         div.app data-idle-timeout=[page.user["idle_timeout"].as_u64()] {
@@ -104,7 +104,7 @@ pub(crate) fn frame(page: &Page, heading: &Heading, body: &Markup) -> Markup {
     document(&heading.title, &content)
 }
 
-fn rail(page: &Page, heading: &Heading) -> Markup {
+fn rail(page: &Page, heading: &Heading) -> Html {
     let here = heading.parent.as_ref().map_or_else(|| page.here(), |(_, link)| link.clone());
     let current = navigation::current(&here).map(|entry| entry.label);
     html! {
@@ -122,7 +122,7 @@ fn rail(page: &Page, heading: &Heading) -> Markup {
     }
 }
 
-fn top_bar(page: &Page, heading: &Heading) -> Markup {
+fn top_bar(page: &Page, heading: &Heading) -> Html {
     let view = heading.parent.as_ref().map_or_else(|| page.back(), |(_, link)| link.clone());
     let view = view.without("cursor");
     let roles: Vec<_> =
@@ -179,7 +179,7 @@ fn top_bar(page: &Page, heading: &Heading) -> Markup {
 }
 
 /// Whether every site in view delivers data.
-fn freshness(page: &Page) -> Markup {
+fn freshness(page: &Page) -> Html {
     let meta = &page.sites["meta"];
     let in_view = |id: &Value| page.site().is_empty() || id == page.site();
     let active = |site: &&Value| in_view(&site["id"]) && site["health"] != "retired";
@@ -219,7 +219,7 @@ fn failed_checks(page: &Page) -> impl Iterator<Item = &Value> {
 }
 
 /// The first failed check with its remedy.
-fn failed_check(page: &Page) -> Markup {
+fn failed_check(page: &Page) -> Html {
     let others = failed_checks(page).skip(1).count() as u64;
     html! {
         @if let Some(fault) = failed_checks(page).next() {
@@ -234,7 +234,7 @@ fn failed_check(page: &Page) -> Markup {
 }
 
 /// Says so if the page's data may be older than its time.
-fn lag(page: &Page) -> Markup {
+fn lag(page: &Page) -> Html {
     let staleness = page.sites["meta"]["staleness_ms"].number();
     html! {
         @if page.may_be_stale() {
@@ -256,7 +256,7 @@ impl Page {
     }
 
     /// A fault's site, cause and remedy.
-    pub(crate) fn fault(&self, fault: &Value) -> Markup {
+    pub(crate) fn fault(&self, fault: &Value) -> Html {
         html! {
             @if let Some(site) = fault["site"].as_str() { (self.site_title(site)) ": " }
             (ui::sentence(&self.prose(fault["message"].text()))) ". "

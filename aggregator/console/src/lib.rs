@@ -17,18 +17,13 @@
 //! assert!(html.unwrap_err().starts_with("cannot read /"));
 //! ```
 
-#[doc(hidden)]
 pub mod answers;
 mod api;
 mod assets;
-#[doc(hidden)]
 pub mod boxed;
-#[doc(hidden)]
 pub mod device_columns;
 mod digest;
-#[doc(hidden)]
 pub mod doctor;
-#[doc(hidden)]
 pub mod enrolment;
 mod export;
 mod failure;
@@ -53,20 +48,17 @@ mod ui;
 
 pub use api::{Api, Visitor};
 pub use assets::assets;
-#[doc(hidden)]
 pub use digest::{Digest, digest};
 pub use layout::bare;
 pub use pages::pages;
-#[doc(hidden)]
 pub use pages::{finding_title, operation_forms};
 pub use report::{ReportScope, posture_report};
-#[doc(hidden)]
 pub use router::OperationForm;
 
 /// What a page module imports.
 mod prelude {
     pub(crate) use axum::extract::Path;
-    pub(crate) use maud::{Markup, html};
+    pub(crate) use maud::{Html, html};
     pub(crate) use serde_json::{Value, json};
 
     pub(crate) use crate::failure::{Failure, Reply};

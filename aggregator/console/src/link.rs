@@ -3,7 +3,7 @@
 use std::fmt::{self, Display};
 
 use axum::http::Uri;
-use maud::Render;
+use maud::ToHtml;
 use url::form_urlencoded;
 
 /// A path on this server with its query.
@@ -101,8 +101,8 @@ impl Display for Link {
     }
 }
 
-impl Render for Link {
-    fn render_to(&self, buffer: &mut String) {
-        self.to_string().render_to(buffer);
+impl ToHtml for Link {
+    fn append_html_to(&self, output: &mut maud::Output) {
+        output.push(maud::display(self));
     }
 }

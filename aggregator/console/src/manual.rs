@@ -4,7 +4,6 @@
 
 use std::borrow::Cow;
 
-use maud::PreEscaped;
 use pulldown_cmark::{Event, HeadingLevel, Options, Parser, Tag, TagEnd};
 
 use crate::prelude::*;
@@ -149,7 +148,7 @@ impl Article {
     }
 
     /// The page below its title. HTML in the source stays text.
-    pub(crate) fn html(&self) -> Markup {
+    pub(crate) fn html(&self) -> Html {
         let (mut anchors, mut is_linked) =
             (self.sections().into_iter().skip(1).map(|section| section.anchor), true);
         let body = self
@@ -190,7 +189,7 @@ impl Article {
         });
         let mut html = String::new();
         pulldown_cmark::html::push_html(&mut html, events);
-        PreEscaped(
+        Html::from_already_escaped(
             html.replace("<table>", "<div class=\"scroll\" tabindex=\"0\"><table>")
                 .replace("</table>", "</table></div>"),
         )

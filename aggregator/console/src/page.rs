@@ -5,7 +5,7 @@ use std::ops::Deref;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
-use axum::response::{Html, IntoResponse, Redirect, Response};
+use axum::response::{self, IntoResponse, Redirect, Response};
 use data_encoding::HEXLOWER;
 use jiff::tz::TimeZone;
 use sha2::{Digest, Sha256};
@@ -187,24 +187,24 @@ impl Page {
     }
 
     /// A form that makes a change. If its handler fails, this view returns with the error and the input.
-    pub(crate) fn form(&self, action: Link, body: Markup) -> Markup {
+    pub(crate) fn form(&self, action: Link, body: Html) -> Html {
         html! { form.form method="post" action=(action) { (self.form_state()) (body) } }
     }
 
     /// A form for an [`Upload`].
-    pub(crate) fn upload_form(&self, action: Link, body: Markup) -> Markup {
+    pub(crate) fn upload_form(&self, action: Link, body: Html) -> Html {
         html! {
             form.form method="post" action=(action) enctype="multipart/form-data" { (self.form_state()) (body) }
         }
     }
 
     /// The hidden fields that every `POST` form needs.
-    pub(crate) fn form_state(&self) -> Markup {
+    pub(crate) fn form_state(&self) -> Html {
         html! { (ui::hidden(form::CSRF, &self.csrf)) (ui::hidden(form::ORIGIN, self.back())) }
     }
 
     /// A filter bar that sets the query parameters `names` and keeps the others. `forms.js` sends it at each change.
-    pub(crate) fn filters(&self, names: &[&str], body: Markup) -> Markup {
+    pub(crate) fn filters(&self, names: &[&str], body: Html) -> Html {
         html! {
             form.filters.live method="get" action=(self.here.path()) {
                 @for (name, value) in self.here().pairs().filter(|(name, _)| !names.contains(name)) {
@@ -218,8 +218,9 @@ impl Page {
     }
 
     /// The whole document around `body`.
-    pub(crate) fn render(&self, heading: impl Into<Heading>, body: Markup) -> Reply {
-        Ok(Html(layout::frame(self, &heading.into(), &body).into_string()).into_response())
+    pub(crate) fn render(&self, heading: impl Into<Heading>, body: Html) -> Reply {
+        Ok(response::Html(layout::frame(self, &heading.into(), &body).into_string())
+            .into_response())
     }
 
     /// Like [`Self::done`], with the API's own words and an offer to undo, if it has them.

@@ -1,6 +1,6 @@
 //! The posture report: one body for the console's page and for a self-contained file.
 
-use maud::{DOCTYPE, PreEscaped};
+use maud::DOCTYPE;
 
 use crate::assets::STYLES;
 use crate::prelude::*;
@@ -17,7 +17,6 @@ pub(crate) const TITLE: &str = "Medical device security posture";
 
 /// What a report covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ReportScope<'a> {
     /// Every site that the caller may see.
     AllSites,
@@ -62,11 +61,11 @@ pub(crate) async fn gather(page: &Page, scope: ReportScope<'_>) -> Result<Eviden
     Ok(evidence)
 }
 
-pub(crate) fn subtitle(evidence: &Evidence) -> Markup {
+pub(crate) fn subtitle(evidence: &Evidence) -> Html {
     html! { (evidence.scope_name()) " · " (ui::time(evidence.as_of())) }
 }
 
-pub(crate) fn body(evidence: &Evidence) -> Markup {
+pub(crate) fn body(evidence: &Evidence) -> Html {
     let parts = [
         ("Summary", summary::summary(evidence)),
         ("Trend", summary::trend(evidence)),
@@ -92,7 +91,7 @@ pub(crate) fn document(evidence: &Evidence) -> String {
 }
 
 /// A dated HTML document that loads nothing.
-pub(crate) fn file(title: &str, scope: &str, as_of: &Value, body: &Markup) -> String {
+pub(crate) fn file(title: &str, scope: &str, as_of: &Value, body: &Html) -> String {
     let document = html! {
         (DOCTYPE)
         html lang="en" data-theme="light" {
@@ -101,7 +100,7 @@ pub(crate) fn file(title: &str, scope: &str, as_of: &Value, body: &Markup) -> St
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { (title) " · " (scope) }
-                style { (PreEscaped(STYLES)) }
+                style { (Html::from_already_escaped_const(STYLES)) }
             }
             body {
                 main.report-file {

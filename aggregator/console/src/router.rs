@@ -6,7 +6,6 @@ use crate::boxed::IntoBoxed;
 
 /// A form that has the permission and the time limit of one API operation.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct OperationForm {
     /// The route of the form.
     pub path: &'static str,

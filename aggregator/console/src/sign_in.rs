@@ -1,7 +1,7 @@
 //! The pages for visitors who are not signed in. The node handles their forms.
 
-use axum::response::Html;
-use maud::Markup;
+use axum::response;
+use maud::Html;
 use maud::html;
 
 use crate::layout::bare;
@@ -10,7 +10,6 @@ use crate::ui::Field;
 
 /// The sign-in page.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct SignIn<'a> {
     /// The path to open afterwards.
     pub next: &'a str,
@@ -40,7 +39,7 @@ impl<'a> SignIn<'a> {
     }
 
     /// The whole document.
-    pub fn render(&self) -> Html<String> {
+    pub fn render(&self) -> response::Html<String> {
         let body = html! {
             @if let Some(error) = &self.error { div.notice.critical role="alert" { (error) } }
             @if let Some(notice) = self.notice { div.notice.neutral role="status" { (notice) } }
@@ -53,10 +52,10 @@ impl<'a> SignIn<'a> {
                 (self.token_form(self.provider_url.is_none() && !self.is_optional))
             }
         };
-        Html(bare("Sign in", &body).into_string())
+        response::Html(bare("Sign in", &body).into_string())
     }
 
-    fn password_form(&self) -> Markup {
+    fn password_form(&self) -> Html {
         let is_first = self.provider_url.is_none();
         html! {
             form.form method="post" action="/console/sign-in/password" {
@@ -71,7 +70,7 @@ impl<'a> SignIn<'a> {
         }
     }
 
-    fn token_form(&self, is_first: bool) -> Markup {
+    fn token_form(&self, is_first: bool) -> Html {
         html! {
             form.form method="post" action="/console/sign-in" {
                 (ui::hidden("next", self.next))
@@ -90,10 +89,10 @@ impl<'a> SignIn<'a> {
 }
 
 /// An error that prevented a page from being rendered.
-pub fn failure(title: &str, message: &str) -> Html<String> {
+pub fn failure(title: &str, message: &str) -> response::Html<String> {
     let body = html! {
         div.notice.critical role="alert" { (message) }
         a.button href="/console" { "Back to the console" }
     };
-    Html(bare(title, &body).into_string())
+    response::Html(bare(title, &body).into_string())
 }

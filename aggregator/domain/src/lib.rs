@@ -27,7 +27,7 @@
 //! | `resources` | Operators' configuration: policies, credentials, sessions, packs, contacts, drills, risk weights and history, vendor approvals, shipped ranges, documents |
 //! | `vulnerabilities` | Advisories, CVE records, the watch list, feed progress, KEV, EPSS, SBOMs, recalls and dispositions |
 //! | `inventory` | Devices, identity, evidence, networks and equipment list entries |
-//! | `fleet` | Sites, sensors, enrolment and batch deduplication |
+//! | `sensing` | Sites, sensors, enrolment and batch deduplication |
 //! | `storage` | Row encoding, copy-on-write tables and the digest |
 //!
 //! Rules and leader tasks raise findings through [`state::alerts`], and `store_finding` writes each
@@ -47,9 +47,9 @@
 //! ```
 //! use wardmesh_common::{id::ClusterId, id::TenantId, map::HashKey, time::Timestamp};
 //! use wardmesh_domain::state::State;
-//! use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
+//! use crate::state::detection::alerts::{Alert, AlertKey, Alerts};
 //! use wardmesh_domain::state::command::{Action, Command};
-//! use wardmesh_domain::state::findings::Severity;
+//! use crate::state::detection::findings::Severity;
 //!
 //! let (mut state, now) = (State::new(), Timestamp::from_parts(1_767_600_000, 0));
 //! let bootstrap = Action::Found { cluster: ClusterId([1; 16]), key: HashKey([2; 16]), admin_token: [3; 32] };

@@ -12,8 +12,8 @@ use wardmesh_common::calls::{MANY, PORT, WEB, is_web, telling_port};
 
 use crate::classify::Knowledge;
 use crate::classify::look_alikes::CONFIDENCE;
-use crate::state::devices::Device;
-use crate::state::evidence::Field;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::evidence::Field;
 
 /// The registrant of a locally administered MAC address.
 pub const RANDOM: &str = "random";
@@ -25,7 +25,6 @@ const SERVES: &str = "serves ";
 
 /// The part that a host has in the questions about its services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Part {
     /// An answer would name it.
     Open,
@@ -108,7 +107,6 @@ pub fn registrant(device: &Device) -> Cow<'_, str> {
 
 /// A service in words.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Wording {
     /// `call` or `serve`.
     pub verb: &'static str,

@@ -230,7 +230,6 @@ impl Aggregator {
     }
 
     /// The node's replica of the state, for `wardmesh serve`.
-    #[doc(hidden)]
     pub fn replica(&self) -> Arc<Replica> {
         Arc::clone(&self.replica)
     }

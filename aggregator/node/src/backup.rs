@@ -35,7 +35,6 @@ const ENDING: &str = ".snapshot";
 
 /// The file in a data directory that holds sensor keys from a recovery file, which may be newer
 /// than the backup's. A restore under `wardmesh serve` adds them to the restored state.
-#[doc(hidden)]
 pub const SENSOR_KEYS: &str = "restored.sensor-keys";
 
 /// The number of log indexes that a restored cluster skips.
@@ -90,7 +89,6 @@ pub fn check(file: &Path) -> io::Result<u64> {
 ///
 /// # Errors
 /// As for [`check`], but without a file name.
-#[doc(hidden)]
 pub fn check_stream(from: impl io::Read) -> io::Result<u64> {
     SnapshotFile::check_stream(from).map(|meta| last_index(&meta))
 }
@@ -137,7 +135,6 @@ pub fn check_rollups(file: &Path) -> io::Result<ClusterId> {
 ///
 /// # Errors
 /// As for [`check_rollups`].
-#[doc(hidden)]
 pub fn check_rollups_stream(from: impl io::Read) -> io::Result<ClusterId> {
     Bundle::check_stream(from)
 }
@@ -345,7 +342,6 @@ fn restore_archive(backup: &ArchiveBackup, index: u64, folder: &Path) -> io::Res
 
 /// The backup that [`restore()`] has placed in a data directory, and the ID of the cluster that it
 /// will bootstrap. `None` if there is none.
-#[doc(hidden)]
 pub fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
     let entries = match fs::read_dir(data) {
         Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -389,7 +385,6 @@ pub(crate) fn take_up_machine(data: &Path, node: (NodeId, Member)) -> io::Result
 ///
 /// # Errors
 /// Those of [`examine`].
-#[doc(hidden)]
 pub fn takes_sensor_keys(file: &Path, keys: &[u8]) -> io::Result<bool> {
     read(file).map(|(_, mut state)| state.adopt_sensor_keys(keys))
 }

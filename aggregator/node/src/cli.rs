@@ -82,7 +82,6 @@ pub fn run(command: Command) -> ExitCode {
 }
 
 /// Like [`run`]. Reads the flags that are not fields of [`Command`] from `matches`.
-#[doc(hidden)]
 pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
     let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
     let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));

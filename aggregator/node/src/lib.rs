@@ -69,7 +69,6 @@ pub mod backend;
 pub mod backup;
 pub mod cli;
 pub mod config;
-#[doc(hidden)]
 #[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
 pub mod ingest;

@@ -27,11 +27,11 @@ use wardmesh_domain::profiling::Profiler;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
-use wardmesh_domain::state::connectors::Connector;
-use wardmesh_domain::state::deviations::LATENESS;
+use wardmesh_domain::state::detection::deviations::LATENESS;
+use wardmesh_domain::state::detection::settings::LearningPeriod;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
-use wardmesh_domain::state::settings::LearningPeriod;
+use wardmesh_domain::state::resources::connectors::Connector;
 use wardmesh_store::rollups::{Retention, Rollups};
 
 use crate::tasks::check_policies::PolicyMonitor;
@@ -115,7 +115,6 @@ impl Offline {
     /// An independent copy, so that tests can share the work of preparing a cluster. `None` if the
     /// cluster was created by [`Self::on_disk`].
     #[cfg(feature = "testkit")]
-    #[doc(hidden)]
     #[must_use]
     pub fn copy(&self) -> Option<Self> {
         let machine = Machine {
@@ -278,7 +277,6 @@ impl Offline {
     }
 
     /// Flushes and compacts the rollup files of a cluster that was created by [`Self::on_disk`].
-    #[doc(hidden)]
     pub fn flush_rollups(&self) -> std::io::Result<()> {
         self.machine.rollups.flush()?;
         while self
@@ -345,7 +343,6 @@ impl Offline {
     }
 
     /// Runs every connector's sync once.
-    #[doc(hidden)]
     pub async fn sync_connectors(&self) {
         let connectors: Vec<_> = Connector::all(&self.state()).cloned().collect();
         for connector in connectors {
@@ -357,7 +354,6 @@ impl Offline {
 
     /// Runs one round of the leader's `follow_up` task: updates work items, sends reminders, and
     /// delivers saved views.
-    #[doc(hidden)]
     pub async fn follow_up(&self) {
         wardmesh_api::NodeApi::new(Arc::clone(&self.machine) as _).follow_up().await;
     }

@@ -26,8 +26,8 @@ use wardmesh_domain::documents::Secret;
 use wardmesh_domain::documents::UsedCodes;
 use wardmesh_domain::documents::{Person, PersonEvent};
 use wardmesh_domain::state::calendar::Times;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::resources::documents::Change;
 
 /// Hashes at once: with half of the cores at most, sign-ins leave the rest to ingest.
 const HASHES_MAX: usize = 4;

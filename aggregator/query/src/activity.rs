@@ -5,8 +5,8 @@ use crate::access::principal::Principal;
 use std::borrow::Cow;
 use wardmesh_analysis::summary::display_name;
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::audit::Deed;
-use wardmesh_domain::state::work::WorkItem;
+use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::detection::work::WorkItem;
 
 /// The actions that are listed, in words. Those of access control and of the cluster stay in the audit log.
 #[rustfmt::skip]
@@ -34,7 +34,7 @@ pub struct Activity {
 }
 
 /// `None` for an entry that is not listed, or is about something that the caller may not see.
-pub fn of(view: &Pinned<'_>, caller: &Principal, entry: &Deed) -> Option<Activity> {
+pub fn of(view: &Pinned<'_>, caller: &Principal, entry: &AuditEntry) -> Option<Activity> {
     let (_, action) =
         ACTIONS.iter().find(|(what, _)| *what == entry.what && !entry.by.is_empty())?;
     // Feeds import thousands of records by themselves.
@@ -84,13 +84,13 @@ fn of_import(plain: Activity) -> Activity {
 }
 
 /// The reason of an undo is the summary of the change.
-fn of_undo(view: &Pinned<'_>, entry: &Deed, plain: Activity) -> Option<Activity> {
+fn of_undo(view: &Pinned<'_>, entry: &AuditEntry, plain: Activity) -> Option<Activity> {
     let is_visible = view.undoables().any(|change| change.number.to_string() == entry.about);
     is_visible.then(|| Activity { title: plain.note.clone(), note: String::new(), ..plain })
 }
 
 /// A finding's notes may name any of its sites, so the caller needs all of them.
-fn of_finding(view: &Pinned<'_>, entry: &Deed, plain: &Activity) -> Option<Activity> {
+fn of_finding(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option<Activity> {
     let id = entry.about.parse().ok().filter(|id| view.owns_finding(*id))?;
     let (finding, _) = view.finding(id)?;
     let (status, assignee) = entry
@@ -122,7 +122,7 @@ fn of_finding(view: &Pinned<'_>, entry: &Deed, plain: &Activity) -> Option<Activ
     })
 }
 
-fn of_device(view: &Pinned<'_>, entry: &Deed, plain: &Activity) -> Option<Activity> {
+fn of_device(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option<Activity> {
     let device = view.device(entry.about.parse().ok()?)?;
     // The parts of a merge may be at other sites.
     let detail = if matches!(&*entry.what, "merge" | "split") {
@@ -141,7 +141,7 @@ fn of_device(view: &Pinned<'_>, entry: &Deed, plain: &Activity) -> Option<Activi
 }
 
 /// The entry of a new item has its subject and time in place of its number.
-fn of_work(view: &Pinned<'_>, entry: &Deed, plain: &Activity) -> Option<Activity> {
+fn of_work(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option<Activity> {
     let (item, action) = match entry.about.parse() {
         Ok(number) => (view.work_item(number)?, plain.action.as_str()),
         Err(_) => {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::{ApproverMakers, Approvers, NeedAnswers, Person, all};
-use wardmesh_domain::state::documents::{ABSENT, Change};
-use wardmesh_domain::state::segmentation::Rollout;
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_domain::state::resources::segmentation::Rollout;
 
 use crate::access::identity::Labels;
 use crate::access::origins::{self, union};

@@ -22,14 +22,12 @@ use crate::access::SignInSettings;
 use crate::access::oidc::Oidc;
 
 mod backup;
-#[doc(hidden)]
 pub mod machine;
 mod members;
 mod pins;
 
 pub use backup::{Backup, ReadAt};
 pub use members::{ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole};
-#[doc(hidden)]
 pub use pins::{Pins, renewed};
 
 /// The state to read from, for as long as one answer is made and never across an await.
@@ -42,31 +40,26 @@ pub trait Backend: Send + Sync + 'static {
     fn ready_to_read(&self, wanted: Consistency) -> BoxFuture<'_, Result<Freshness, ReadError>>;
 
     /// After a start, waits briefly for the cluster's time to catch up, so that no expiry is computed from the time before an outage.
-    #[doc(hidden)]
     fn clock_settled(&self) -> BoxFuture<'_, ()> {
         Box::pin(std::future::ready(()))
     }
 
     /// The wall clock, until the cluster's time has caught up after a start.
-    #[doc(hidden)]
     fn unsettled_clock(&self) -> Option<wardmesh_common::time::Timestamp> {
         None
     }
 
     /// Nanoseconds by which this node's wall clock is ahead of the calendar; `None` without a leader or a running clock.
-    #[doc(hidden)]
     fn clock_offset(&self) -> Option<i64> {
         None
     }
 
     /// The wall clock when a sensor last refused the dates of this node's certificate.
-    #[doc(hidden)]
     fn dates_refused_at(&self) -> Option<wardmesh_common::time::Timestamp> {
         None
     }
 
     /// Whether this node refuses events and changes for lack of disk space.
-    #[doc(hidden)]
     fn is_disk_full(&self) -> bool {
         false
     }
@@ -75,26 +68,22 @@ pub trait Backend: Send + Sync + 'static {
     fn state(&self) -> Reading<'_>;
 
     /// A copy-on-write clone with everything that is applied now, for work that no page size bounds. It may block briefly.
-    #[doc(hidden)]
     fn pinned(&self) -> Arc<State> {
         Arc::new(self.state().clone())
     }
 
     /// Unchanged devices that are read again each second, in turn. The journal omits what follows from times alone,
     /// such as the retirement of a device that is no longer seen. Tests must not pass by this means.
-    #[doc(hidden)]
     fn sweep_per_second(&self) -> f32 {
         256.0
     }
 
     /// Told before a derived value is built anew, for the metrics.
-    #[doc(hidden)]
     fn rebuilding(&self, value: &'static str) {
         let _ = value;
     }
 
     /// Records the size of the cached query results, for the metrics.
-    #[doc(hidden)]
     fn record_query_cache(&self, bytes: usize) {
         let _ = bytes;
     }
@@ -169,13 +158,11 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// The folder from which `serve` reads uploaded captures. It leaves `NAME.result` in place of each, empty unless that failed.
-    #[doc(hidden)]
     fn capture_folder(&self) -> Option<&std::path::Path> {
         None
     }
 
     /// The machine, if `serve` runs this node.
-    #[doc(hidden)]
     fn machine(&self) -> Option<Arc<dyn machine::Machine>> {
         None
     }
@@ -234,7 +221,6 @@ pub enum Consistency {
 
 impl Consistency {
     /// Every level, weakest first.
-    #[doc(hidden)]
     pub const ALL: [Self; 3] = [Self::Local, Self::Leader, Self::Linearizable];
 
     /// `local`, `leader` or `linearizable`.

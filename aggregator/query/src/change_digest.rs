@@ -7,11 +7,11 @@ use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::sinks::{Format, Settings, Sink, Topic};
+use wardmesh_domain::state::detection::steps::{CHANGE, CHANGE_DIGEST};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::notices::{Notice, Occasion};
-use wardmesh_domain::state::sinks::{Format, Settings, Sink, Topic};
-use wardmesh_domain::state::steps::{CHANGE, CHANGE_DIGEST};
 use wardmesh_store::rollups::{DAY, floor};
 
 use crate::access::principal::Principal;

@@ -7,9 +7,9 @@ use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::{networks, stamp};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::{NeedAnswers, RuleCheck};
-use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::segmentation::{Confirm, Enforcement, Prefix, Step};
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::resources::segmentation::{Confirm, Enforcement, Prefix, Step};
 
 use crate::consistency::WAIT_DEFAULT;
 use crate::patches::flaws_of;

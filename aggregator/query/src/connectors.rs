@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 use wardmesh_connectors::client::Client;
 use wardmesh_domain::state::CONNECTOR;
-use wardmesh_domain::state::connectors::{Connector, Source, Synced};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::inventory::networks::Network;
+use wardmesh_domain::state::resources::connectors::{Connector, Source, Synced};
 
 use super::requester::Requester;
 use crate::access::principal::Principal;

@@ -13,8 +13,8 @@ use wardmesh_analysis::search::{DEVICES, UNKNOWN};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::evidence::{Criticality, Lifecycle};
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::inventory::evidence::{Criticality, Lifecycle};
+use wardmesh_domain::state::inventory::profile::Category;
 
 use super::requester::Requester;
 use crate::format::deadline;

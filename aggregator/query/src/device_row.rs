@@ -9,12 +9,12 @@ use wardmesh_analysis::exposures::{Equipment, Unseen};
 use wardmesh_analysis::summary::{display_name, unit_id};
 use wardmesh_common::net::{MacAddress, is_link_local};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::networks::Network;
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::networks::Network;
+use wardmesh_domain::state::inventory::profile::Category;
 
-use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::inventory::surroundings::Surroundings;
 
 use crate::ToSchema;
 use crate::format::{displayed_all, moment};

@@ -6,8 +6,8 @@ use crate::access::principal::Principal;
 use crate::aside;
 use crate::backend::Consistency;
 use crate::consistency::{RETRY, WAIT_DEFAULT};
+use crate::long_reads::visible_devices;
 use crate::propose::decided;
-use crate::scans::visible_devices;
 use crate::table::TableLayout;
 use crate::{Error, ErrorKind, QueryApi};
 use serde::Serialize;
@@ -23,14 +23,14 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{ListMapping, Unreadable};
-use wardmesh_domain::state::annotations::Values;
-use wardmesh_domain::state::assets::ASSETS_MAX;
-use wardmesh_domain::state::cmms::Lists;
-use wardmesh_domain::state::cmms::{DEFAULT_LIST, ListChange};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::Decision;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::inventory::annotations::Values;
+use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
+use wardmesh_domain::state::inventory::cmms::Lists;
+use wardmesh_domain::state::inventory::cmms::{DEFAULT_LIST, ListChange};
+use wardmesh_domain::state::resources::documents::Change;
 
 /// Result of a CMMS inventory import.
 #[derive(Debug, Serialize, ToSchema)]

@@ -18,7 +18,6 @@ use crate::{QueryApi, ToSchema};
 /// A check that does not pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = HealthFault)]
-#[non_exhaustive]
 pub struct Fault {
     /// The check: `capture`, `mirror`, `truncated`, `drops`, `learning`, `feeds`, `sinks`, `backup`, `clock`, `disk`,
     /// `certificate`, `address`, `logout` or `sign-in`.

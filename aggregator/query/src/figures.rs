@@ -6,9 +6,9 @@ use std::time::Duration;
 use wardmesh_analysis::search::{Filter, Overlap, Selection};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::networks::SiteNetwork;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::work::{Origin, Progress};
+use wardmesh_domain::state::detection::work::{Origin, Progress};
+use wardmesh_domain::state::inventory::networks::SiteNetwork;
+use wardmesh_domain::state::inventory::profile::Category;
 
 use super::view::Pinned;
 use super::{aside, device_filter, work};

@@ -11,7 +11,7 @@ use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::detection::findings::Finding;
 
 use crate::access::principal::Principal;
 use crate::derived::{Pin, Recipe, Version, scope_key};

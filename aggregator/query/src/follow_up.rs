@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::cmms::List;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::sinks::{Sink, Topic};
+use wardmesh_domain::state::detection::views::SavedView;
+use wardmesh_domain::state::detection::work::WorkItem;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::notices::{Notice, Occasion};
-use wardmesh_domain::state::sinks::{Sink, Topic};
-use wardmesh_domain::state::views::SavedView;
-use wardmesh_domain::state::work::WorkItem;
+use wardmesh_domain::state::inventory::cmms::List;
 
 use super::saved_views::{Renderer, deliver};
 use crate::access::principal::Principal;

@@ -9,7 +9,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::clickhouse::coverage::Cause;
 use wardmesh_connectors::clickhouse::{KeyFilter, Recalled};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::hunts::Search;
+use wardmesh_domain::state::detection::hunts::Search;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventQuery};
 

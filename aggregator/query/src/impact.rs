@@ -20,9 +20,9 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::{Category, Knowledge};
 use wardmesh_domain::profiling::explain;
-use wardmesh_domain::state::attachments::Attachment;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::attachments::Attachment;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::Query;
 
 const LISTED_MAX: usize = 5_000;

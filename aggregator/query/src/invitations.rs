@@ -15,9 +15,9 @@ use wardmesh_domain::documents::PersonEvent;
 use wardmesh_domain::documents::Secret;
 use wardmesh_domain::documents::UsedCodes;
 use wardmesh_domain::documents::{self, Kind};
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::documents::ABSENT;
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::resources::documents::ABSENT;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::accounts::{owner, random, signed_in};
 use super::people::{describe, entry, read_address, read_name};

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::credentials::CREDENTIALS_MAX;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::resources::credentials::CREDENTIALS_MAX;
 
 use crate::QueryApi;
 use crate::access::principal::Principal;

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! route ─► View ─► state, locked for one row or one page
-//!   ├────► scans ─► pin ──────────────────────────────► archive, rollups, ClickHouse
+//!   ├────► long_reads ─► pin ─────────────────────────► archive, rollups, ClickHouse
 //!   └────► derived: catalogue + inventory ─► assessment ─► search, survey
 //! ```
 //!
@@ -30,7 +30,7 @@
 //! | `units.rs` | Equipment list entries grouped by device, with service states, labels and the firmware that counts. A listed device gets a stand-in row in the inventory | Lists, their documents and retired sites |
 //! | `inventory.rs` | A tenant's search index. Each row names a *profile*: everything that the risk score reads from the device | Devices, findings and annotations, row by row. Networks, packs and label rules rebuild it |
 //! | `assessment.rs` | Each profile's exposures, score and remedies | The catalogue, feed states and risk weights |
-//! | `exposures.rs`, `scans.rs` | The exposures of one scope, or the traffic totals of one query, within one byte budget | Their inputs; any command |
+//! | `exposures.rs`, `long_reads.rs` | The exposures of one scope, or the traffic totals of one query, within one byte budget | Their inputs; any command |
 //!
 //! A site scope is a mask of inventory rows. A device that does not belong wholly to one site gets a further row for each scope in use,
 //! built through that scope's `View`.
@@ -53,14 +53,11 @@
 //! assert_eq!(error.hint.as_deref(), Some("Did you mean 'vendor'?"));
 //! ```
 
-#![allow(missing_docs, reason = "only `api` uses this crate, apart from the released modules")]
-
 pub mod access;
 pub mod accounts;
 pub mod activity;
 pub mod approvals;
 mod assessment;
-#[warn(missing_docs)]
 pub mod backend;
 pub mod budget;
 mod catalogue;
@@ -69,7 +66,6 @@ pub mod confirmations;
 pub mod connections;
 pub mod connectors;
 pub mod consistency;
-#[warn(missing_docs)]
 pub mod denials;
 pub mod derived;
 pub mod device_filter;
@@ -90,9 +86,9 @@ mod inventory;
 pub mod invitations;
 pub mod known;
 pub mod lists;
+pub mod long_reads;
 pub mod look_alikes;
 mod machine_settings;
-#[warn(missing_docs)]
 pub mod metrics;
 pub mod models;
 pub mod networks;
@@ -109,7 +105,6 @@ pub mod rule_exports;
 pub mod rule_uses;
 pub mod saved_views;
 pub mod scan_import;
-pub mod scans;
 pub mod search;
 pub mod secret_review;
 pub mod segmentation;

@@ -12,7 +12,7 @@ use futures::future::BoxFuture;
 use wardmesh_analysis::lists::Schema;
 use wardmesh_analysis::search::{DEVICES, Filter, Search};
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
 
 use crate::requester::Requester;
 use crate::view::Pinned;

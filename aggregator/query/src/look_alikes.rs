@@ -9,8 +9,8 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{FleetAnswer, LOOK_ALIKES_MAX, LookAlike, Ruling};
 use wardmesh_domain::look_alikes::Wording;
-use wardmesh_domain::state::documents::{ABSENT, Change};
 use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use crate::access::hash;
 use crate::requester::Requester;

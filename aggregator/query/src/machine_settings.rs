@@ -7,8 +7,8 @@ use std::time::Duration;
 use ipnet::IpNet;
 use wardmesh_common::wording::has_private_key;
 use wardmesh_connectors::sinks::outlets::Outlet;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
 
 use crate::backend::machine::{Machine, MachineChange, MachineStatus};
@@ -195,7 +195,7 @@ impl QueryApi {
     /// Whether the caller has just chosen the first recipient of the recovery file, and nobody has downloaded it since.
     fn is_setting_up_recovery(&self, asked: &Requester) -> bool {
         let state = self.backend.state();
-        let recent = state.deeds(&asked.principal.tenant, None);
+        let recent = state.audit_entries(&asked.principal.tenant, None);
         let mut recent = recent.take_while(|deed| state.at().since(deed.at) <= SET_UP_WITHIN);
         let latest = recent.find(|deed| {
             deed.what == AUDIT && [FIRST_RECIPIENT, DOWNLOAD].contains(&deed.about.as_str())

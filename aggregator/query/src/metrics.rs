@@ -104,10 +104,8 @@ pub struct Metrics {
     registry: Registry,
     /// Connected sensors.
     pub sessions: Gauge,
-    #[doc(hidden)]
     pub tcp_sessions: Gauge,
     /// The wall clock's nanoseconds when a sensor last refused the dates of this node's certificate. Not exported.
-    #[doc(hidden)]
     pub dates_refused_at: AtomicU64,
     events: Counter,
     bytes: Counter,
@@ -120,14 +118,12 @@ pub struct Metrics {
     found: Mutex<BTreeMap<FindingLabels, u64>>,
     requests: Family<AnswerLabels, Histogram, fn() -> Histogram>,
     rebuilds: Family<ValueLabel, Counter>,
-    #[doc(hidden)]
     pub lock_waits: Histogram,
     query_cache: Gauge<u64, AtomicU64>,
     trust_loopback: Gauge<u64, AtomicU64>,
     apply_version: Gauge<u64, AtomicU64>,
     digest_peers: Gauge<u64, AtomicU64>,
     digest_mismatches: Gauge<u64, AtomicU64>,
-    #[doc(hidden)]
     pub history: history::HistoryMetrics,
     /// What is read off the node at a scrape.
     pub raft: RaftGauges,
@@ -158,7 +154,6 @@ impl VolumeGauges {
     }
 
     /// Records the volume's encryption. Call it once, at the start.
-    #[doc(hidden)]
     pub fn set_encryption(&self, encryption: Encryption) {
         self.encryption.get_or_create(&StateLabel { state: encryption.as_str() }).set(1);
     }
@@ -195,7 +190,6 @@ struct FaultLabels {
 }
 
 /// Adds the faults, counted by check and level, to a node's metrics.
-#[doc(hidden)]
 #[must_use]
 pub fn with_faults(metrics: &str, faults: &[Fault]) -> String {
     let counts = Family::<FaultLabels, Gauge>::default();
@@ -365,20 +359,17 @@ impl Metrics {
     }
 
     /// Records how many members' digests were compared with this node's, and how many differ.
-    #[doc(hidden)]
     pub fn compared_digests(&self, peers: usize, mismatches: usize) {
         self.digest_peers.set(peers as u64);
         self.digest_mismatches.set(mismatches as u64);
     }
 
     /// Records the cluster's apply version.
-    #[doc(hidden)]
     pub fn set_apply_version(&self, version: u16) {
         self.apply_version.set(version.into());
     }
 
     /// Records that `http.trust_loopback` is on.
-    #[doc(hidden)]
     pub fn trusts_loopback(&self) {
         self.trust_loopback.set(1);
     }
@@ -436,13 +427,11 @@ impl Metrics {
     }
 
     /// Counts a rebuild of a derived value.
-    #[doc(hidden)]
     pub fn rebuilt(&self, value: &'static str) {
         self.rebuilds.get_or_create(&ValueLabel { value }).inc();
     }
 
     /// Sets the size of the cached query results.
-    #[doc(hidden)]
     pub fn set_query_cache(&self, bytes: usize) {
         self.query_cache.set(bytes as u64);
     }

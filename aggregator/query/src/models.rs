@@ -10,9 +10,9 @@ use wardmesh_analysis::exposures::{Equipment, Matcher, Standing, Unseen};
 use wardmesh_analysis::feeds::freshness::iso_date;
 use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::unseen;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::unseen;
 
 /// The most urgent advisories that an answer lists.
 const ADVISORIES_MAX: usize = 200;

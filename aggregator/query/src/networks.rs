@@ -1,7 +1,7 @@
 //! Commits changes of site networks, for the routes and for connectors.
 
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::networks::NetworkChange;
+use wardmesh_domain::state::inventory::networks::NetworkChange;
 
 use super::requester::Requester;
 use crate::consistency::WAIT_DEFAULT;

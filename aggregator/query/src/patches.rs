@@ -7,7 +7,7 @@ use wardmesh_analysis::segmentation::patch::{self, Restriction};
 use wardmesh_analysis::segmentation::ruleset::Ruleset;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_domain::state::segmentation::{Draft, Resolution};
+use wardmesh_domain::state::resources::segmentation::{Draft, Resolution};
 
 use crate::requester::Requester;
 use crate::segmentation::{Extent, refusal};

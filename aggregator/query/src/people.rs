@@ -20,12 +20,12 @@ use wardmesh_connectors::sinks::transport::is_address;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::documents::{CredentialOrigin, LastSignIn};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::credentials::Credential;
-use wardmesh_domain::state::documents::Batch;
-use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::resources::credentials::Credential;
+use wardmesh_domain::state::resources::documents::Batch;
+use wardmesh_domain::state::resources::documents::Change;
 
 /// Bytes of a name or a team, and of an address, which is also an ID in the audit log.
 const TEXT_MAX: usize = 120;

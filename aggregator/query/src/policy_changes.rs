@@ -10,9 +10,9 @@ use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_analysis::segmentation::{allow, answers, blocked};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::NeedAnswers;
-use wardmesh_domain::state::alerts::Facts;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::segmentation::{Draft, Revision, Step};
+use wardmesh_domain::state::detection::alerts::Facts;
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::resources::segmentation::{Draft, Revision, Step};
 
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::decided;

@@ -10,7 +10,7 @@ use wardmesh_analysis::questions::Question;
 use wardmesh_analysis::questions::products::{ModelQuestions, description};
 use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::documents::CHANGES_MAX;
+use wardmesh_domain::state::resources::documents::CHANGES_MAX;
 
 use super::models::Named;
 use super::requester::Requester;

@@ -5,9 +5,9 @@ use std::fmt::Display;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::audit::with_credential;
 use wardmesh_domain::state::command::{Action, Signed};
-use wardmesh_domain::state::documents::{Batch, Change};
 use wardmesh_domain::state::intents::{Decision, Intent, Note, REASON_LENGTH_MAX};
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::resources::documents::{Batch, Change};
 
 use crate::access::principal::Principal;
 use crate::backend::ProposeError;

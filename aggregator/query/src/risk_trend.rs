@@ -10,20 +10,20 @@ use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::risk::tally;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::detection::work::{Progress, Unit};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::risk_history::{Measurement, RiskTally};
-use wardmesh_domain::state::site_rates::SiteCounts;
-use wardmesh_domain::state::sites::Site;
-use wardmesh_domain::state::work::{Progress, Unit};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::risk_history::{Measurement, RiskTally};
+use wardmesh_domain::state::resources::site_rates::SiteCounts;
+use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{State, Stored};
 
 use super::aside;
 use super::requester::Requester;
-use super::scans::device_within;
-use super::scans::visible_devices;
 use super::view::View;
 use crate::access::principal::Principal;
+use crate::long_reads::device_within;
+use crate::long_reads::visible_devices;
 use crate::{Error, QueryApi};
 
 /// Measures and commits the risk of each tenant that has no measurement in this clock hour, and the figures of a day that has ended.

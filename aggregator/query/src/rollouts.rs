@@ -9,9 +9,9 @@ use wardmesh_analysis::segmentation::resolve::{refreshed, unbound};
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::{EarlierApproval, Kind, NeedAnswers, RuleCheck, RuleCoverage};
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::documents::{BODY_BYTES_MAX, Change};
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::resources::documents::{BODY_BYTES_MAX, Change};
+use wardmesh_domain::state::resources::segmentation::{
     Approval, Approve, Resolution, Revision, Rollout, Step,
 };
 

@@ -18,7 +18,9 @@ use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_analysis::segmentation::{networks, stamp};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::{Approval, Draft, Prefix, Resolution, Revision};
+use wardmesh_domain::state::resources::segmentation::{
+    Approval, Draft, Prefix, Resolution, Revision,
+};
 
 use crate::format::time;
 use crate::patches::flaws_of;

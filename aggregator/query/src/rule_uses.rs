@@ -7,7 +7,7 @@ use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::Traffic;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::Revision;
+use wardmesh_domain::state::resources::segmentation::Revision;
 use wardmesh_store::rollups::Query;
 
 use crate::access::principal::Principal;

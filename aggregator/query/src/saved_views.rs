@@ -6,12 +6,12 @@ use wardmesh_analysis::utilisation::Calendar;
 use wardmesh_common::id::{DeviceId, MintedId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::sinks::Topic;
+use wardmesh_domain::state::detection::views::{Delivery, Listing, SavedView};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::notices::{Notice, Occasion};
-use wardmesh_domain::state::sinks::Topic;
-use wardmesh_domain::state::views::{Delivery, Listing, SavedView};
+use wardmesh_domain::state::resources::credentials::Role;
 
 use super::requester::Requester;
 use crate::access::principal::Principal;

@@ -12,11 +12,11 @@ use wardmesh_domain::state::intents::Intent;
 
 use super::equipment_import::commit;
 use super::requester::Requester;
-use super::scans::visible_devices;
 use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
 use crate::backend::Consistency;
+use crate::long_reads::visible_devices;
 use crate::{Error, ErrorKind, QueryApi};
 
 /// Hosts without a device that the remarks name.

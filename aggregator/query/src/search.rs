@@ -11,8 +11,8 @@ use wardmesh_analysis::risk::{Assessor, OpenFindings, Risk};
 use wardmesh_analysis::search::{Filter, Index, Order, Position, Scope, Scores, Search};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::unseen::is_stand_in;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::unseen::is_stand_in;
 
 use super::aside;
 use super::inventory::{listed, row_of};

@@ -8,7 +8,6 @@ use crate::QueryApi;
 use crate::access::principal::Principal;
 
 /// The tenant's sinks and connectors, against `delivery.secret_hosts`.
-#[non_exhaustive]
 pub struct SecretReview {
     pub has_outlets: bool,
     /// `NAME=HOST` pairs.

@@ -10,8 +10,8 @@ use wardmesh_analysis::segmentation::traffic::{History, Traffic};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::segmentation::Draft;
-use wardmesh_domain::state::segmentation::{PolicyChange, Revision, Step};
+use wardmesh_domain::state::resources::segmentation::Draft;
+use wardmesh_domain::state::resources::segmentation::{PolicyChange, Revision, Step};
 use wardmesh_store::rollups::Query;
 
 use super::aside;

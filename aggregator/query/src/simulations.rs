@@ -8,7 +8,7 @@ use wardmesh_analysis::segmentation::selection::Selection;
 use wardmesh_analysis::segmentation::simulate::{Simulated, simulate};
 use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::segmentation::{Revision, Step};
+use wardmesh_domain::state::resources::segmentation::{Revision, Step};
 
 use crate::requester::Requester;
 use crate::segmentation::Extent;

@@ -6,8 +6,8 @@ use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{
     Holder, LastSignIn, PROVIDER_PREFIX, Person, PersonalCredential, ProviderAccount, RefusedLogout,
 };
-use wardmesh_domain::state::documents::{ABSENT, Change};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use crate::access::identity::{Labels, account_key, first_id};
 use crate::access::oidc::{Logout, Profile};

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use wardmesh_common::id::{SensorId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::outages::SILENT_AFTER;
-use wardmesh_domain::state::sensors::Sensor;
+use wardmesh_domain::state::detection::outages::SILENT_AFTER;
+use wardmesh_domain::state::sensing::sensors::Sensor;
 
 use super::view::View;
 

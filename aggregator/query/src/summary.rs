@@ -3,7 +3,7 @@
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::view::View;
 use crate::ToSchema;

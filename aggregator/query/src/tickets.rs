@@ -10,11 +10,11 @@ use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::Options;
 use wardmesh_domain::documents::{Kind, Ticket, Unreadable};
-use wardmesh_domain::state::connectors::{Connector, Settings};
-use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_domain::state::detection::work::{Progress, Unit, WorkItem};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::views::Listing;
-use wardmesh_domain::state::work::{Progress, Unit, WorkItem};
+use wardmesh_domain::state::resources::connectors::{Connector, Settings};
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use crate::access::principal::Principal;
 use crate::format::time_of;

@@ -7,9 +7,10 @@ use wardmesh_analysis::cmms::service::Absence;
 use wardmesh_analysis::cmms::units::{Inputs, ListedUnit, ModelClasses, Units};
 use wardmesh_analysis::exposures::{Catalogue, Equipment, Unseen};
 use wardmesh_common::id::{DeviceId, TenantId};
-use wardmesh_domain::state::cmms::Item;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::{State, unseen};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::inventory::cmms::Item;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::unseen;
 
 use crate::access::principal::Principal;
 use crate::derived::{Dated, Need, Pin, Recipe, Version};

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, sleep_until};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::packs::StoredPack;
+use wardmesh_domain::state::resources::packs::StoredPack;
 
 use super::aside;
 use super::finding_summaries::RENEWED_AFTER;

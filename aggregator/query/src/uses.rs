@@ -3,8 +3,8 @@
 use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::AddressUse;
-use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::uses::{Addresses, Sign, Standing, Use, site_of};
 
 use crate::requester::Requester;
@@ -13,7 +13,6 @@ use crate::{Error, QueryApi};
 
 /// A declaration, or an address that traffic shows to be shared.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Entry {
     pub site: SiteId,
     pub address: Addresses,

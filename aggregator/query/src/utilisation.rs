@@ -7,7 +7,7 @@ use wardmesh_analysis::utilisation::{
 };
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_store::rollups::{HourOfUse, UsageQuery};
 
 use super::traffic::rebuilding;

@@ -5,7 +5,7 @@ use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_analysis::work;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::work::{Origin, Progress, Task, Unit, WorkItem};
+use wardmesh_domain::state::detection::work::{Origin, Progress, Task, Unit, WorkItem};
 
 use super::aside;
 use super::requester::Requester;

@@ -39,8 +39,8 @@ use wardmesh_common::id::NodeId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::{Identity, TlsError};
 use wardmesh_domain::state::command::{Action, ReportCertificate, Submission};
-use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::storage::digest::Digest;
 
 use super::log_store::LogStore;
 use super::proposer::{Answer, Unavailable};
@@ -181,7 +181,6 @@ impl Consensus {
     }
 
     /// Nanoseconds by which the wall clock is ahead of the cluster's time.
-    #[doc(hidden)]
     pub fn clock_offset(&self) -> i64 {
         self.node.clock.look().offset
     }
@@ -250,7 +249,6 @@ impl Consensus {
     }
 
     /// The latest digest of every other member; `None` if it is unreachable or reports none.
-    #[doc(hidden)]
     pub async fn peer_digests(&self) -> BTreeMap<NodeId, Option<Digest>> {
         let mut members = self.node.status().members;
         members.remove(&self.node.id);
@@ -306,7 +304,6 @@ impl Consensus {
     }
 
     /// Whether consensus has stopped because this node was removed from its cluster.
-    #[doc(hidden)]
     pub fn is_removed(&self) -> bool {
         self.node.is_removed.load(Ordering::Acquire)
     }

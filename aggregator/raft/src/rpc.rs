@@ -37,7 +37,6 @@ pub use fields::{
     Failure, HistoryFile, HistoryName, NodeStatus, Probed, Sender, SnapshotName, SnapshotOffer,
     Submitted,
 };
-#[doc(hidden)]
 pub use report::Report;
 
 /// The version of this encoding. A request in another version gets [`Failure::Unreadable`].

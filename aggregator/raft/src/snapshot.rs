@@ -136,7 +136,6 @@ impl SnapshotFile {
     ///
     /// # Errors
     /// As for [`Self::open`], and `InvalidData` for damage anywhere in the stream.
-    #[doc(hidden)]
     pub fn check_stream(from: impl Read) -> io::Result<SnapshotMeta> {
         let (meta, mut state) = format::Reader::begin(BufReader::new(from))?;
         io::copy(&mut state, &mut io::sink())?;

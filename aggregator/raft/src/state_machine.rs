@@ -20,8 +20,8 @@ use wardmesh_common::space::is_full;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::command::Command;
-use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::storage::digest::Digest;
 
 use super::log_store::{Fatal, LogStore};
 use super::snapshot::{SnapshotFile, Snapshots};
@@ -71,7 +71,6 @@ pub trait Machine: Send + Sync + 'static {
 
     /// The state's log time and calendar time (see `docs/administer/time.md`), or `None` if the
     /// state keeps no separate calendar.
-    #[doc(hidden)]
     fn times(&self) -> Option<Times> {
         None
     }

@@ -322,7 +322,6 @@ impl Archive {
     }
 
     /// The file that covers `index`, or else the first file after it.
-    #[doc(hidden)]
     pub fn file_from(&self, index: u64) -> Option<ArchiveFile> {
         let files = self.files.read();
         files.get(files.partition_point(|file| file.through < index)).cloned()

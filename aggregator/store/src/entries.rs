@@ -9,14 +9,12 @@ use super::{AppliedBatch, CommandLog, DeviceResolver, EventRef, Store, StoreErro
 
 impl Store {
     /// The applied log indexes from [`Self::history_from`] on, excluding index 0.
-    #[doc(hidden)]
     pub fn available(&self) -> RangeInclusive<u64> {
         self.history_from().max(1)..=self.pending.applied_range().end.saturating_sub(1)
     }
 
     /// The index and arrival time of the first entry with events, from `index` on. Returns `None`
     /// if there is none, or if `index` is outside [`Self::available`].
-    #[doc(hidden)]
     pub fn first_arrival(&self, mut index: u64) -> Result<Option<(u64, Timestamp)>, StoreError> {
         let (available, gaps) = (self.available(), self.archive.gaps());
         while available.contains(&index) {
@@ -30,7 +28,6 @@ impl Store {
     }
 
     /// Decodes each of an entry's `batches`, and calls `visit` with its events.
-    #[doc(hidden)]
     pub fn each_batch(
         &self,
         index: u64,

@@ -156,13 +156,11 @@ impl Store {
 
     /// Turns traffic rollups on. Call it before the first entry is applied. Later calls are
     /// ignored.
-    #[doc(hidden)]
     pub fn keep_rollups(&self, rollups: Arc<Rollups>) {
         self.rollups.get_or_init(|| rollups);
     }
 
     /// The traffic rollups; `None` if they are turned off.
-    #[doc(hidden)]
     pub fn rollups(&self) -> Option<&Arc<Rollups>> {
         self.rollups.get()
     }
@@ -235,7 +233,6 @@ impl Store {
 
     /// The rows of an applied entry, from memory or the archive. Empty if the entry has no batches
     /// or this node does not store it. Fails with [`StoreError::NotApplied`] for a later entry.
-    #[doc(hidden)]
     pub fn rows(&self, index: u64) -> Result<Rows, StoreError> {
         match self.pending.of(index)? {
             Some(rows) => Ok(rows),

@@ -56,7 +56,6 @@ impl EventQuery {
     }
 
     /// Whether the query's time range overlaps `earliest..=latest`.
-    #[doc(hidden)]
     pub fn covers(&self, earliest: Timestamp, latest: Timestamp) -> bool {
         self.since.is_none_or(|since| latest >= since)
             && self.until.is_none_or(|until| earliest < until)

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ureq::http::{Request, Response};
 use ureq::middleware::{Middleware, MiddlewareNext};
 use ureq::{Agent, Body, SendBody};
-use wardmesh_aggregator::http::LocalApi;
+use wardmesh_api::http::LocalApi;
 
 use super::Client;
 use crate::access::Server;

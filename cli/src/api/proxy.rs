@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use ureq::http::Response;
 use ureq::{Proxy, ProxyProtocol};
-use wardmesh_aggregator::outbound::tunnelling;
+use wardmesh_connectors::outbound::tunnelling;
 
 use super::{Ask, Client, NoAnswer, is_distrusted, why};
 use crate::access::Server;
@@ -47,7 +47,7 @@ impl Client {
         ask: &Ask<'_>,
     ) -> Result<Response<ureq::Body>, NoAnswer> {
         let is_exempt =
-            || url.parse().is_ok_and(|url| wardmesh_aggregator::outbound::is_exempt(&url));
+            || url.parse().is_ok_and(|url| wardmesh_connectors::outbound::is_exempt(&url));
         let (encrypted, remote) = (server.is_encrypted(), !server.is_own_host());
         let (ways, has_worked) = match &self.proxying {
             // A token goes to this host unencrypted without `--plain-token`, and must not leave it.

@@ -13,12 +13,12 @@ mod upload;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use wardmesh_aggregator::analysis::advisories::records::archive::Item;
-use wardmesh_aggregator::analysis::advisories::records::sweep::Sweep;
-use wardmesh_aggregator::analysis::advisories::{self, Coverage};
-use wardmesh_aggregator::analysis::feeds;
-use wardmesh_aggregator::state::advisories::Notice;
+use wardmesh_analysis::advisories::records::archive::Item;
+use wardmesh_analysis::advisories::records::sweep::Sweep;
+use wardmesh_analysis::advisories::{self, Coverage};
+use wardmesh_analysis::feeds;
 use wardmesh_common::advisory::Document;
+use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 
 use crate::commands::exposures;
 use crate::commands::prelude::*;

@@ -3,14 +3,14 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use wardmesh_aggregator::offline::Offline;
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::sensors::Sensor;
 use wardmesh_common::clock;
 use wardmesh_common::doctor::mirror::explain;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::wording::counted;
 use wardmesh_console::ReportScope;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::sensing::sensors::Sensor;
+use wardmesh_node::offline::Offline;
 use wardmesh_sensor::reader::random_key;
 
 use crate::commands::advisories;

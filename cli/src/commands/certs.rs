@@ -155,7 +155,7 @@ pub(crate) fn create(folder: &Path, names: &[String], out: &mut dyn Write) -> an
 }
 
 pub(crate) fn admin_token() -> anyhow::Result<String> {
-    wardmesh_aggregator::access::draw("wma_").map_err(anyhow::Error::msg)
+    wardmesh_query::access::draw("wma_").map_err(anyhow::Error::msg)
 }
 
 pub(crate) fn renew(

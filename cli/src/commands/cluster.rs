@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use wardmesh_aggregator::backup;
+use wardmesh_node::backup;
 
 use crate::commands::prelude::*;
 use crate::list;

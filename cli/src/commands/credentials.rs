@@ -2,8 +2,8 @@
 
 use std::io::{self, IsTerminal};
 
-use wardmesh_aggregator::state::credentials::Role;
 use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_domain::state::resources::credentials::Role;
 
 use crate::access::confirm;
 use crate::commands::prelude::*;

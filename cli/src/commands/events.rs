@@ -54,7 +54,7 @@ enum Verb {
     #[command(after_help = "Example:\n  wardmesh events get evt_412-0-17")]
     Get {
         /// Select the event by ID, as shown by `findings get`
-        id: wardmesh_aggregator::correlate::EventRef,
+        id: wardmesh_domain::correlate::EventRef,
     },
     /// Follow new events until Ctrl-C
     #[command(after_help = "Examples:\n  wardmesh events tail --site a\n  \

@@ -4,7 +4,7 @@ mod set;
 
 use std::io::{self, IsTerminal};
 
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use crate::commands::prelude::*;
 use crate::feeds;

@@ -1,6 +1,6 @@
 //! `wardmesh hunts`: searches the event history for indicators of compromise.
 
-use wardmesh_aggregator::state::hunts::INDICATORS_MAX;
+use wardmesh_domain::state::detection::v1::hunts::INDICATORS_MAX;
 
 use crate::commands::prelude::*;
 use crate::list;

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use wardmesh_aggregator::analysis::classify::ImportedPack;
-use wardmesh_aggregator::packs::{self, Proof};
 use wardmesh_common::text::visible;
+use wardmesh_domain::classify::ImportedPack;
+use wardmesh_domain::packs::{self, Proof};
 
 use crate::commands::prelude::*;
 use crate::table_import::{self, TableOptions};

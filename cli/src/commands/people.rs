@@ -2,9 +2,9 @@
 
 use clap::builder::PossibleValuesParser;
 use serde::Serialize;
-use wardmesh_aggregator::state::credentials::Role;
 use wardmesh_common::text::distance;
 use wardmesh_common::text::visible;
+use wardmesh_domain::state::resources::credentials::Role;
 
 use super::prelude::*;
 use crate::list;

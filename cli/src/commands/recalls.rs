@@ -3,8 +3,8 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use wardmesh_aggregator::analysis::advisories::records::archive::Item;
-use wardmesh_aggregator::analysis::files::FILE_BYTES_MAX;
+use wardmesh_analysis::advisories::records::archive::Item;
+use wardmesh_analysis::files::FILE_BYTES_MAX;
 
 use super::advisories::bulk::walk;
 use crate::commands::prelude::*;

@@ -11,12 +11,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_aggregator::access::tls::TlsFiles;
-use wardmesh_aggregator::aggregator::Aggregator;
-use wardmesh_aggregator::config::{Config, Extras};
-use wardmesh_aggregator::replica::Replica;
+use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::{shutdown, supervisor, telemetry};
+use wardmesh_node::aggregator::Aggregator;
+use wardmesh_node::config::{Config, Extras};
+use wardmesh_node::replica::Replica;
 
 use crate::commands::advisories::Update;
 use crate::commands::prelude::*;

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
 use serde::Serialize;
-use wardmesh_aggregator::state::findings::Severity;
-use wardmesh_aggregator::state::sinks::{Format as Encoding, SinkType, Topic};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::sinks::{Format as Encoding, SinkType, Topic};
 
 use crate::commands::prelude::*;
 use crate::{input, list};

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use self::encryption::{Opened, Recipient};
 use self::save::Destination;
-use wardmesh_aggregator::backup;
 use wardmesh_common::id::ClusterId;
+use wardmesh_node::backup;
 
 use crate::access::Consistency;
 use crate::api::Client;

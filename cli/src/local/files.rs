@@ -4,10 +4,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use wardmesh_aggregator::config as node;
 use wardmesh_common::telemetry::LogConfig;
 use wardmesh_common::tls::IdentityFiles;
 use wardmesh_common::tls::authority::Issued;
+use wardmesh_node::config as node;
 use wardmesh_sensor::config as sensor;
 use wardmesh_sensor::uplink::UplinkConfig;
 

@@ -23,7 +23,6 @@ const SWEPT: u8 = 110;
 
 /// An operation or attack that happens once in a capture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-#[non_exhaustive]
 pub enum Episode {
     /// The vulnerability scanner 10.20.0.252 probes the wards and the PACS
     Scanner,

@@ -101,7 +101,6 @@ fn opaque(script: &mut Script<'_>, length: usize) -> Vec<u8> {
 impl Scenario {
     /// The devices that [`Episode::Fleets`](super::Episode::Fleets) adds to the [roster](Self::roster).
     /// A unit's name, such as `bed-3`, appears in no frame.
-    #[doc(hidden)]
     #[must_use]
     pub fn fleets(&self) -> Vec<SimulatedDevice> {
         let devices = self.hospital_with_fleets(Layout::Routed).devices.into_iter();

@@ -19,7 +19,6 @@ pub type Frames = Box<dyn Iterator<Item = (Timestamp, Vec<u8>)> + Send>;
 
 /// The hospital's network and the part of it that is captured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-#[non_exhaustive]
 pub enum View {
     /// All devices on one segment, without VLANs
     Flat,
@@ -38,7 +37,6 @@ pub enum View {
 
 /// A device that every [`View`] of a scenario is generated from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SimulatedDevice {
     /// The host name, which starts with the device's role: `pump-3`.
     pub name: String,

@@ -7,7 +7,6 @@ use crate::privacy::PrivacyConfig;
 /// The `[privacy]` and `[pipeline]` sections of the configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Settings {
     /// The settings for masking and exclusion.
     pub privacy: PrivacyConfig,
@@ -18,7 +17,6 @@ pub struct Settings {
 /// The `[pipeline]` section.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct PipelineConfig {
     /// Count and dissect a packet once, however often it is mirrored. Default: `true`.
     pub deduplicate: bool,

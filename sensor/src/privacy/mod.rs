@@ -20,7 +20,6 @@ pub use prefix::Prefix;
 /// The `[privacy]` section of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct PrivacyConfig {
     /// Replace the owner's name in a personal device's host name with `*`. Default: `true`.
     pub mask_owner_names: bool,

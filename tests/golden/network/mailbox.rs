@@ -10,7 +10,7 @@ use wardmesh_connectors::sinks::Environment;
 use wardmesh_connectors::sinks::transport::Sender;
 use wardmesh_connectors::sinks::worker::Worker;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::sinks::Sink;
+use wardmesh_domain::state::detection::sinks::Sink;
 
 use super::cluster::Cluster;
 

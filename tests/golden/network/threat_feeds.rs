@@ -7,8 +7,8 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::Lane;
 use wardmesh_domain::correlate::Spell;
-use wardmesh_domain::state::hunts::{NewSearch, Options, SearchReport};
-use wardmesh_domain::state::indicator_hits::IndicatorHit;
+use wardmesh_domain::state::detection::hunts::{NewSearch, Options, SearchReport};
+use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_store::{EventPage, StoredEvent};
 

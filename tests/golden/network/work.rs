@@ -4,15 +4,15 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_aggregator::state::changes::Changed;
-use wardmesh_aggregator::state::notices::Notice;
 use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Stored;
+use wardmesh_domain::state::detection::changes::Changed;
+use wardmesh_domain::state::detection::notices::Notice;
+use wardmesh_domain::state::detection::work::{Progress, Tracked, Unit, WorkItem};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::work::{Progress, Tracked, Unit, WorkItem};
 
 use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_aggregator::raft::types::LogId;
+use wardmesh_raft::types::LogId;
 
 use super::Invariant;
 use crate::judge::Fact;

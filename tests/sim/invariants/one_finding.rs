@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_aggregator::state::findings::Cause;
 use wardmesh_common::id::FindingId;
+use wardmesh_domain::state::detection::findings::Cause;
 
 use super::Invariant;
 use crate::judge::{Alert, Fact};

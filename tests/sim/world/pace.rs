@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use wardmesh_aggregator::raft::consensus::Consistency;
-use wardmesh_aggregator::raft::types::LeaderId;
+use wardmesh_raft::consensus::Consistency;
+use wardmesh_raft::types::LeaderId;
 
 use super::World;
 use crate::host::Role;

@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde_json::Value;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_domain::state::publications::{
+use wardmesh_domain::state::size_of_record;
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_domain::state::vulnerabilities::publications::{
     Details, PUBLICATION_BYTES_MAX, ProductDetails, ProductStatus, Publication,
 };
-use wardmesh_domain::state::size_of_record;
 
 use self::schema::{Document, Head, Note};
 use self::statements::{Positions, Statements};
@@ -24,7 +24,7 @@ use super::range::Range;
 use super::words::fold;
 use crate::files;
 use crate::recalls::abridged;
-use wardmesh_domain::state::descriptions::Descriptions;
+use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 
 const NAME_BYTES_MAX: usize = 4_096;
 
@@ -34,7 +34,6 @@ const CVE_DESCRIPTION_MAX: usize = 1_000;
 
 /// The reason that a document cannot be imported.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum CsafError {
     /// The file is not CSAF.
     #[error("not a CSAF document, CVE record, KEV catalogue or EPSS file: {0}")]

@@ -1,7 +1,7 @@
 //! Interprets one product entry. Its version field may also hold models, part numbers or a condition.
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::advisories::AdvisedProduct;
+use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
 
 use super::name::Lexicon;
 use super::range::{BYTES_MAX, Range};
@@ -33,7 +33,6 @@ pub(crate) struct Entry {
 
 /// The form of a product entry's versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Coverage {
     /// Every version of the product, or of the listed models.
     All,

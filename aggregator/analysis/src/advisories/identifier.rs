@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use packageurl::PackageUrl;
-use wardmesh_domain::state::records::{Form, ProductKind, Span};
+use wardmesh_domain::state::vulnerabilities::records::{Form, ProductKind, Span};
 
 use super::records::products::NAME_BYTES_MAX;
 use super::records::span;

@@ -3,11 +3,11 @@
 use data_encoding::HEXUPPER;
 use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_domain::state::publications::{
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_domain::state::vulnerabilities::publications::{
     Details, ProductDetails, Publication, Remediation, Score,
 };
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::Rating;
 

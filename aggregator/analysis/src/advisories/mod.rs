@@ -12,17 +12,11 @@ pub(crate) mod company;
 mod csaf;
 pub(crate) mod entry;
 pub(crate) mod identifier;
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod letter;
 pub(crate) mod likeness;
 pub(crate) mod name;
-#[doc(hidden)]
 pub mod range;
-#[allow(missing_docs)]
 mod rating;
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod records;
 pub(crate) mod resemblance;
 pub(crate) mod scheme;
@@ -33,10 +27,8 @@ pub(crate) mod version;
 pub(crate) mod vocabulary;
 pub(crate) mod words;
 
-#[doc(hidden)]
 pub use csaf::read_described;
 pub(crate) use csaf::tenths;
 pub use csaf::{CsafError, read};
 pub use entry::{Coverage, coverage};
-#[doc(hidden)]
 pub use rating::Rating;

@@ -20,8 +20,8 @@ pub(crate) mod unreadable;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use wardmesh_common::time::Timestamp;
-pub use wardmesh_domain::state::records::{CveRecord, Origin};
-use wardmesh_domain::state::records::{Form, Product, Span};
+pub use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Origin};
+use wardmesh_domain::state::vulnerabilities::records::{Form, Product, Span};
 
 use crate::files::json_text;
 use crate::recalls::abridged;

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
-use wardmesh_domain::state::records::{Form, Span};
+use wardmesh_domain::state::vulnerabilities::records::{Form, Span};
 
 use super::range::{CHANGED_BY_SPREADSHEET, Membership, NOT_UNDERSTOOD, Range, admits, undecided};
 use super::version::{Relation, Version};

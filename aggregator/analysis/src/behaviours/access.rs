@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::alerts::AlertKey;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::expectations::TARGET;
-use wardmesh_domain::state::sharing::Sharing;
+use wardmesh_domain::state::detection::alerts::AlertKey;
+use wardmesh_domain::state::detection::expectations::TARGET;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::sharing::Sharing;
 
 use super::acts::{SMB, Service, Topic};
 use super::case::Case;

@@ -8,7 +8,7 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::map::Prehashed;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_store::rollups::{DAY, Row};
 

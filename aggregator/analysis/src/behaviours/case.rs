@@ -7,11 +7,11 @@ use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{AlertKey, Alerts, Endpoint};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::settings::HostRole;
-use wardmesh_domain::state::steps::RELATION;
+use wardmesh_domain::state::detection::alerts::{AlertKey, Alerts, Endpoint};
+use wardmesh_domain::state::detection::settings::HostRole;
+use wardmesh_domain::state::detection::steps::RELATION;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::{DAY, End};
 
 use super::baseline::{Baseline, NEW_FOR, Period};

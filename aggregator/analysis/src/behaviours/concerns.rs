@@ -1,8 +1,8 @@
 //! One row for each kind of act, and the table that turns its precedent, its target and the hosts' relation into a severity.
 
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::findings::Severity::{self, High, Low, Medium};
-use wardmesh_domain::state::settings::HostRole::{self, Monitoring, Proxy, Scanner};
+use wardmesh_domain::state::detection::findings::Severity::{self, High, Low, Medium};
+use wardmesh_domain::state::detection::settings::HostRole::{self, Monitoring, Proxy, Scanner};
 
 use self::Ability::{ChangeFiles, Connect, Disrupt, Prepare, RunCode, TakeData};
 use self::Relation::{

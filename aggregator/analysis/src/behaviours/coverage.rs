@@ -6,8 +6,8 @@ use std::time::Duration;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue::{self, Definition};
-use wardmesh_domain::state::learning::is_before_behaviours;
-use wardmesh_domain::state::sensors::Sensor;
+use wardmesh_domain::state::detection::learning::is_before_behaviours;
+use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_store::rollups::{DAY, Reply, Row};
 
 /// The traffic that shows what a site's sensors can see.

@@ -12,9 +12,9 @@ use wardmesh_common::wording::listed;
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::profiling::explain;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::Alert;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::steps::HARM;
+use wardmesh_domain::state::detection::alerts::Alert;
+use wardmesh_domain::state::detection::steps::HARM;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::{DAY, Query};
 
 use super::Sources;

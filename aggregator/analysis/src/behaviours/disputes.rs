@@ -8,11 +8,11 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue::{self, Tactic};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::expectations::{TARGET, TARGET_SEPARATOR};
-use wardmesh_domain::state::finding_devices::Role;
-use wardmesh_domain::state::findings::{Finding, Severity};
-use wardmesh_domain::state::handling::Verdict;
-use wardmesh_domain::state::steps::RELATION;
+use wardmesh_domain::state::detection::expectations::{TARGET, TARGET_SEPARATOR};
+use wardmesh_domain::state::detection::finding_devices::Role;
+use wardmesh_domain::state::detection::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::handling::Verdict;
+use wardmesh_domain::state::detection::steps::RELATION;
 
 use super::acts::{Object, Topic, destination, lower};
 use super::concerns::{NEW_PEER, NEW_SERVICE};

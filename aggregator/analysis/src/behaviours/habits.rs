@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, LATEST};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, LATEST};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_store::rollups::Row;
 
 use super::acts::{Act, Object, Topic};

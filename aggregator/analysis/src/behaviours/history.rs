@@ -10,7 +10,7 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::Direction;
+use wardmesh_domain::state::resources::segmentation::Direction;
 use wardmesh_store::rollups::{Counts, DAY, Row, floor};
 
 use super::acts::{self, Object, Service, Topic};

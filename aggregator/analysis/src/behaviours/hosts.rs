@@ -9,9 +9,9 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::look_alikes::registrant;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_store::rollups::End;
 
 use super::Sources;

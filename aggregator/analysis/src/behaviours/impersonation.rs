@@ -2,11 +2,11 @@
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::profiling::reclassified;
-use wardmesh_domain::state::DNS_NAME;
-use wardmesh_domain::state::alerts::Alert;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::expectations::TARGET;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::Alert;
+use wardmesh_domain::state::detection::expectations::TARGET;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::facts::DNS_NAME;
 use wardmesh_domain::uses::holders::{family, plain_name};
 
 use super::acts::{Object, Topic};

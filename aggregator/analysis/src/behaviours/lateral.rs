@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_domain::state::alerts::Alert;
-use wardmesh_domain::state::expectations::TARGET;
+use wardmesh_domain::state::detection::alerts::Alert;
+use wardmesh_domain::state::detection::expectations::TARGET;
 
 use super::acts::{Object, Topic};
 use super::baseline::{ANY_TOOL, Among, Key};

@@ -5,9 +5,9 @@ use std::net::IpAddr;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, LATEST};
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::steps::RELATION;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, LATEST};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::steps::RELATION;
 
 use super::acts::{Object, Service, Topic};
 use super::case::Case;

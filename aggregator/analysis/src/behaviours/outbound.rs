@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use wardmesh_domain::state::settings::HostRole;
+use wardmesh_domain::state::detection::settings::HostRole;
 
 use super::acts::{MB, Object, Topic};
 use super::baseline::{Among, Key};

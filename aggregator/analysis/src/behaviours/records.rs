@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use wardmesh_domain::state::alerts::AlertKey;
+use wardmesh_domain::state::detection::alerts::AlertKey;
 
 use super::acts::{Object, Service, Topic};
 use super::baseline::{Among, Key, USERS_MAX, User};

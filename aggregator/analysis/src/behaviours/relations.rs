@@ -2,8 +2,8 @@
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::segmentation::Direction;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::segmentation::Direction;
 use wardmesh_store::rollups::{HOUR, Row};
 
 use super::acts::{Object, Service, Topic, destination};

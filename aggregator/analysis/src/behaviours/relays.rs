@@ -6,8 +6,8 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{Alert, Alerts, Facts};
-use wardmesh_domain::state::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::alerts::{Alert, Alerts, Facts};
+use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::uses::{self, Shared, Use, Uses};
 use wardmesh_store::rollups::HOUR;
 

@@ -1,9 +1,9 @@
 //! A host's role, which tells kinds of target apart and says whether care depends on it.
 
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
 
 use crate::host_kinds::{is_a, is_care_device, is_care_host, is_office_host};
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::{Alert, AlertKey};
-use wardmesh_domain::state::expectations::TARGET;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
+use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_store::rollups::{DAY, HOUR, Row};
 
 use super::acts::{MB, Object, Topic};

@@ -8,9 +8,9 @@ use std::time::Duration;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::Alert;
-use wardmesh_domain::state::exceptions::vendor_id;
-use wardmesh_domain::state::remote_access::VendorApproval;
+use wardmesh_domain::state::detection::alerts::Alert;
+use wardmesh_domain::state::detection::exceptions::vendor_id;
+use wardmesh_domain::state::resources::remote_access::VendorApproval;
 use wardmesh_store::rollups::{End, Grain, Query, Row};
 
 use super::Sources;

@@ -10,10 +10,10 @@ use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Endpoint};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::expectations::{TARGET, TARGET_SEPARATOR};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
+use wardmesh_domain::state::detection::expectations::{TARGET, TARGET_SEPARATOR};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::{Counts, DAY, Grain, HOUR, Query, Row};
 
 use super::baseline::Baseline;

@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Endpoint};
-use wardmesh_domain::state::expectations::{SHARED, TARGET, TARGET_SEPARATOR};
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::steps::{ACTION, AMOUNT, CHANGE, HARM, RELATION, ROUTINE};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
+use wardmesh_domain::state::detection::expectations::{SHARED, TARGET, TARGET_SEPARATOR};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::steps::{ACTION, AMOUNT, CHANGE, HARM, RELATION, ROUTINE};
 use wardmesh_store::rollups::End;
 
 use super::case::Case;

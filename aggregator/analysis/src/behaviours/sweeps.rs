@@ -6,10 +6,10 @@ use std::net::{IpAddr, Ipv4Addr};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::alerts::Alert;
-use wardmesh_domain::state::expectations::TARGET;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::learning::ADMINISTRATION_PORTS;
+use wardmesh_domain::state::detection::alerts::Alert;
+use wardmesh_domain::state::detection::expectations::TARGET;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::learning::ADMINISTRATION_PORTS;
 use wardmesh_store::rollups::{DAY, End, HOUR, Reply, Row, floor};
 
 use super::acts::{Object, Service, Topic};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::Alert;
+use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_store::rollups::{DAY, Grain, Query, Row, floor};
 
 use super::case::Case;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
 
 use super::acts::{Object, Topic};
 use super::baseline::{Among, Key, NEW_FOR, User, exceeds};

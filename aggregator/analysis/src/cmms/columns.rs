@@ -1,6 +1,6 @@
 //! The columns of an equipment list and their usual headings.
 
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::advisories::words::is_among;
 use crate::files::{Choices, Faults, Sheet, plain};

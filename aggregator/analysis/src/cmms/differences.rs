@@ -1,8 +1,8 @@
 //! Compares a CMMS row with the observed values of its device.
 
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Field, best_observed};
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Field, best_observed};
 
 /// A field whose CMMS value differs from the observed one.
 pub struct Difference {

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use wardmesh_common::id::{SiteId, TenantId};
-use wardmesh_domain::state::annotations::{LISTED_PER_COMMAND_MAX, Values, listed_key};
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::cmms::{DEFAULT_LIST, Item, ListChange, Lists, Locator};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::v1::assets::{ASSETS_PER_COMMAND_MAX, Listing};
+use wardmesh_domain::state::inventory::annotations::{LISTED_PER_COMMAND_MAX, Values, listed_key};
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::cmms::{DEFAULT_LIST, Item, ListChange, Lists, Locator};
+use wardmesh_domain::state::inventory::v1::assets::{ASSETS_PER_COMMAND_MAX, Listing};
 
 use super::list::Line;
 

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::Deref;
 
 use wardmesh_common::id::{DeviceId, TenantId};
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::cmms::ListChange;
-use wardmesh_domain::state::cmms::{Join, Joins, List, Lists, Locator};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::cmms::ListChange;
+use wardmesh_domain::state::inventory::cmms::{Join, Joins, List, Lists, Locator};
 use wardmesh_domain::state::{State, Stored};
 
 use super::import::chunks;

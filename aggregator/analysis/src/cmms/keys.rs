@@ -3,9 +3,9 @@
 use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::cmms::{KEY_LENGTH_MAX, ListEntry};
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::cmms::{KEY_LENGTH_MAX, ListEntry};
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::import::values_key;
 use super::likeness::{are_alike, loose};

@@ -2,9 +2,9 @@
 
 use wardmesh_common::advisory::Maker;
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
 
 use crate::files::plain;
 use crate::summary::built_in;

@@ -7,10 +7,10 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{ListMapping, ServiceStatement};
-use wardmesh_domain::state::annotations::{CustomField, Values};
-use wardmesh_domain::state::assets::{ASSETS_MAX, Listed};
-use wardmesh_domain::state::cmms::Locator;
-use wardmesh_domain::state::evidence::{Field, Lifecycle, VALUE_LENGTH_MAX};
+use wardmesh_domain::state::inventory::annotations::{CustomField, Values};
+use wardmesh_domain::state::inventory::assets::{ASSETS_MAX, Listed};
+use wardmesh_domain::state::inventory::cmms::Locator;
+use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle, VALUE_LENGTH_MAX};
 
 use super::columns::{self, Column};
 use super::mapping::{self, NO_CLASS, Tally, Usage, description_key, unnumbered};

@@ -7,7 +7,7 @@ use wardmesh_common::wording::STATUS_ADVICE;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::classify::catalogue::without_accent;
 use wardmesh_domain::documents::ListMapping;
-use wardmesh_domain::state::evidence::VALUE_LENGTH_MAX;
+use wardmesh_domain::state::inventory::evidence::VALUE_LENGTH_MAX;
 
 use super::status::Status;
 use super::{columns, values};

@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::cmms::{Item, Locator};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::cmms::{Item, Locator};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::uses::holders::answers_at_address;
 
 use super::likeness::{

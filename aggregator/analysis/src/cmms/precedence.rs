@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use wardmesh_common::id::{DeviceId, TenantId};
-use wardmesh_domain::state::cmms::Lists;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::cmms::Lists;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::list::Line;
 use super::supplement::Dates;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::ServiceStatement;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 /// A device may stay connected for this long after its absence began.
 const TIME_TO_LEAVE: Duration = Duration::from_hours(1);

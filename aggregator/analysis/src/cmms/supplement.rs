@@ -7,10 +7,10 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{
     EntryDetails, FirmwareDates, Kind, ListDates, ListDetails, Unreadable, decode,
 };
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::cmms::{ListEntry, Lists};
-use wardmesh_domain::state::documents::{Change, Document};
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::cmms::{ListEntry, Lists};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::documents::{Change, Document};
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
 
 use super::import::chunks;
 use super::list::Line;

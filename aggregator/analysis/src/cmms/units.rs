@@ -16,11 +16,11 @@ use wardmesh_domain::documents::{
     FirmwareDates, FirmwareLists, Kind, ListDates, ListDetails, ServiceStatement, UnitLabels,
     Unreadable, decode,
 };
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::cmms::{ListEntry, Lists};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::cmms::{ListEntry, Lists};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::sensing::sites::Site;
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
 use wardmesh_domain::state::{State, Stored};
 
 use super::likeness::model_key;

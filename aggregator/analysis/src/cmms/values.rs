@@ -2,7 +2,7 @@
 
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::evidence::Criticality;
+use wardmesh_domain::state::inventory::evidence::Criticality;
 
 use crate::files::{mac, plain};
 

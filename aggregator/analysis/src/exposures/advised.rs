@@ -7,10 +7,14 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use wardmesh_common::advisory::Versions;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_domain::state::descriptions::Descriptions;
-use wardmesh_domain::state::publications::{Details, ProductDetails, Remediation, Score};
-use wardmesh_domain::state::records::{CveRecord, Form, Origin, Product, StoredRecord};
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
+use wardmesh_domain::state::vulnerabilities::publications::{
+    Details, ProductDetails, Remediation, Score,
+};
+use wardmesh_domain::state::vulnerabilities::records::{
+    CveRecord, Form, Origin, Product, StoredRecord,
+};
 
 use super::reach::Access;
 use super::recorded::evaluate::title;
@@ -47,7 +51,6 @@ pub struct Advised {
     pub exploited: Vec<String>,
     /// The highest EPSS probability of its CVEs, in parts per million.
     pub likelihood: Option<u32>,
-    #[doc(hidden)]
     pub details: Details,
     /// The sites whose scans are its only source; `None` if it was published.
     pub(super) scanned_at: Option<Box<[SiteId]>>,
@@ -69,7 +72,6 @@ pub struct Advised {
 
 impl Advised {
     /// Whether a caller with these sites may know of it. `None` stands for all sites.
-    #[doc(hidden)]
     pub fn is_within(&self, sites: Option<&[SiteId]>) -> bool {
         self.scanned_at
             .as_deref()
@@ -153,7 +155,6 @@ impl Advised {
     }
 
     /// The first publication of its CVE records.
-    #[doc(hidden)]
     pub fn published(&self) -> Option<Timestamp> {
         self.records()
             .filter(|_| self.details.tracking_id.is_empty())
@@ -169,13 +170,11 @@ impl Advised {
     }
 
     /// The EPSS probability of one of its CVEs, in parts per million.
-    #[doc(hidden)]
     pub fn likelihood_of(&self, cve: &str) -> Option<u32> {
         *self.likelihoods.iter().zip(&self.notice.cves).find(|(_, own)| *own == cve)?.0
     }
 
     /// Whether it has an ID, as stored, as published, or as that of one of its records.
-    #[doc(hidden)]
     pub fn has_id(&self, id: &str) -> bool {
         self.ids().any(|own| own.eq_ignore_ascii_case(id.trim()))
     }
@@ -187,7 +186,6 @@ impl Advised {
     }
 
     /// Whether NVD or the CVE List has rejected it, or every record of it is withdrawn.
-    #[doc(hidden)]
     pub fn is_withdrawn(&self) -> bool {
         let mut own = self.rows.iter().map(|row| &row.record);
         let latest = own
@@ -204,7 +202,6 @@ impl Advised {
     }
 
     /// The databases that its records come from.
-    #[doc(hidden)]
     pub fn origins(&self) -> BTreeSet<Origin> {
         self.records()
             .filter(|_| self.details.tracking_id.is_empty())
@@ -234,7 +231,6 @@ impl Advised {
     }
 
     /// The impact in the publisher's words.
-    #[doc(hidden)]
     pub fn summary(&self) -> Option<&str> {
         let stated = self.descriptions.iter().map(|one| one.summary.as_str());
         let recorded = self.records().filter(|_| self.details.tracking_id.is_empty());
@@ -242,7 +238,6 @@ impl Advised {
     }
 
     /// The description of the vulnerability at a position.
-    #[doc(hidden)]
     pub fn description(&self, vulnerability: u32) -> Option<&str> {
         match &self.descriptions {
             Some(all) => all
@@ -255,7 +250,6 @@ impl Advised {
     }
 
     /// Its CVSS vectors.
-    #[doc(hidden)]
     pub fn vectors(&self) -> impl Iterator<Item = &str> {
         self.details
             .scores
@@ -280,7 +274,6 @@ impl Advised {
     }
 
     /// The number of products in the notice and the records.
-    #[doc(hidden)]
     pub fn count_products(&self) -> usize {
         self.notice.products.len() + self.recorded().count()
     }
@@ -292,7 +285,6 @@ impl Advised {
     }
 
     /// The product of the notice or of a record at a position.
-    #[doc(hidden)]
     pub fn shown_product(
         &self,
         at: usize,
@@ -318,7 +310,6 @@ impl Advised {
         self.notice.products.get(at).or_else(|| listed().get(at - self.notice.products.len()))
     }
 
-    #[doc(hidden)]
     pub fn cve(&self, vulnerability: u32) -> Option<&String> {
         self.details.vulnerabilities.get(vulnerability as usize).filter(|cve| !cve.is_empty())
     }

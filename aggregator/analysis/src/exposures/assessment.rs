@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::advice::{self, Update};
 use super::advised::SCANNED;

@@ -8,14 +8,14 @@ use wardmesh_common::id::TenantId;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{Kind as _, RequiredAction, RequiredActions, ScanCheck, decode};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::recalls::StoredRecall;
-use wardmesh_domain::state::sboms::StoredSbom;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
+use wardmesh_domain::state::vulnerabilities::recalls::StoredRecall;
+use wardmesh_domain::state::vulnerabilities::sboms::StoredSbom;
 
-use wardmesh_domain::state::imports::Imports;
-use wardmesh_domain::state::records::{CveRecord, Origin, StoredRecord};
+use wardmesh_domain::state::vulnerabilities::imports::Imports;
+use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Origin, StoredRecord};
 
 use super::assessment::Assessment;
 use super::carry::Carried;
@@ -43,15 +43,12 @@ use crate::cmms::units::Firmware;
 pub struct Catalogue {
     /// Sorted by ID, as are the SBOMs and recalls.
     pub(super) advisories: Arc<Vec<Advised>>,
-    #[doc(hidden)]
     pub sboms: Vec<Arc<StoredSbom>>,
-    #[doc(hidden)]
     pub recalls: Vec<Arc<StoredRecall>>,
     pub(super) knowledge: Knowledge,
     pub(super) vendors: Arc<Vec<Vendor>>,
     pub(super) components: Arc<OnceLock<ComponentIndex>>,
     pub(super) lexicon: Arc<Lexicon>,
-    #[doc(hidden)]
     pub imports: Imports,
     index: Arc<OnceLock<Index>>,
     /// Every ID and CVE in lower case with its advisory's position, sorted.
@@ -151,7 +148,6 @@ impl Catalogue {
     }
 
     /// Prepares a tenant's documents and indexes them, which the first assessment would otherwise do.
-    #[doc(hidden)]
     pub fn prepared(published: &Published, tenant: &TenantId, knowledge: Knowledge) -> Self {
         let catalogue = Self::new(published, tenant, knowledge);
         catalogue.index();
@@ -159,7 +155,6 @@ impl Catalogue {
     }
 
     /// Keeps the previous catalogue's matches of unchanged advisories, and the devices' software unless a pack has changed.
-    #[doc(hidden)]
     #[must_use]
     pub fn following(mut self, previous: &Self) -> Self {
         if let Some(products) = Arc::get_mut(&mut self.products) {
@@ -175,7 +170,6 @@ impl Catalogue {
     }
 
     /// The same documents and matches under another progress of imports, which decides coverage.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_imports(&self, imports: Imports) -> Self {
         Self {
@@ -207,7 +201,6 @@ impl Catalogue {
     }
 
     /// The same documents and matches with the present product links and progress of imports.
-    #[doc(hidden)]
     #[must_use]
     pub fn relinked(&self, published: &Published, tenant: &TenantId) -> Self {
         let links = Links::of(published, tenant, &self.knowledge).into();
@@ -215,7 +208,6 @@ impl Catalogue {
     }
 
     /// Keeps the assessments of an earlier [`relinked`](Self::relinked) catalogue, except those of the models that were decided since.
-    #[doc(hidden)]
     #[must_use]
     pub fn keeping_assessments(self, previous: &Self) -> Self {
         if !Arc::ptr_eq(&self.advisories, &previous.advisories)
@@ -238,7 +230,6 @@ impl Catalogue {
     }
 
     /// Adds the equipment lists' claims about firmware.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_firmware(self, firmware: Arc<Firmware>) -> Self {
         Self { firmware, ..self }
@@ -258,7 +249,6 @@ impl Catalogue {
     }
 
     /// The positions of the advisories with an ID or a CVE, ignoring case.
-    #[doc(hidden)]
     pub fn select(&self, id: &str) -> Vec<u32> {
         let (all, id) =
             (self.ids.get_or_init(|| self.sorted_ids()), id.trim().to_ascii_lowercase());
@@ -267,7 +257,6 @@ impl Catalogue {
     }
 
     /// Like [`Self::select`], without the advisories that only other sites' scans have given.
-    #[doc(hidden)]
     pub fn select_within(
         &self,
         id: &str,
@@ -289,7 +278,6 @@ impl Catalogue {
     }
 
     /// The advisories that have every word of a query as a CVE, or in their ID, title or products.
-    #[doc(hidden)]
     pub fn search(&self, query: &str) -> impl Iterator<Item = &Advised> {
         let words: BTreeSet<_> = query.split_whitespace().map(fold).collect();
         self.advisories.iter().filter(move |advised| {
@@ -372,7 +360,6 @@ impl Catalogue {
     }
 
     /// The reason that each component of an SBOM cannot be checked, if there is one.
-    #[doc(hidden)]
     pub fn component_gaps(&self, sbom: usize, current: Feeds) -> Vec<Option<Gap>> {
         let gap = |software: &Arc<Software>| {
             let is_named = super::components::is_named(self, software);
@@ -415,7 +402,6 @@ impl Catalogue {
     }
 
     /// The class that the product catalogue gives the model of a CMMS entry.
-    #[doc(hidden)]
     pub fn class_of(&self, listed: &Listed) -> Option<String> {
         self.assess_listed(listed).class(self).map(str::to_owned)
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use wardmesh_domain::state::sboms::Component;
+use wardmesh_domain::state::vulnerabilities::sboms::Component;
 
 use super::software::{Software, known, windows};
 use super::stated::Described;

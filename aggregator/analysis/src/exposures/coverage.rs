@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 
 use wardmesh_common::map::HashKey;
-use wardmesh_domain::state::feeds::Feed;
-use wardmesh_domain::state::imports::Imports;
-use wardmesh_domain::state::records::{CveRecord, Product, ProductKind};
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_domain::state::vulnerabilities::imports::Imports;
+use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Product, ProductKind};
 
 use super::assessment::Assessment;
 use super::products::list::folded_names;

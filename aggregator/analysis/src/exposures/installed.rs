@@ -7,10 +7,10 @@ use wardmesh_common::advisory::Maker;
 use wardmesh_common::fingerprint::{File, Pack};
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::packs::PRODUCTS;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Evidence, Field};
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::source::Source;
 
 use super::Standing;
 use super::reach::Service;

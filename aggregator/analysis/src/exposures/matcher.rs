@@ -9,12 +9,12 @@ use parking_lot::Mutex;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::ModelSupport;
-use wardmesh_domain::state::device_dispositions::{Treatment, Treatments};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::dispositions::{Disposition, Target};
-use wardmesh_domain::state::evidence::{Field, Lifecycle};
-use wardmesh_domain::state::recalls::Recall;
-use wardmesh_domain::state::unseen::site_or_placeholder;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
+use wardmesh_domain::state::inventory::unseen::site_or_placeholder;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Treatment, Treatments};
+use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
+use wardmesh_domain::state::vulnerabilities::recalls::Recall;
 
 use super::advice::Update;
 use super::assessment::Assessment;
@@ -218,7 +218,6 @@ impl<'a> Matcher<'a> {
         Self { catalogue, treatments, shared: OnceLock::new(), relevant: Mutex::default() }
     }
 
-    #[doc(hidden)]
     pub fn assess<'d>(&self, device: &'d Device) -> Assessed<'d>
     where
         'a: 'd,
@@ -227,7 +226,6 @@ impl<'a> Matcher<'a> {
     }
 
     /// A device's own disposition comes first, then the latest that covers it.
-    #[doc(hidden)]
     pub fn assess_equipment<'d>(&self, tenant: &TenantId, equipment: Equipment<'d>) -> Assessed<'d>
     where
         'a: 'd,
@@ -306,7 +304,6 @@ impl<'a> Matcher<'a> {
     }
 
     /// The position of the advisory with an ID.
-    #[doc(hidden)]
     pub fn position(&self, id: &str) -> Option<u32> {
         self.catalogue.find(id).map(|(at, _)| at)
     }

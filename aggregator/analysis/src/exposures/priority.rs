@@ -4,9 +4,9 @@
 
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::packs::Class;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::part::Hit;
 use super::reach::Offered;

@@ -9,7 +9,7 @@
 use std::sync::{Arc, OnceLock};
 
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::state::advisories::Published;
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
 
 use super::memo::Memo;
 

@@ -1,7 +1,7 @@
 //! How near an attacker must come to use a flaw, given its CVSS vector and the services that a device is seen to offer.
 
 use wardmesh_common::net::Transport::{self, Tcp, Udp};
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use crate::advisories::words::texts;
 

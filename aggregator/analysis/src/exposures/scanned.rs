@@ -9,9 +9,9 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Kind as _, ScanCheck, ScanHost, ScanResult, decode};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::advisories::{Notice, Published};
-use wardmesh_domain::state::publications::{Details, Remediation, Score};
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::vulnerabilities::advisories::{Notice, Published};
+use wardmesh_domain::state::vulnerabilities::publications::{Details, Remediation, Score};
 
 use super::advised::SCANNED;
 use super::reach::Access;

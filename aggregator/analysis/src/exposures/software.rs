@@ -14,7 +14,7 @@ pub(super) mod updates;
 pub(super) mod windows;
 
 use wardmesh_common::advisory::Maker;
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::source::Source;
 
 pub(super) use self::component::of_sbom;
 use self::known::Known;

@@ -3,8 +3,8 @@
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Kind, ModelSupport, decode};
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::Catalogue;
 use super::assessment::Assessment;
@@ -38,7 +38,6 @@ impl Catalogue {
     }
 
     /// The number of models whose support has ended. Risks change when it does.
-    #[doc(hidden)]
     pub fn unsupported_models(&self, now: Timestamp) -> usize {
         self.support.partition_point(|one| one.stated.ends_at < now)
     }

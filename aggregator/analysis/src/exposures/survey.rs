@@ -3,11 +3,8 @@
 //! A large fleet has hundreds of millions of pairs of device and CVE, so none is stored. Devices that rank alike form a
 //! group, and a query merges the groups' sorted lists.
 
-#[allow(missing_docs)]
 mod cohorts;
-#[allow(missing_docs)]
 mod ranking;
-#[allow(missing_docs)]
 mod totals;
 
 use std::cmp::Reverse;
@@ -15,9 +12,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
-use wardmesh_domain::state::device_dispositions::Treatments;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 pub use self::cohorts::{Cohort, SharedExposure};
 pub use self::ranking::{Cursor, Selection};
@@ -131,7 +128,6 @@ impl Survey {
     }
 
     /// A CMMS entry that has no device, if anything matches it.
-    #[doc(hidden)]
     pub fn unseen(&self, id: DeviceId) -> Option<&Unseen> {
         self.unseen.get(&id)
     }
@@ -143,7 +139,6 @@ impl Survey {
     }
 
     /// The name of the software through which an advisory matches a model.
-    #[doc(hidden)]
     pub fn software_of(&self, advisory: &str, model: &Model) -> Option<String> {
         let (at, _) = self.catalogue.find(advisory)?;
         self.groups_of(model).find_map(|Group { assessment, .. }| {
@@ -152,7 +147,6 @@ impl Survey {
     }
 
     /// The number of a model's units that a disposition's advisory or software matches, at one site or at all.
-    #[doc(hidden)]
     pub fn count_model(&self, subject: &str, model: &Model, site: Option<&SiteId>) -> usize {
         let (advisory, software) =
             (self.catalogue.find(subject), subject.strip_prefix(SOFTWARE_PREFIX));
@@ -170,14 +164,12 @@ impl Survey {
     }
 
     /// The number of units that the SBOM at a position describes.
-    #[doc(hidden)]
     pub fn count_sbom(&self, at: usize) -> usize {
         let groups = self.groups.iter().filter(|group| group.assessment.sboms.contains(&at));
         groups.map(|group| group.members.len()).sum()
     }
 
     /// The positions of recalls, each with units that it matches. A position may repeat.
-    #[doc(hidden)]
     pub fn recalled(
         &self,
     ) -> impl Iterator<Item = (usize, impl ExactSizeIterator<Item = DeviceId>)> {
@@ -186,13 +178,11 @@ impl Survey {
         })
     }
 
-    #[doc(hidden)]
     pub const fn catalogue(&self) -> &Arc<Catalogue> {
         &self.catalogue
     }
 
     /// Its approximate size, without the catalogue.
-    #[doc(hidden)]
     pub fn bytes(&self) -> usize {
         let members: usize = self.groups.iter().map(|group| group.members.len()).sum();
         members * size_of::<Member>()
@@ -201,7 +191,6 @@ impl Survey {
     }
 
     /// The products that the watch list lacks.
-    #[doc(hidden)]
     pub fn unwatched(&self) -> Vec<String> {
         let mut met = BTreeSet::new();
         let assessments = self
@@ -262,7 +251,6 @@ impl<'a> Surveyor<'a> {
     }
 
     /// Adds a listed unit that has no device.
-    #[doc(hidden)]
     pub fn look_unseen(&mut self, tenant: &TenantId, unseen: Unseen) {
         let assessed = self.matcher.assess_equipment(tenant, Equipment::Unseen(&unseen));
         self.add(&assessed);

@@ -3,13 +3,13 @@
 
 use wardmesh_common::advisory::Versions;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::advisories::Notice;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::device_dispositions::Treat;
-use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::{Decision, Intent};
-use wardmesh_domain::state::labels::{Label, Speaker};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::testkit::{Fleet, says, tenant};
+use wardmesh_domain::state::vulnerabilities::advisories::Notice;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::Treat;
 
 use super::*;
 
@@ -285,8 +285,8 @@ fn a_serial_number_in_a_banner_without_known_software_makes_no_profile() {
 
 #[test]
 fn a_model_from_an_answer_about_a_fleet_is_never_checked() {
-    use wardmesh_domain::state::feeds::Feed;
-    use wardmesh_domain::state::source::Source;
+    use wardmesh_domain::state::inventory::source::Source;
+    use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
     let mut fleet = Fleet::at(&["east"]);
     let said = ["hl7.manufacturer=Acme", "hl7.model=Aerolo", "hl7.software=3.1"];

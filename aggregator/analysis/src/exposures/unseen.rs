@@ -6,10 +6,10 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::{DeviceId, MintedId, SiteId};
 use wardmesh_domain::documents::UnitLabels;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::device_dispositions::Treatments;
-use wardmesh_domain::state::dispositions::Target;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
+use wardmesh_domain::state::vulnerabilities::dispositions::Target;
 
 #[derive(Clone, Debug, Default)]
 pub struct Unseen {

@@ -16,7 +16,6 @@ const SEVERE_MIN: u8 = 70;
 const HARMFUL_MIN: u16 = 800;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Urgency {
     Now,
     Soon,

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::recalls::StoredRecall;
-use wardmesh_domain::state::sboms::StoredSbom;
+use wardmesh_domain::state::vulnerabilities::recalls::StoredRecall;
+use wardmesh_domain::state::vulnerabilities::sboms::StoredSbom;
 
 use super::memo::Memo;
 use super::{Advised, Catalogue, Software};

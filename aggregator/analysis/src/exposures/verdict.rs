@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use wardmesh_domain::state::advisories::AdvisedProduct;
-use wardmesh_domain::state::publications::{ProductDetails, ProductStatus};
+use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
+use wardmesh_domain::state::vulnerabilities::publications::{ProductDetails, ProductStatus};
 
 use super::software::Software;
 use super::vendors::{Position, Role};

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_domain::state::publications::{ProductDetails, ProductStatus, Remediation, Score};
-use wardmesh_domain::state::sboms::{Component, Sbom, Statement, StoredSbom};
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_domain::state::vulnerabilities::publications::{
+    ProductDetails, ProductStatus, Remediation, Score,
+};
+use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement, StoredSbom};
 
 use super::software::{self, Software};
 use super::stated::Described;

@@ -1,8 +1,8 @@
 //! Whether a feed is missing, partial, stale or current.
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::feeds::Feed;
-use wardmesh_domain::state::imports::Imports;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_domain::state::vulnerabilities::imports::Imports;
 
 use crate::exposures::OTHER_FILE;
 use crate::files::days;
@@ -62,7 +62,6 @@ impl Freshness {
             Feed::Nvd => ("NVD's CVE records are", "file"),
             Feed::Osv => ("OSV's package records are", "file"),
             Feed::Recalls => ("FDA recalls are", "record"),
-            _ => ("a feed is", "file"),
         };
         match self.left {
             _ if self.is_missing() => Some(format!("{subject} missing")),

@@ -6,11 +6,9 @@
 //! ```
 
 mod epss;
-#[doc(hidden)]
 pub mod freshness;
 mod kev;
 
-#[doc(hidden)]
 pub use kev::required_actions;
 
 use wardmesh_common::advisory::Document;

@@ -10,13 +10,11 @@
 mod cells;
 mod elements;
 mod encoding;
-#[allow(missing_docs)]
 mod header;
 mod json;
 mod notation;
 mod packing;
 mod rows;
-#[allow(missing_docs)]
 mod sheet;
 mod stream;
 #[cfg(test)]
@@ -27,16 +25,13 @@ mod xml;
 pub(crate) use cells::{boolean, day_of, days, is_blank, mac, plain};
 pub(crate) use elements::{Element, Elements};
 pub use encoding::text;
-#[doc(hidden)]
 pub use header::Choices;
 pub(crate) use header::Headings;
 pub use json::{json, json_text};
 pub(crate) use notation::Notation;
-#[doc(hidden)]
 pub use packing::may_expand;
 pub(crate) use packing::{HEAD_BYTES, Packing};
 pub(crate) use rows::Row;
-#[doc(hidden)]
 pub use sheet::Layout;
 pub(crate) use sheet::{Faults, Sheet};
 pub(crate) use stream::{Content, Stream, with_content};
@@ -55,7 +50,6 @@ pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
 
 /// The reason why a file cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum FileError {
     /// The file or its decompressed content exceeds [`FILE_BYTES_MAX`].
     #[error("the content exceeds the limit of {} MiB ({FILE_BYTES_MAX} bytes)", FILE_BYTES_MAX >> 20)]

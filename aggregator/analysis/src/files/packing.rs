@@ -33,7 +33,6 @@ impl Packing {
 }
 
 /// Whether an import may unpack a file to more than its length. The members of a tar archive can be compressed.
-#[doc(hidden)]
 pub fn may_expand(file: &[u8]) -> bool {
     Packing::of(file).is_some()
 }

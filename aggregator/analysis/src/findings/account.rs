@@ -10,10 +10,10 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_common::wording::{counted, listed, minute};
 use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::Endpoint;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::alerts::Endpoint;
+use wardmesh_domain::state::detection::findings::{Finding, Severity};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::{FindingFacts, Host, Step, began, traffic};
 use crate::host_kinds::{is_a, is_care_device, is_care_host};

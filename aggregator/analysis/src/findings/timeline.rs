@@ -6,10 +6,10 @@ use serde::Serialize;
 use wardmesh_common::wording::{counted, sentence};
 use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::Endpoint;
-use wardmesh_domain::state::finding_devices::Role;
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::steps::{AMOUNT, Action};
+use wardmesh_domain::state::detection::alerts::Endpoint;
+use wardmesh_domain::state::detection::finding_devices::Role;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::detection::steps::{AMOUNT, Action};
 
 use super::account::{DEPENDENTS, SOURCE_DEPENDENTS, by_kind, by_name, dependents, name_server};
 use super::{Host, began, site_name, traffic};

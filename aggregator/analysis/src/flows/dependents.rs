@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::rollups::{Counts, End, Row};
 

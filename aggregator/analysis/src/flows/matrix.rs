@@ -8,9 +8,9 @@ use std::sync::Arc;
 use hashbrown::HashTable;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::map::HashKey;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_store::rollups::{Counts, End, Row};
 
 use super::services::{Services, is_smb_administration, is_windows_transport};

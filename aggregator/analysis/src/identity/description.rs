@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use wardmesh_domain::correlate::overlap;
-use wardmesh_domain::state::DNS_NAME;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::presence::VISIT_GAP;
-use wardmesh_domain::state::standing::Period;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::facts::DNS_NAME;
+use wardmesh_domain::state::inventory::presence::VISIT_GAP;
+use wardmesh_domain::state::inventory::standing::Period;
 use wardmesh_domain::uses::holders;
 
 use crate::summary::built_in;

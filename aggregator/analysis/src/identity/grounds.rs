@@ -6,11 +6,11 @@ use std::net::IpAddr;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::identity::Identity;
-use wardmesh_domain::state::links::{Ground, Link};
-use wardmesh_domain::state::sharing::Sharing;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::identity::Identity;
+use wardmesh_domain::state::inventory::links::{Ground, Link};
+use wardmesh_domain::state::inventory::sharing::Sharing;
 
 use super::description::{DICOM_SERIAL, Trait, are_clones, differ, have_met, is_serial_number};
 use crate::summary::built_in;

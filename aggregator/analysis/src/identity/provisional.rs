@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::standing::Period;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::inventory::standing::Period;
 
 use crate::summary::built_in;
 

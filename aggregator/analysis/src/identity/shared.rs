@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::sharing::{Pair, Parting, Rearrangement, Share, Sharing};
-use wardmesh_domain::state::standing::LASTING;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::sharing::{Pair, Parting, Rearrangement, Share, Sharing};
+use wardmesh_domain::state::inventory::standing::LASTING;
 use wardmesh_domain::uses::{self, Shared, Standing, Use, Uses, holders, units};
 
 use super::description::{DICOM_SERIAL, is_serial_number};

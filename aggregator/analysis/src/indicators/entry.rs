@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use ipnet::{IpNet, Ipv4Subnets};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::net::is_global;
-use wardmesh_domain::state::indicator_terms::Terms;
+use wardmesh_domain::state::detection::indicator_terms::Terms;
 
 /// Bytes of an entry. Longer text is not even a URL.
 const LENGTH_MAX: usize = 8_192;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{FeedIndicator, FeedIndicators};
-use wardmesh_domain::state::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
+use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
 
 use super::listing::{self, Listing};
 use super::stix::{self, Version};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::indicator_terms::{Period, Terms};
+use wardmesh_domain::state::detection::indicator_terms::{Period, Terms};
 
 use super::Ioc;
 

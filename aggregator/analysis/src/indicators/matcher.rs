@@ -6,7 +6,7 @@ use ipnet::IpNet;
 use wardmesh_common::event::Event;
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::indicator_terms::Terms;
+use wardmesh_domain::state::detection::indicator_terms::Terms;
 
 use super::Ioc;
 use super::listing::{Listing, is_valid};

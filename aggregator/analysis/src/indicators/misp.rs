@@ -1,7 +1,7 @@
 //! Attributes in the MISP core format (<https://misp-project.org/datamodels>).
 
 use serde_json::Value;
-use wardmesh_domain::state::indicator_terms::Terms;
+use wardmesh_domain::state::detection::indicator_terms::Terms;
 
 use super::IndicatorList;
 

@@ -9,16 +9,14 @@ use std::collections::btree_map::Entry;
 
 use serde::Serialize;
 use serde_json::Value;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
-use wardmesh_domain::state::indicator_terms::Terms;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
+use wardmesh_domain::state::detection::indicator_terms::Terms;
 
 use self::listing::Listing;
 use super::files;
 
-#[allow(missing_docs)]
 mod entry;
-#[doc(hidden)]
 pub mod feed;
 mod listing;
 mod matcher;
@@ -29,10 +27,8 @@ mod stix;
 mod tests;
 mod text;
 
-#[doc(hidden)]
 pub use entry::Ioc;
 pub(crate) use matcher::Matcher;
-#[doc(hidden)]
 pub use matcher::observables;
 
 /// Remarks of each kind that are kept, and the characters of an entry that one quotes.
@@ -41,7 +37,6 @@ const QUOTED_MAX: usize = 120;
 
 /// The entries of a list that are not searched for as written.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Remarks {
     /// Number of entries that were left out.
     pub skipped_count: usize,
@@ -102,7 +97,6 @@ impl IndicatorList {
     }
 
     /// Adds a STIX bundle or envelope, a MISP export, or an array of strings.
-    #[doc(hidden)]
     pub fn add_json(&mut self, document: &Value) -> Result<(), String> {
         self.add_source(|list| list.walk(document))
     }
@@ -219,13 +213,11 @@ impl IndicatorList {
     }
 
     /// The same, each with its terms. [`Self::add`] reads such a line.
-    #[doc(hidden)]
     pub fn lines(&self) -> Vec<String> {
         self.entries.iter().map(|(ioc, listing)| format!("{ioc}{listing}")).collect()
     }
 
     /// Drops the names of the threats, with a remark, if the list is too long with them.
-    #[doc(hidden)]
     pub fn fit(&mut self) {
         if self.lines().iter().map(|line| line.len() + 1).sum::<usize>() > LIST_BYTES_MAX {
             self.forget_threats();
@@ -240,7 +232,6 @@ impl IndicatorList {
     }
 
     /// Keeps only the valid periods, with a remark, for a cluster that cannot store other terms.
-    #[doc(hidden)]
     pub fn forget_terms(&mut self) {
         let is_lost = |terms: &Terms| {
             terms.unseen.is_empty()
@@ -251,7 +242,6 @@ impl IndicatorList {
     }
 
     /// Drops the valid periods too.
-    #[doc(hidden)]
     pub fn forget_periods(&mut self) {
         self.forget_terms();
         let how = "matches after valid_until too: upgrade the cluster";

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::indicator_terms::Terms;
+use wardmesh_domain::state::detection::indicator_terms::Terms;
 
 use super::{IndicatorList, listing, pattern};
 

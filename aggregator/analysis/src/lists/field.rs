@@ -100,7 +100,6 @@ impl Type {
 
 /// The reader's time, zone and sites.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Context {
     pub now: Timestamp,
     pub zone: TimeZone,

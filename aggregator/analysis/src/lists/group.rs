@@ -13,7 +13,6 @@ use crate::risk::level;
 const GROUPS_MAX: usize = 50_000;
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Group {
     /// The terms that select its values.
     pub filter: String,

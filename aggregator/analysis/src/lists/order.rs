@@ -6,7 +6,6 @@ use super::{Group, Path, Schema, Source, Type, Value};
 use crate::search::natural_key;
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Sort {
     pub path: Path,
     pub is_descending: bool,
@@ -22,7 +21,6 @@ impl Schema {
 }
 
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Page {
     /// Each row with the position of its group.
     pub rows: Vec<(usize, u32)>,

@@ -12,7 +12,6 @@ const OPERATORS: [&str; 3] = ["AND", "OR", "NOT"];
 
 /// A filter that cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Mistake {
     /// In characters, from 1.
     pub position: usize,

@@ -14,7 +14,6 @@ pub enum Subject {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Term {
     /// As it was written.
     pub text: String,

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::inventory::networks::Network;
 
 use super::{ROWS_MAX, SITE};
 use crate::files::{Choices, Faults, Layout, Sheet, boolean, is_blank, lines, plain, text};

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::switch_ports::{is_uplink, is_virtual};
-use wardmesh_domain::state::attachments::Attachment;
+use wardmesh_domain::state::inventory::attachments::Attachment;
 
 use crate::files::{lines, mac, text};
 

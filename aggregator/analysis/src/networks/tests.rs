@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::testkit::{mac, site};
 
 use super::addresses::{Addresses, PER_MAC_DEFAULT};

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::uses::{Standing, Use, site_of};
 
 use super::{Dependents, Doubt, Subject, Topic, Write};

@@ -42,7 +42,6 @@ const STRANGER_RATIO: u32 = 10;
 
 /// The hosts of a question.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Group {
     pub service: String,
     pub title: String,
@@ -65,7 +64,6 @@ pub struct Group {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Registrant {
     pub name: String,
     pub devices: u32,

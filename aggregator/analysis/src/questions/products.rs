@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::inventory::source::Source;
 
 use super::{Dependents, Question, Subject, Topic, Write};
 use crate::exposures::Assessed;

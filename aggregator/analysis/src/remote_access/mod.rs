@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Endpoint, Facts};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::remote_access::VendorApproval;
-use wardmesh_domain::state::steps::{ACTION, HARM};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint, Facts};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::steps::{ACTION, HARM};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::resources::remote_access::VendorApproval;
 use wardmesh_store::rollups::{End, Row};
 
 use super::flows::{Host, TOTALS_MAX};

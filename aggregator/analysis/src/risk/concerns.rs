@@ -4,10 +4,10 @@ use std::fmt;
 
 use wardmesh_common::net::Transport;
 use wardmesh_domain::correlate::Severity;
-use wardmesh_domain::state::devices::{Device, ServiceSeen};
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::weights::Factor;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::inventory::devices::{Device, ServiceSeen};
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::resources::weights::Factor;
 
 use super::Weights;
 use super::end_of_life::EndOfLife;

@@ -11,10 +11,10 @@ use std::sync::Arc;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::device_dispositions::Treatments;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::weights::Factor;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::weights::Factor;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
 
 use crate::exposures::{Assessed, Catalogue, Checked, Equipment, Feeds, Matcher, Unseen, Urgency};
 use crate::feeds::freshness::iso_date;

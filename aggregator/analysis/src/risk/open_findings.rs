@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use wardmesh_common::id::{DeviceId, FindingId, MintedId, SiteId};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::detection::findings::Finding;
 
 use super::OpenFinding;
 
@@ -103,7 +103,7 @@ fn difference<'a>(
 
 #[cfg(test)]
 mod tests {
-    use wardmesh_domain::state::findings::Severity::{Critical, High};
+    use wardmesh_domain::state::detection::findings::Severity::{Critical, High};
 
     use super::*;
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::dispositions::Target;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::vulnerabilities::dispositions::Target;
 
 use super::concerns::{Cause, Concern};
 use super::{OpenFinding, Risk, Scorer};

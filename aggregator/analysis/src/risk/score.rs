@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use wardmesh_domain::state::weights::Factor;
+use wardmesh_domain::state::resources::weights::Factor;
 
 /// The factors that concerns belong to.
 pub(super) const THREATS: [Factor; 5] =
@@ -38,7 +38,6 @@ impl Weights {
             Factor::EndOfLife => 40,
             Factor::Services | Factor::Internet => 30,
             Factor::Kev | Factor::Epss => 100,
-            _ => 0,
         })
     }
 

@@ -1,11 +1,11 @@
 //! Sums up risk scores and rates for their trends.
 
 use wardmesh_domain::classify::Category;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::risk_history::RiskTally;
-use wardmesh_domain::state::site_rates::SiteCounts;
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::resources::risk_history::RiskTally;
+use wardmesh_domain::state::resources::site_rates::SiteCounts;
 
 use super::{LEVELS, Risk};
 use crate::exposures::{Checked, Standing};

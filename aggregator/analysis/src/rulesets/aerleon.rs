@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
 use super::stateless::{Packets, Term, WIDENING, terms};
 use super::{Export, date, join};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ipnet::IpNet;
-use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Prefix, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Prefix, Protocol};
 
 use super::stateless::{
     Packets, Term, WIDENING, closed_ports_first, closing, open_ports_first, terms, trimmed,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::segmentation::{Resolution, Revision};
+use wardmesh_domain::state::resources::segmentation::{Resolution, Revision};
 
 use super::{Export, Format, Merge, join};
 use crate::segmentation::addresses::AddressSet;

@@ -1,6 +1,6 @@
 //! An external dynamic list (EDL): the addresses of a policy's devices or of one role, one on each line.
 
-use wardmesh_domain::state::segmentation::{Peer, Verdict};
+use wardmesh_domain::state::resources::segmentation::{Peer, Verdict};
 
 use super::lists::PAN_OS_ADDRESSES_MAX as ADDRESSES_MAX;
 use super::{Export, join};

@@ -1,6 +1,6 @@
 //! An Aerleon policy for stateful firewalls: Palo Alto, FortiGate and Aruba. It has no terms for replies and no final accept.
 
-use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
 use super::aerleon::{Definitions, fields};
 use super::stateless::{Packets, Term, trimmed};

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::{Family, Peer, Prefix, Resolution, Revision};
+use wardmesh_domain::state::resources::segmentation::{Family, Peer, Prefix, Resolution, Revision};
 
 use super::segmentation::ipv6::{self, Cover};
 use super::segmentation::networks;

@@ -1,7 +1,7 @@
 //! A Manufacturer Usage Description (RFC 8520). Roles become controller classes, which the MUD manager binds.
 
 use serde_json::{Value, json};
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Direction, Entry, Family, Peer, Ports, Protocol, Verdict,
 };
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use wardmesh_domain::state::segmentation::{Direction, Family, Prefix, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family, Prefix, Protocol};
 
 use super::{Export, join};
 use crate::segmentation::ipv6;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
 use crate::segmentation::addresses::AddressSet;
 use crate::segmentation::administration;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_domain::state::segmentation::{Direction, Family, Ports, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
 use super::{Export, join, plain};
 use crate::segmentation::addresses::AddressSet;

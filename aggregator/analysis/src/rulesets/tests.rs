@@ -6,11 +6,11 @@ use wardmesh_common::id::{DeviceId, MintedId};
 use wardmesh_common::mud::Allowed;
 use wardmesh_common::net::Transport;
 use wardmesh_common::random::SplitMix64;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Ports, Protocol, Verdict,
 };
+use wardmesh_domain::state::resources::v1::policies::Policy;
 use wardmesh_domain::state::testkit::{at, site, tenant};
-use wardmesh_domain::state::v1::policies::Policy;
 
 use super::stateless::{Packets, terms};
 use super::*;

@@ -1,8 +1,8 @@
 //! CycloneDX 1.x, with embedded or separate VEX.
 
 use serde_json::Value;
-use wardmesh_domain::state::publications::ProductStatus;
-use wardmesh_domain::state::sboms::{Component, Sbom, Statement};
+use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
+use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement};
 
 use super::{add_component, add_statement, items, prefer_cve, prose, text};
 use crate::advisories::tenths;

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use serde_json::{Value, json};
-use wardmesh_domain::state::publications::ProductStatus;
-use wardmesh_domain::state::sboms::{Component, Sbom, Statement};
+use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
+use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement};
 
 use super::{ITEMS_MAX, add_component, add_statement, items, prefer_cve, prose, text};
 use crate::advisories::identifier::Identifier;

@@ -1,7 +1,7 @@
 //! One component and one statement in every format.
 
 use serde_json::json;
-use wardmesh_domain::state::publications::ProductStatus;
+use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
 
 use super::*;
 

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::publications::{ProductStatus, Publication};
-use wardmesh_domain::state::sboms::{Sbom, Statement};
+use wardmesh_domain::state::vulnerabilities::publications::{ProductStatus, Publication};
+use wardmesh_domain::state::vulnerabilities::sboms::{Sbom, Statement};
 
 use super::{PROSE_MAX, add_statement, items, prefer_cve, prose, text};
 use crate::advisories::identifier::Identifier;

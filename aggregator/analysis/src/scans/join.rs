@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use super::Report;
 use super::listed::Candidates;

@@ -6,9 +6,9 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Kind, ScanCheck, ScanHost, ScanImport, Unreadable, decode, find};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::documents::{ABSENT, CHANGES_MAX, Change, Document};
-use wardmesh_domain::state::unseen::site_or_placeholder;
+use wardmesh_domain::state::inventory::unseen::site_or_placeholder;
+use wardmesh_domain::state::resources::documents::{ABSENT, CHANGES_MAX, Change, Document};
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
 
 use super::report::{add_cves, keep_latest};
 use super::{Inventory, Report, Scanner, merge};

@@ -6,10 +6,10 @@ use std::fmt::{Display, Write};
 use ipnet::IpNet;
 use wardmesh_common::switch_ports::abbreviated;
 use wardmesh_domain::look_alikes;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Criticality, Field};
-use wardmesh_domain::state::networks::Network;
-use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Criticality, Field};
+use wardmesh_domain::state::inventory::networks::Network;
+use wardmesh_domain::state::inventory::surroundings::Surroundings;
 
 use wardmesh_common::net::Transport;
 

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::look_alikes::Part;
-use wardmesh_domain::state::evidence::Lifecycle;
+use wardmesh_domain::state::inventory::evidence::Lifecycle;
 
 use super::{Attribute, Entry, Scored, Search, Slot, Test, keep};
 use crate::exposures::{Unseen, Urgency};

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::risk_history::RiskTally;
+use wardmesh_domain::state::resources::risk_history::RiskTally;
 
 use super::{Attribute, Selection};
 use crate::exposures::{Catalogue, Coverage, Urgency};

@@ -7,7 +7,7 @@ use std::ops::Bound;
 use std::str::FromStr;
 
 use wardmesh_common::id::{DeviceId, MintedId};
-use wardmesh_domain::state::evidence::Criticality;
+use wardmesh_domain::state::inventory::evidence::Criticality;
 
 use super::{Attribute, Filter, Scope, Search, Selection, Slot};
 

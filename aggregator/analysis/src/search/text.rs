@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use memchr::memmem::Finder;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::surroundings::Surroundings;
 
 use super::attribute::push;
 use super::{Attribute, Search, Slot};

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::IpNet;
-use wardmesh_domain::state::segmentation::{Family, Prefix};
+use wardmesh_domain::state::resources::segmentation::{Family, Prefix};
 
 /// Inclusive ranges, sorted, that neither overlap nor touch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,9 @@
 use std::sync::LazyLock;
 
 use serde::Deserialize;
-use wardmesh_domain::state::segmentation::{Direction, Entry, Peer, Ports, Protocol, Verdict};
+use wardmesh_domain::state::resources::segmentation::{
+    Direction, Entry, Peer, Ports, Protocol, Verdict,
+};
 
 use super::Call;
 

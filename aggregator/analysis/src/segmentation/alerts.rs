@@ -8,8 +8,8 @@ use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::correlate::Severity;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Endpoint, Facts};
-use wardmesh_domain::state::segmentation::{Family, Protocol, Revision};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint, Facts};
+use wardmesh_domain::state::resources::segmentation::{Family, Protocol, Revision};
 
 use super::deployed::Deployed;
 use super::interruption::{Call, Ground, Outcome, is_vital};

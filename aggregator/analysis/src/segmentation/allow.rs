@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::alerts::Facts;
-use wardmesh_domain::state::segmentation::Draft;
+use wardmesh_domain::state::detection::alerts::Facts;
+use wardmesh_domain::state::resources::segmentation::Draft;
 
 use super::blocked::{Verdict, groups};
 use super::deployed::Deployed;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Prefix, Resolution, Verdict,
 };
 
@@ -131,7 +131,6 @@ pub(super) fn moving_names(
 }
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Question {
     /// A need's name, a network's prefix, or `dns:NAME`.
     pub id: String,

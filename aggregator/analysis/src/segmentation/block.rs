@@ -5,11 +5,11 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::{Endpoint, Facts};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::detection::alerts::{Endpoint, Facts};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Target, Verdict,
 };
 use wardmesh_domain::uses::Use;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::{Direction, Prefix};
+use wardmesh_domain::state::resources::segmentation::{Direction, Prefix};
 
 use super::deployed::Deployed;
 use super::interruption::{Call, Outcome, unanswered};
@@ -15,7 +15,6 @@ use super::traffic::{Conversation, History};
 
 /// The finding that a blocked call raises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Verdict {
     Interruption,
     Violation,
@@ -44,7 +43,6 @@ impl Verdict {
 
 /// The calls of one group have one verdict, so that allowing a cut lets no scanner in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Key {
     pub verdict: Verdict,
     pub network: Prefix,
@@ -61,7 +59,6 @@ impl Key {
     }
 }
 
-#[non_exhaustive]
 pub struct Group<'a> {
     pub key: Key,
     /// The entry that drops the first of the calls.

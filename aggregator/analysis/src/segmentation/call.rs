@@ -1,7 +1,7 @@
 //! The service of one connection, for detection's questions to the knowledge of protocols, needs and administration.
 
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::segmentation::Protocol;
+use wardmesh_domain::state::resources::segmentation::Protocol;
 use wardmesh_store::rollups::Row;
 
 #[derive(Clone, Copy, Debug)]

@@ -9,11 +9,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::segmentation::{Direction, Prefix};
-use wardmesh_domain::state::standing::LASTING;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::inventory::standing::LASTING;
+use wardmesh_domain::state::resources::segmentation::{Direction, Prefix};
 use wardmesh_store::rollups::End;
 
 use super::addresses::AddressSet;

@@ -6,9 +6,9 @@ use std::net::IpAddr;
 use serde::Serialize;
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::Endpoint;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::Draft;
+use wardmesh_domain::state::detection::alerts::Endpoint;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::Draft;
 
 use super::block::Block;
 use super::services::INFRASTRUCTURE;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use wardmesh_domain::documents::{self, NeedAnswers, RuleCheck, RuleCoverage};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::segmentation::{Definition, Deployment, Revision, Rollout};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::resources::segmentation::{Definition, Deployment, Revision, Rollout};
 
 use super::ipv6::{self, Cover};
 use super::networks;

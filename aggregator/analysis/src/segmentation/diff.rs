@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use wardmesh_domain::state::segmentation::Draft;
+use wardmesh_domain::state::resources::segmentation::Draft;
 
 use super::sample;
 

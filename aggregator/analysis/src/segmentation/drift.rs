@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
-use wardmesh_domain::state::alerts::{Alert, AlertKey};
-use wardmesh_domain::state::segmentation::{Direction, Drift, Peer, Protocol, Verdict};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
+use wardmesh_domain::state::resources::segmentation::{Direction, Drift, Peer, Protocol, Verdict};
 
 use super::alerts::{alert, with_flows};
 use super::deployed::Deployed;

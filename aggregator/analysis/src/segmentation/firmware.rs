@@ -6,9 +6,9 @@ use std::net::IpAddr;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{Direction, Protocol};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{Direction, Protocol};
 use wardmesh_store::rollups::{End, Row};
 
 use super::ruleset::Ruleset;

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::ServiceSeen;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::inventory::devices::ServiceSeen;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Peer, Protocol, Resolution, Verdict,
 };
 

@@ -1,7 +1,7 @@
 //! Adds an entry that a person has asked for, with a role that only one site binds.
 
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Ports, Prefix, Verdict,
 };
 

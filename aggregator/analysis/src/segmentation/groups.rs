@@ -6,12 +6,12 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::calendar::Times;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::{Finding, Status};
-use wardmesh_domain::state::segmentation::{DeviceGroup, Member};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::{Finding, Status};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{DeviceGroup, Member};
 use wardmesh_domain::state::{State, Stored};
 
 const JOINS_AFTER: Duration = Duration::from_hours(24);

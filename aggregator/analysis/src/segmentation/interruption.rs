@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Deployment, Direction, Entry, Peer, Ports, Prefix, Protocol, Verdict,
 };
 

@@ -7,7 +7,7 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use ipnet::IpNet;
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::state::segmentation::{Peer, Prefix, Resolution};
+use wardmesh_domain::state::resources::segmentation::{Peer, Prefix, Resolution};
 
 use super::addresses::AddressSet;
 use super::networks;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Prefix, Protocol, Support, Verdict,
 };
 

@@ -7,7 +7,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Ports, Protocol, Verdict,
 };
 
@@ -17,7 +17,6 @@ use super::roles::Derived;
 
 /// The traffic that a policy allows beside that from which it was learned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Level {
     /// Any port with the care networks and care hosts.
     Boundary,

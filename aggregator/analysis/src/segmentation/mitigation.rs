@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Ports, Prefix, Protocol, Resolution, Verdict,
 };
 

@@ -9,11 +9,11 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{Alert, AlertKey};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::segmentation::{Drift, Prefix, Protocol, Revision};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::resources::segmentation::{Drift, Prefix, Protocol, Revision};
 
 use super::alerts::{alert, interruption, with_flows};
 use super::deployed::Deployed;

@@ -6,9 +6,9 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{
     Direction, Family, MULTICAST_GROUPS, Peer, Ports, Prefix, Protocol, Resolution,
 };
 use wardmesh_store::rollups::End;
@@ -38,7 +38,6 @@ static KNOWN: LazyLock<Vec<Need>> = LazyLock::new(|| {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Need {
     pub name: String,
     pub question: String,
@@ -74,7 +73,6 @@ enum OtherEnd {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Status {
     Seen,
     Allowed,
@@ -93,7 +91,6 @@ impl Status {
 
 /// A need of a policy's devices at one site.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Assessed {
     pub need: &'static Need,
     pub status: Status,

@@ -7,7 +7,9 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
-use wardmesh_domain::state::segmentation::{Definition, Family, Peer, Prefix, Resolution};
+use wardmesh_domain::state::resources::segmentation::{
+    Definition, Family, Peer, Prefix, Resolution,
+};
 
 use super::addresses::AddressSet;
 use super::site::Site;
@@ -35,7 +37,6 @@ pub fn is_network_policy(definition: &Definition) -> bool {
 
 /// A network policy's bindings at one site.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Bound<'a> {
     pub networks: &'a [Prefix],
     pub exceptions: &'a [Prefix],

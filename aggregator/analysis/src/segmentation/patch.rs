@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Protocol, Verdict,
 };
 

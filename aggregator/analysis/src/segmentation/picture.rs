@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::wording::{counted, label};
-use wardmesh_domain::state::segmentation::{Direction, Family};
+use wardmesh_domain::state::resources::segmentation::{Direction, Family};
 
 use super::addresses::AddressSet;
 use super::reach::{Column, Kind, Reach, Service, Subject};
@@ -22,7 +22,6 @@ const NETWORKS_MAX: usize = 3;
 
 /// Hosts with the same access.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Group {
     /// `None` for those that are cut off.
     pub direction: Option<Direction>,

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use wardmesh_domain::state::segmentation::{Definition, Direction, Family, Protocol, Verdict};
+use wardmesh_domain::state::resources::segmentation::{
+    Definition, Direction, Family, Protocol, Verdict,
+};
 
 use super::resolve::resolve;
 use super::ruleset::Ruleset;

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use serde::Deserialize;
-use wardmesh_domain::state::segmentation::{Direction, Ports, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Ports, Protocol};
 
 use super::Call;
 use super::traffic::Conversation;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::IpAddr;
 
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Family, Peer, Ports, Prefix, Protocol, Resolution,
 };
 
@@ -21,7 +21,6 @@ use super::site::Devices;
 use super::traffic::History;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Kind {
     /// The services that the level `contain` closes.
     RansomwarePaths,
@@ -87,7 +86,6 @@ impl fmt::Display for Service {
 }
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Column {
     pub direction: Direction,
     pub family: Family,
@@ -114,7 +112,6 @@ pub enum Subject {
 }
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Row {
     pub subject: Subject,
     pub(super) addresses: AddressSet,
@@ -135,7 +132,6 @@ pub enum Cell {
 }
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Reach {
     pub rows: Vec<Row>,
     pub columns: Vec<Column>,

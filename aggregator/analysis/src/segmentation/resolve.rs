@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Prefix, Protocol, Resolution, Role, Verdict,
 };
 

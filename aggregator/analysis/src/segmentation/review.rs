@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::segmentation::{Definition, Direction, Family, Prefix, Resolution};
+use wardmesh_domain::state::resources::segmentation::{
+    Definition, Direction, Family, Prefix, Resolution,
+};
 
 use super::addresses::AddressSet;
 use super::answers::{Limited, Moving, limited_networks, moving_names};
@@ -23,7 +25,6 @@ use super::warnings::{Kind, Warning};
 use crate::rulesets::FORMATS;
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Review {
     pub reach: Reach,
     pub needs: Vec<Assessed>,
@@ -40,7 +41,6 @@ pub struct Review {
 
 /// The effect of one level on the same devices and traffic.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Comparison {
     pub level: Level,
     /// The site's other hosts.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Peer, Ports, Prefix, Protocol, Resolution, Verdict,
 };
 

@@ -13,8 +13,8 @@ use std::ops::Deref;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::segmentation::{Definition, Draft, Peer, Resolution};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::segmentation::{Definition, Draft, Peer, Resolution};
 
 use super::addresses::AddressSet;
 use super::networks::{Bound, is_network_policy};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Family, MULTICAST_GROUPS, Peer, Ports, Prefix, Protocol,
     Resolution, Verdict,
 };

@@ -5,9 +5,9 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::look_alikes::Part;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{Definition, Draft};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{Definition, Draft};
 use wardmesh_store::rollups::End;
 
 use super::addresses::AddressSet;

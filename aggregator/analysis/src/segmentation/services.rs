@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
-use wardmesh_domain::state::segmentation::{Direction, Peer, Ports, Prefix, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Direction, Peer, Ports, Prefix, Protocol};
 
 use super::administration;
 use super::protocols::{Meaning, spoken};

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::segmentation::{Direction, Entry, Resolution, Revision, Simulation};
+use wardmesh_domain::state::resources::segmentation::{
+    Direction, Entry, Resolution, Revision, Simulation,
+};
 
 use super::forecast::{Forecast, forecast};
 use super::ipv6::Cover;
@@ -33,7 +35,6 @@ fn stale(history: &History<'_>) -> Option<String> {
     (!latest.is_empty()).then(|| format!("These devices at {} were seen for days after their last simulated flow, so their needs may have changed: {}.", history.site.id, sample(devices)))
 }
 
-#[non_exhaustive]
 pub struct Simulated<'a> {
     /// The result to record.
     pub simulation: Simulation,

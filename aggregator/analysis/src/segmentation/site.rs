@@ -14,11 +14,11 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{self, LookAlike};
 use wardmesh_domain::profiling::explain;
-use wardmesh_domain::state::devices::{Address, Device};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::networks::{Network, SiteNetwork};
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::segmentation::{Definition, Prefix};
+use wardmesh_domain::state::inventory::devices::{Address, Device};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::networks::{Network, SiteNetwork};
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::resources::segmentation::{Definition, Prefix};
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_domain::uses::{self, Shared, Uses};
 

@@ -6,7 +6,7 @@ use data_encoding::HEXLOWER;
 use ipnet::IpNet;
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::segmentation::{Peer, Prefix, Resolution, Revision};
+use wardmesh_domain::state::resources::segmentation::{Peer, Prefix, Resolution, Revision};
 
 use super::addresses::AddressSet;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::Protocol;
-use wardmesh_domain::state::standing::LASTING;
+use wardmesh_domain::state::inventory::standing::LASTING;
+use wardmesh_domain::state::resources::segmentation::Protocol;
 use wardmesh_store::rollups::{End, Row};
 
 use super::services::EPHEMERAL;

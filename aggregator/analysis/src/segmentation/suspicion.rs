@@ -7,11 +7,11 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::{INDICATOR_SEEN, Severity, catalogue};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::Facts;
-use wardmesh_domain::state::devices::LATENESS;
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::segmentation::Direction;
-use wardmesh_domain::state::standing::Period;
+use wardmesh_domain::state::detection::alerts::Facts;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::inventory::devices::LATENESS;
+use wardmesh_domain::state::inventory::standing::Period;
+use wardmesh_domain::state::resources::segmentation::Direction;
 
 use super::monitor::{DRIFT, INTERRUPTION, VIOLATED};
 use super::ruleset::Ruleset;

@@ -1,6 +1,6 @@
 //! Single rules of learning and of the levels, each with a table of cases. [`crate::ward`] explains the rows.
 
-use wardmesh_domain::state::segmentation::{Definition, Direction, Protocol};
+use wardmesh_domain::state::resources::segmentation::{Definition, Direction, Protocol};
 use wardmesh_domain::state::testkit::{site, tenant};
 use wardmesh_store::rollups::Query;
 

@@ -10,8 +10,8 @@ use std::time::Duration;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::segmentation::{Direction, Ports, Protocol};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::segmentation::{Direction, Ports, Protocol};
 use wardmesh_store::rollups::{End, Reply, Row, Scanned};
 
 use super::addresses::AddressSet;

@@ -2,7 +2,9 @@
 
 use std::net::IpAddr;
 
-use wardmesh_domain::state::segmentation::{Definition, Direction, Protocol, Resolution, Verdict};
+use wardmesh_domain::state::resources::segmentation::{
+    Definition, Direction, Protocol, Resolution, Verdict,
+};
 
 use super::deployed::Deployed;
 use super::ruleset::Ruleset;
@@ -19,7 +21,6 @@ pub struct Connection {
 
 /// The verdict of one policy.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Decision {
     pub passes: bool,
     /// The deciding entry, as in `deny inbound any tcp 445`.

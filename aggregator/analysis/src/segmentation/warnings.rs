@@ -2,7 +2,7 @@
 
 use wardmesh_common::id::SiteId;
 use wardmesh_common::wording::FORECAST_MARK;
-use wardmesh_domain::state::segmentation::Prefix;
+use wardmesh_domain::state::resources::segmentation::Prefix;
 
 use super::needs::Need;
 use super::{sample, sample_of};
@@ -14,7 +14,6 @@ const OPEN_NEED: &str = "Open need ";
 const NAMED_MAX: usize = 64;
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Kind {
     /// With the number of later flows that rules from the first half of the history block.
     NewTraffic(u64),
@@ -42,7 +41,6 @@ pub enum Kind {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Warning {
     pub kind: Kind,
     /// The hosts, networks or services that it is about.

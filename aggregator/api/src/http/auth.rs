@@ -14,9 +14,9 @@ use axum::response::{IntoResponse, Response};
 use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::TOKEN_HINT;
-use wardmesh_domain::state::credentials::Credential;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::credentials::Credential;
 
 use super::exports::Export;
 use super::operation::{self, Cost, Credentials, Operation};

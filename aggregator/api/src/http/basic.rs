@@ -5,7 +5,7 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use sha2::{Digest, Sha256};
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::segmentation::DeviceGroup;
+use wardmesh_domain::state::resources::segmentation::DeviceGroup;
 
 use super::auth::bearer;
 use crate::Api;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 use std::net::IpAddr;
 use std::time::Duration;
 use wardmesh_analysis::files::FILE_BYTES_MAX;
-use wardmesh_domain::state::packs::PACK_BYTES_MAX;
+use wardmesh_domain::state::resources::packs::PACK_BYTES_MAX;
 
 use super::problem::{Problem, kinds};
 use crate::Api;

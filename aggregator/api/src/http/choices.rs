@@ -4,12 +4,12 @@ use wardmesh_analysis::exposures::Standing;
 use wardmesh_analysis::search::Attribute;
 use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::correlate::RULES;
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::device_dispositions::Remedy;
-use wardmesh_domain::state::evidence::{Criticality, Lifecycle};
-use wardmesh_domain::state::findings::{Severity, Status};
-use wardmesh_domain::state::profile::Category;
-use wardmesh_domain::state::sinks::{Format, SinkType, Topic};
+use wardmesh_domain::state::detection::findings::{Severity, Status};
+use wardmesh_domain::state::detection::sinks::{Format, SinkType, Topic};
+use wardmesh_domain::state::inventory::evidence::{Criticality, Lifecycle};
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
 
 use crate::backend::Consistency;
 use crate::query::device_filter;
@@ -57,7 +57,7 @@ choices! {
     Expansions = ["detail"];
     ExposureStates = Standing::ALL.map(Standing::as_str);
     FindingOrders = ["newest", "severity"], default "newest";
-    FindingRoles = wardmesh_domain::state::finding_devices::Role::ALL.iter().map(|one| one.as_str());
+    FindingRoles = wardmesh_domain::state::detection::finding_devices::Role::ALL.iter().map(|one| one.as_str());
     FindingStatuses = Status::ALL.iter().map(|one| one.as_str());
     FlowAxes = wardmesh_analysis::flows::matrix::Axis::ALL.map(|(word, _)| word);
     FlowOrders = ["time", "bytes"];
@@ -82,13 +82,13 @@ choices! {
     SinkFormats = Format::ALL.iter().map(|one| one.as_str());
     SinkTypes = SinkType::ALL.iter().map(|one| one.as_str());
     StreamFormats = formats(SinkType::Syslog).iter().map(|one| one.as_str()), default "json";
-    Teams = wardmesh_domain::state::contacts::Team::ALL.iter().map(|one| one.as_str());
+    Teams = wardmesh_domain::state::resources::contacts::Team::ALL.iter().map(|one| one.as_str());
     AddressUses = wardmesh_domain::uses::Use::ALL.iter().map(|one| one.as_str());
     QuestionKinds = wardmesh_analysis::questions::KINDS.into_iter();
     FleetAxes = ["model", "site", "class"].into_iter();
-    Verdicts = wardmesh_domain::state::handling::Verdict::ALL.iter().map(|one| one.as_str());
-    Listings = wardmesh_domain::state::views::Listing::ALL.iter().map(|one| one.as_str());
-    UnitStates = wardmesh_domain::state::work::Progress::ALL.iter().map(|one| one.as_str());
+    Verdicts = wardmesh_domain::state::detection::handling::Verdict::ALL.iter().map(|one| one.as_str());
+    Listings = wardmesh_domain::state::detection::views::Listing::ALL.iter().map(|one| one.as_str());
+    UnitStates = wardmesh_domain::state::detection::work::Progress::ALL.iter().map(|one| one.as_str());
     WorkStatuses = ["open", "overdue", "closed"].into_iter();
     Topics = Topic::ALL.iter().map(|one| one.as_str());
 }

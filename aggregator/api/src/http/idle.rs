@@ -10,8 +10,8 @@ use parking_lot::Mutex;
 use std::collections::HashMap;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::SessionActivity;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::sessions::Session;
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::resources::sessions::Session;
 
 /// Marks a request that a page makes by itself.
 pub(super) const BACKGROUND_HEADER: &str = "x-wardmesh-background";

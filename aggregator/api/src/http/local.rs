@@ -26,7 +26,6 @@ pub struct LocalApi {
 
 impl LocalApi {
     /// Requests run on the current Tokio runtime, which must be multi-threaded.
-    #[doc(hidden)]
     pub fn new(backend: Arc<dyn Backend>) -> Self {
         Self::of(super::router(backend))
     }
@@ -71,7 +70,6 @@ impl LocalApi {
     }
 
     /// Like [`Self::call`], but the body is made as it is read.
-    #[doc(hidden)]
     pub fn open(&self, mut request: Request<Vec<u8>>) -> Response<impl Read + Send + Sync + use<>> {
         request.extensions_mut().insert(ConnectInfo(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))));
         request.extensions_mut().insert(super::auth::Internal);

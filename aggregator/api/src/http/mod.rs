@@ -93,7 +93,7 @@ impl Renderer for Api {
     fn render<'a>(
         &'a self,
         reader: &'a Principal,
-        listing: wardmesh_domain::state::views::Listing,
+        listing: wardmesh_domain::state::detection::views::Listing,
         query: &'a str,
     ) -> BoxFuture<'a, Result<Rendered, Error>> {
         let routes = routes_for(self, reader.clone());

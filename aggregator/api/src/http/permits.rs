@@ -4,7 +4,7 @@
 
 use std::fmt::Write;
 
-use wardmesh_domain::state::credentials::Role::{self, *};
+use wardmesh_domain::state::resources::credentials::Role::{self, *};
 
 use super::problem::{Problem, kinds};
 use crate::access::principal::Principal;

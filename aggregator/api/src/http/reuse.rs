@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::page::ListRequest;
 use super::problem::Problem;
 use crate::Api;
-use crate::query::scans::Weighed;
+use crate::query::long_reads::Weighed;
 use crate::query::{Error, ErrorKind};
 
 struct Answer(Parts, Bytes);

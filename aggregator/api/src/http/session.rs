@@ -5,7 +5,7 @@ use wardmesh_domain::documents::Holder;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::sessions::{Login, Session};
+use wardmesh_domain::state::resources::sessions::{Login, Session};
 
 use super::auth::{bearer, same};
 use super::problem::{Problem, kinds};

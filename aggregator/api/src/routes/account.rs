@@ -14,8 +14,8 @@ use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::Holder;
 use wardmesh_domain::documents::PROVIDER_PREFIX;
 use wardmesh_domain::documents::Person;
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::credentials::{Credential, Grant};
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::resources::credentials::{Credential, Grant};
 
 /// The default and the longest lifetime of a personal token. The identity provider is not asked again while one lasts.
 const LOCAL_TTL: (&str, &str) = ("30d", "90d");

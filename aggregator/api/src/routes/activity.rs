@@ -63,7 +63,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let (authors, sites) =
             (Vec::from_iter(parameters.all("by")), parameters.all_read::<SiteId>("site")?);
         let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
-        let entries = view.deeds(before).take_while(|entry| Some(entry.at) >= since);
+        let entries = view.audit_entries(before).take_while(|entry| Some(entry.at) >= since);
         let entries = entries.filter(|entry| until.is_none_or(|until| entry.at < until));
         let entries =
             entries.filter(|entry| authors.is_empty() || authors.contains(&entry.by.as_str()));

@@ -1,7 +1,7 @@
 //! `/audit`: the audit log of changes and denied requests.
 
 use wardmesh_analysis::summary::display_name;
-use wardmesh_domain::state::audit::Deed;
+use wardmesh_domain::state::audit::AuditEntry;
 
 use crate::http::page::take;
 use crate::http::permits::Permit;
@@ -55,7 +55,7 @@ struct DeedView {
 }
 
 impl DeedView {
-    fn of(view: &Pinned<'_>, deed: &Deed) -> Self {
+    fn of(view: &Pinned<'_>, deed: &AuditEntry) -> Self {
         let provenance = view.provenance(deed);
         Self {
             tenant: deed.tenant.to_string(),
@@ -104,7 +104,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let any = |wanted: &[&str], is: &str| wanted.is_empty() || wanted.contains(&is);
         let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
         let taken = take(
-            state.deeds(before),
+            state.audit_entries(before),
             (paging.limit, usize::MAX),
             |deed| deed.place.to_be_bytes().to_vec(),
             |deed| any(&about, &deed.about) && any(&by, &deed.by) && any(&what, &deed.what),

@@ -11,7 +11,7 @@ use futures::stream;
 use tokio::sync::OwnedSemaphorePermit;
 use wardmesh_domain::documents::BackupSchedule;
 use wardmesh_domain::documents::LatestBackup;
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_store::rollups::Bundle;
 
 use super::members::built;

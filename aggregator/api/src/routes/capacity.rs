@@ -1,6 +1,6 @@
 //! `GET /capacity`: the fill of the cluster's bounded tables.
 
-use wardmesh_domain::state::usage::Usage;
+use wardmesh_domain::state::detection::usage::Usage;
 
 use crate::routes::prelude::*;
 

@@ -2,9 +2,9 @@
 
 use wardmesh_analysis::summary::display_name;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::Status;
-use wardmesh_domain::state::undo::Undoable;
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::detection::undo::Undoable;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::http::page::descending;
 use crate::http::permits::{LABEL, Permit, Reach};

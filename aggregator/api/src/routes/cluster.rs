@@ -4,8 +4,8 @@
 
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::documents::LatestBackup;
-use wardmesh_domain::state::digest::{DIGESTS_MAX, Digest};
-use wardmesh_domain::state::retired_nodes::RetiredNode;
+use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
+use wardmesh_domain::state::storage::digest::{DIGESTS_MAX, Digest};
 
 use crate::backend::{ClusterStatus, InitError, InitRequest, Member, MemberStatus};
 use crate::http::page::{LIMIT_MAX, Page};

@@ -7,8 +7,8 @@ use wardmesh_connectors::inventories;
 use wardmesh_connectors::sinks::health::connector_key;
 use wardmesh_connectors::tickets::Options;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::alerts::Alerts;
-use wardmesh_domain::state::connectors::{Connector, Settings, Source};
+use wardmesh_domain::state::detection::alerts::Alerts;
+use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
 
 use super::sinks::{choice, secret_change, store_secret};
 use crate::routes::prelude::*;

@@ -1,6 +1,6 @@
 //! `/sites/{id}/contacts`: the desks that response cards name.
 
-use wardmesh_domain::state::contacts::{Contact, Team};
+use wardmesh_domain::state::resources::contacts::{Contact, Team};
 
 use crate::http::choices::{Teams, not_among};
 use crate::routes::prelude::*;

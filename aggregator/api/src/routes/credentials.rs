@@ -4,8 +4,8 @@ use sha2::{Digest, Sha256};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::span;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::credentials::{Credential, Grant, Role};
 use wardmesh_domain::state::intents::Decision;
+use wardmesh_domain::state::resources::credentials::{Credential, Grant, Role};
 
 use crate::access::draw;
 use crate::access::principal::token_id;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use wardmesh_common::time::span;
-use wardmesh_domain::state::settings::{
+use wardmesh_domain::state::detection::settings::{
     Authorisation, DetectionSettings, HostRole, LearningPeriod,
 };
 

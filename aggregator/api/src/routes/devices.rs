@@ -5,7 +5,7 @@ use std::hash::BuildHasher;
 
 use axum::http::HeaderMap;
 use wardmesh_analysis::exposures::Matcher;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use crate::http::conditional::Tag;
 use crate::http::page::{LIMIT_MAX, Page};

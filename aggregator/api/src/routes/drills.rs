@@ -1,7 +1,7 @@
 //! `/drills`: timed exercises for staff.
 
 use axum::http::header;
-use wardmesh_domain::state::drills::{Drill, DrillAnswer, DrillStart};
+use wardmesh_domain::state::resources::drills::{Drill, DrillAnswer, DrillStart};
 
 use crate::drill_scripts::{self, Exercise};
 use crate::http::choices::{Exercises, not_among};

@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use wardmesh_analysis::local_time;
 use wardmesh_common::domain_name::owned_domain;
+use wardmesh_domain::state::detection::exceptions::suppression_id;
+use wardmesh_domain::state::detection::suppression_terms::{HOSTS_MAX, NEVER, Terms};
+use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::exception_list::Exception;
-use wardmesh_domain::state::exceptions::suppression_id;
-use wardmesh_domain::state::suppression_terms::{HOSTS_MAX, NEVER, Terms};
-use wardmesh_domain::state::suppressions::{Scope, Suppress};
 
 use super::suppressions::Lifting;
 use super::suppressions::{Preview, covered};

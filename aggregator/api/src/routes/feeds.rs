@@ -2,8 +2,8 @@
 
 use wardmesh_analysis::files::json;
 use wardmesh_common::advisory::cve;
-use wardmesh_domain::state::feeds::{Check, Feed, Progress};
-use wardmesh_domain::state::imports::{Part, PartImport};
+use wardmesh_domain::state::vulnerabilities::feeds::{Check, Feed, Progress};
+use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 
 use crate::http::body::Upload;
 use crate::routes::prelude::*;

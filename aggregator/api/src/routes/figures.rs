@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_domain::state::intents::Note;
-use wardmesh_domain::state::risk_history::{DAYS_MAX, day};
+use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, day};
 
 use super::prelude::*;
 use crate::query::figures::history::{self, Day};

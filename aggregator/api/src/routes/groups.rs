@@ -1,8 +1,8 @@
 //! `/groups`: device groups, which firewalls and NAC servers fetch as feeds.
 
 use sha2::{Digest, Sha256};
-use wardmesh_domain::state::segmentation::{DeviceGroup, GroupChange, GroupSettings};
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_domain::state::resources::segmentation::{DeviceGroup, GroupChange, GroupSettings};
 
 use super::credentials::expiry;
 use crate::access::draw;

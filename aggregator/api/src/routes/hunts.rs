@@ -3,7 +3,7 @@
 use wardmesh_analysis::files;
 use wardmesh_analysis::indicators::IndicatorList;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::hunts::{NewSearch, Search};
+use wardmesh_domain::state::detection::hunts::{NewSearch, Search};
 
 use crate::http::body::Upload;
 use crate::http::page::descending;

@@ -3,7 +3,7 @@
 use futures::future::BoxFuture;
 use wardmesh_analysis::exposures::Selection;
 use wardmesh_analysis::lists::Type;
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
 
 use super::findings::FindingView;
 use crate::http::openapi::IntoParams;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_analysis::networks::list::{Draft, prefix};
-use wardmesh_domain::state::networks::{Network, NetworkChange, SiteNetwork};
+use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
 
 use crate::http::body::{Change, given};
 use crate::query::networks::commit;

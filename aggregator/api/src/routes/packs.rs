@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 use wardmesh_domain::classify::{ImportedPack, Knowledge};
 use wardmesh_domain::profiling::{differences, reclassified};
-use wardmesh_domain::state::is_recorded;
-use wardmesh_domain::state::packs::Pack;
+use wardmesh_domain::state::inventory::facts::is_recorded;
+use wardmesh_domain::state::resources::packs::Pack;
 
 use crate::http::body::PackText;
 use crate::http::openapi::IntoParams;
-use crate::query::scans::visible_devices;
+use crate::query::long_reads::visible_devices;
 use crate::routes::prelude::*;
 
 /// A dry run lists the changes of this many devices and counts the rest.

@@ -1,7 +1,7 @@
 //! `/policies` and `/patches`: segmentation policies, virtual patches and blocks.
 
-use wardmesh_domain::state::segmentation::{Draft, Step};
-use wardmesh_domain::state::v1::policies::Policy;
+use wardmesh_domain::state::resources::segmentation::{Draft, Step};
+use wardmesh_domain::state::resources::v1::policies::Policy;
 
 use self::view::PolicyView;
 

@@ -9,9 +9,9 @@ use self::group::GroupView;
 use crate::access::hash;
 use crate::http::choices::{QuestionKinds, not_among};
 use crate::query::Error;
+use crate::query::long_reads::Weighed;
 use crate::query::look_alikes;
 use crate::query::requester::Requester;
-use crate::query::scans::Weighed;
 use crate::routes::prelude::*;
 
 mod group;

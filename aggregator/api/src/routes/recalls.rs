@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 
 use wardmesh_analysis::exposures::{Matcher, OTHER_FILE, Selection, Survey};
 use wardmesh_analysis::recalls;
-use wardmesh_domain::state::feeds::{Feed, Progress};
-use wardmesh_domain::state::imports::{Part, PartImport};
-use wardmesh_domain::state::recalls::Recall;
+use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
+use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
+use wardmesh_domain::state::vulnerabilities::recalls::Recall;
 
 use super::exposures::{EquipmentView, with_equipment};
 use crate::http::body::Upload;

@@ -2,7 +2,7 @@
 
 use wardmesh_analysis::flows::TOTALS_MAX;
 use wardmesh_analysis::remote_access::{Sessions, Target};
-use wardmesh_domain::state::remote_access::VendorKey;
+use wardmesh_domain::state::resources::remote_access::VendorKey;
 use wardmesh_store::rollups::Grain;
 
 use super::flows::view::{HostView, Hosts, direction};

@@ -2,7 +2,7 @@
 
 use wardmesh_analysis::exposures::{Feeds, Gap, Survey};
 use wardmesh_analysis::sbom;
-use wardmesh_domain::state::sboms::{Component, Sbom, Statement};
+use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement};
 
 use super::exposures::read_model;
 use crate::http::body::Upload;

@@ -2,7 +2,7 @@
 
 use wardmesh_common::id::SensorId;
 use wardmesh_domain::state::command::{Action, Enrol};
-use wardmesh_domain::state::sensors::Sensor;
+use wardmesh_domain::state::sensing::sensors::Sensor;
 
 use crate::http::choices::SensorStates;
 use crate::http::page::{LIMIT_MAX, Page, take};

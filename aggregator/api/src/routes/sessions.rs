@@ -1,6 +1,6 @@
 //! `/sessions`: the users who are signed in to the console.
 
-use wardmesh_domain::state::sessions::Session;
+use wardmesh_domain::state::resources::sessions::Session;
 
 use crate::http::page::take;
 use crate::routes::prelude::*;

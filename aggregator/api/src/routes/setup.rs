@@ -1,7 +1,7 @@
 //! `/setup`: the skipped steps of the set-up checklist, and the machine of `serve`.
 
 use wardmesh_domain::documents::SkippedSteps;
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::prelude::*;
 use crate::backend::machine::{MachineChange, MachineStatus};

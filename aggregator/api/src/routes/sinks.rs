@@ -5,9 +5,11 @@ use wardmesh_connectors::sinks::message::Message;
 use wardmesh_connectors::sinks::settings;
 use wardmesh_connectors::sinks::transport::Sender;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::sinks::{
+    AddSink, Filter, Format, Settings, Sink, SinkType, Topic,
+};
 use wardmesh_domain::state::intents::Note;
-use wardmesh_domain::state::sinks::{AddSink, Filter, Format, Settings, Sink, SinkType, Topic};
 
 use crate::backend::machine::MachineChange;
 use crate::http::choices::{Severities, SinkFormats, SinkTypes, Topics, not_among};

@@ -1,7 +1,7 @@
 //! `/sites`: the facilities in the order of their names.
 
 use wardmesh_domain::state::command::{Action, DefineSite};
-use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::sensing::sites::Site;
 
 use crate::http::page::take;
 use crate::routes::prelude::*;

@@ -13,7 +13,7 @@ use wardmesh_connectors::sinks::formats::render;
 use wardmesh_connectors::sinks::message::Kind;
 use wardmesh_connectors::sinks::message::Message;
 use wardmesh_connectors::sinks::settings::formats;
-use wardmesh_domain::state::sinks::{Filter, Format, SinkType, Topic};
+use wardmesh_domain::state::detection::sinks::{Filter, Format, SinkType, Topic};
 
 use super::sinks::{choice, filter};
 use crate::access::principal::Principal;

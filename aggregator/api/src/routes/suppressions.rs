@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::cmp::Reverse;
 
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::suppression_terms::Terms;
-use wardmesh_domain::state::suppressions::{Scope, Suppression};
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::detection::suppression_terms::Terms;
+use wardmesh_domain::state::detection::suppressions::{Scope, Suppression};
 
 use super::exceptions::NewException;
 use crate::http::choices::Rules;

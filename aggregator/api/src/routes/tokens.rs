@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use wardmesh_common::tls::token::Token;
-use wardmesh_domain::state::enrolment::{self, Invite};
+use wardmesh_domain::state::sensing::enrolment::{self, Invite};
 
 use crate::http::page::descending;
 use crate::routes::prelude::*;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::Status;
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::routes::prelude::*;
 

@@ -1,8 +1,8 @@
 //! `/views`: named filters, and their deliveries.
 
 use wardmesh_analysis::utilisation::{Calendar, DAYS};
-use wardmesh_domain::state::sinks::Topic;
-use wardmesh_domain::state::views::{Listing, SavedView, Schedule, Settings};
+use wardmesh_domain::state::detection::sinks::Topic;
+use wardmesh_domain::state::detection::views::{Listing, SavedView, Schedule, Settings};
 
 use super::sinks::choice;
 use crate::http::choices::Listings;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use wardmesh_analysis::exposures::{Unseen, Urgency};
 use wardmesh_analysis::work::SELECTION_PREFIX;
-use wardmesh_domain::state::work::{Progress, Task, WorkItem};
+use wardmesh_domain::state::detection::work::{Progress, Task, WorkItem};
 
 use crate::http::choices::WorkStatuses;
 use crate::http::page::Taken;

@@ -1,7 +1,7 @@
 //! What was published, from the file to the list.
 
 use serde_json::{Value, json};
-use wardmesh_domain::state::advisories::ID_BYTES_MAX;
+use wardmesh_domain::state::vulnerabilities::advisories::ID_BYTES_MAX;
 
 use super::fake::{Client, client, fake};
 

@@ -2,9 +2,9 @@
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::LatestBackup;
-use wardmesh_domain::state::documents::{Batch, Change};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::resources::documents::{Batch, Change};
 use wardmesh_domain::state::testkit::site;
 
 use super::fake::{Client, fake};

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::audit::Deed;
-use wardmesh_domain::state::changes::Change;
-use wardmesh_domain::state::drills::PARTICIPANT_DRILLS_MAX;
+use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::detection::changes::Change;
+use wardmesh_domain::state::resources::drills::PARTICIPANT_DRILLS_MAX;
 
 use super::fake::{Answer, Client, fake};
 
@@ -100,7 +100,7 @@ async fn drills_change_no_real_data_and_feed_no_sink() {
         }
         // Sinks read the change feed and the audit log.
         let state = node.state.lock();
-        (lists, Change::all(&state).count(), Deed::all(&state).count())
+        (lists, Change::all(&state).count(), AuditEntry::all(&state).count())
     };
     let before = real_data().await;
     for exercise in crate::drill_scripts::all() {

@@ -45,7 +45,7 @@ async fn the_overview_the_lists_the_report_and_the_mail_agree() {
         let mail = api
             .render(
                 &Principal::system(tenant()),
-                wardmesh_domain::state::views::Listing::Report,
+                wardmesh_domain::state::detection::views::Listing::Report,
                 site,
             )
             .await

@@ -6,10 +6,10 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_analysis::cmms::join;
-use wardmesh_domain::state::assets::ASSETS_MAX;
-use wardmesh_domain::state::cmms::ListChange;
-use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
+use wardmesh_domain::state::inventory::cmms::ListChange;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::testkit::{Fleet, from_ip, says, tenant};
 

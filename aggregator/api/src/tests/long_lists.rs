@@ -3,14 +3,14 @@
 use serde_json::Value;
 use wardmesh_common::mud::Allowed;
 use wardmesh_domain::state::command::{Action, Command, Signed};
-use wardmesh_domain::state::enrolment::Invite;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
+use wardmesh_domain::state::detection::v1::hunts::Quarry;
 use wardmesh_domain::state::intents::{Decision, Intent};
-use wardmesh_domain::state::labels::{Label, Speaker};
-use wardmesh_domain::state::suppressions::{Scope, Suppress};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
+use wardmesh_domain::state::resources::v1::policies::{NAME_LENGTH_MAX, Policy};
+use wardmesh_domain::state::sensing::enrolment::Invite;
 use wardmesh_domain::state::testkit::{at, site, tenant};
-use wardmesh_domain::state::v1::hunts::Quarry;
-use wardmesh_domain::state::v1::policies::{NAME_LENGTH_MAX, Policy};
 
 use super::fake::{Client, Fake, fake};
 use crate::backend::Backend;

@@ -12,7 +12,7 @@ use axum::{Json, Router};
 use data_encoding::BASE64URL_NOPAD;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::testkit::at;
 
 use super::decisions::send;

@@ -6,7 +6,7 @@ use std::path::Path;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::json;
-use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::resources::credentials::Role;
 
 use super::fake::{Client, fake};
 use crate::access::principal::Principal;

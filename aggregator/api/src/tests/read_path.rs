@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 use wardmesh_analysis::device_index::Facets;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::feeds::Feed;
-use wardmesh_domain::state::imports::{Part, PartImport};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::testkit::{Dice, Fleet, flow, host, says, tenant};
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 use wardmesh_store::rollups::{Query, Rollups};
 
 use super::fake::{Client, Fake, fake};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory};
+use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory};
 
 use super::fake::{Client, fake};
 use crate::Api;

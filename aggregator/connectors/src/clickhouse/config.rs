@@ -42,7 +42,6 @@ impl ClickHouseConfig {
     }
 
     /// Adds the values of its optional keys below a section.
-    #[doc(hidden)]
     pub fn defaults(&self, defaults: Defaults, section: &str) -> Defaults {
         defaults
             .with(&format!("{section}.database"), &self.database.0)

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::shipped::Span;
+use wardmesh_domain::state::resources::shipped::Span;
 use wardmesh_store::EventQuery;
 
 /// Why events are missing from an answer.

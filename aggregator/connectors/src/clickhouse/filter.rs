@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::shipped::Span;
+use wardmesh_domain::state::resources::shipped::Span;
 use wardmesh_store::{EventQuery, EventRef};
 
 use super::row::origin;

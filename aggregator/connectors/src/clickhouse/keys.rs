@@ -42,7 +42,7 @@ pub(super) fn masked(indicators: &str) -> BTreeMap<u64, BTreeSet<u64>> {
     let mut masks = BTreeMap::<_, BTreeSet<_>>::new();
     for ioc in indicators
         .lines()
-        .map(wardmesh_domain::state::hunts::indicator_of)
+        .map(wardmesh_domain::state::detection::hunts::indicator_of)
         .filter_map(Ioc::canonical)
     {
         let (mask, key) = match ioc {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::findings::{Severity, Status};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::{Severity, Status};
 use wardmesh_store::archive::ArchiveFile;
 
 /// Longer than the restart of a server.

@@ -2,9 +2,9 @@
 
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::shipped::Span;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::resources::shipped::Span;
 
 /// The finding for an incomplete span. It is raised once for each day of arrival, which is one partition.
 pub fn alerts(state: &State, span: &Span) -> Option<Alerts> {

@@ -10,20 +10,16 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::shipped::Span;
+use wardmesh_domain::state::resources::shipped::Span;
 
 mod binary;
 mod client;
-#[allow(missing_docs)]
 mod config;
-#[allow(missing_docs)]
 pub mod coverage;
 mod filter;
 mod keys;
-#[allow(missing_docs)]
 pub mod lag;
 pub mod loss;
-#[allow(missing_docs)]
 mod read;
 pub mod row;
 mod schema;
@@ -49,13 +45,11 @@ pub struct History {
 
 impl History {
     /// Reads the CA and password files, and does not connect yet.
-    #[doc(hidden)]
     pub fn new(config: ClickHouseConfig) -> Result<Self, String> {
         Ok(Self { client: Client::new(&config)?, config })
     }
 
     /// Returns when every shard has written its part of the [encoded](encode) rows.
-    #[doc(hidden)]
     pub fn insert(&self, rows: &[u8]) -> Result<(), HistoryError> {
         self.client.write(
             &format!(
@@ -68,7 +62,6 @@ impl History {
     }
 
     /// Whether every event of a span is stored.
-    #[doc(hidden)]
     pub fn holds(&self, span: &Span) -> Result<bool, HistoryError> {
         Ok(self.count(&filter::of_span(span))?.0 >= span.events)
     }
@@ -85,7 +78,6 @@ impl History {
     }
 
     /// The start of the oldest UTC day that is retained; `None` if all are.
-    #[doc(hidden)]
     pub fn retained_from(&self, now: Timestamp) -> Option<Timestamp> {
         let days = self.config.retention_days;
         (days > 0).then(|| midnight(day(now).saturating_sub(days)))

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use wardmesh_analysis::hunts::end_of;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::shipped::{SPAN_EVENTS_MAX, Span};
+use wardmesh_domain::state::resources::shipped::{SPAN_EVENTS_MAX, Span};
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventPage, EventQuery, EventRef};
 
 use super::binary::Value;
@@ -46,7 +46,6 @@ pub struct Recalled {
 
 impl History {
     /// Reads from `spans`. After a failure, the page ends and all that remains is reported as missing.
-    #[doc(hidden)]
     pub fn read(&self, recall: &Recall, spans: &[Span]) -> Recalled {
         let mut spans: Vec<_> = spans.iter().copied().filter(|span| recall.wants(span)).collect();
         let (mut found, began) = (Recalled::default(), Instant::now());

@@ -23,7 +23,6 @@ const MIGRATIONS: &[Migration] = &[
 
 impl History {
     /// Applies the migrations that are due, or all of them if a table is missing.
-    #[doc(hidden)]
     pub fn migrate(&self) -> Result<(), HistoryError> {
         let database = &self.config.database;
         let mut names = vec![
@@ -110,7 +109,6 @@ impl History {
     }
 
     /// Drops the events that arrived on days before that of `limit`.
-    #[doc(hidden)]
     pub fn drop_before(&self, limit: Timestamp) -> Result<(), HistoryError> {
         let date = |day| format!("'{:.10}'", midnight(day).to_rfc3339_millis());
         let select =

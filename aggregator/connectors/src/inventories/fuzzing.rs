@@ -5,7 +5,7 @@ use std::hint::black_box;
 
 use serde_json::Value;
 use wardmesh_common::id::{DeviceId, MintedId, SiteId};
-use wardmesh_domain::state::connectors::{Settings, Source};
+use wardmesh_domain::state::resources::connectors::{Settings, Source};
 
 use super::netbox::Snapshot;
 use super::plan::{Observed, Plan};

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use ipnet::IpNet;
 use serde_json::{Value, json};
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::state::connectors::Settings;
-use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::inventory::networks::Network;
+use wardmesh_domain::state::resources::connectors::Settings;
 
 use super::netbox::Snapshot;
 use super::scopes;

@@ -3,9 +3,9 @@
 use serde_json::json;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{Person, PersonEvent, find};
-use wardmesh_domain::state::changes::{Change, Changed};
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::sinks::{Sink, SinkType, Topic};
+use wardmesh_domain::state::detection::changes::{Change, Changed};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::sinks::{Sink, SinkType, Topic};
 use wardmesh_domain::state::{State, Stored};
 
 use super::feed::Reader;
@@ -20,7 +20,7 @@ pub fn sink<'a>(state: &'a State, tenant: &TenantId) -> Option<&'a Sink> {
 
 pub(super) fn message(reader: &Reader, state: &State, change: &Change) -> Option<Message> {
     let Changed::Audit(number) = change.subject else { return None };
-    let entry = state.deed(number).filter(|entry| entry.tenant == reader.tenant)?;
+    let entry = state.audit_entry(number).filter(|entry| entry.tenant == reader.tenant)?;
     let title = match PersonEvent::of(entry)? {
         PersonEvent::Reset => "Your password and second factor were reset",
         PersonEvent::Renewed => "Your password and second factor were replaced",

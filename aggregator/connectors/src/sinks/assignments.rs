@@ -7,10 +7,10 @@ use wardmesh_analysis::findings;
 use wardmesh_analysis::guides;
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_domain::documents::Person;
-use wardmesh_domain::state::audit::Deed;
-use wardmesh_domain::state::changes::{Change, Changed};
-use wardmesh_domain::state::notices::{Notice, Occasion};
-use wardmesh_domain::state::work::{Origin, WorkItem};
+use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::detection::changes::{Change, Changed};
+use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::work::{Origin, WorkItem};
 use wardmesh_domain::state::{State, Stored};
 
 use super::feed::Reader;
@@ -21,7 +21,7 @@ pub(super) fn message(reader: &Reader, state: &State, change: &Change) -> Option
     let message = match &change.subject {
         _ if change.tenant != reader.tenant => None,
         Changed::Notice(notice) => of_work(reader, state, change, notice),
-        Changed::Audit(number) => of_finding(reader, state, change, state.deed(*number)?),
+        Changed::Audit(number) => of_finding(reader, state, change, state.audit_entry(*number)?),
         Changed::Finding(_) | Changed::Exposure(_) => None,
     };
     message.filter(|message| !message.to.is_empty())
@@ -68,7 +68,12 @@ fn of_work(reader: &Reader, state: &State, change: &Change, notice: &Notice) -> 
     })
 }
 
-fn of_finding(reader: &Reader, state: &State, change: &Change, entry: &Deed) -> Option<Message> {
+fn of_finding(
+    reader: &Reader,
+    state: &State,
+    change: &Change,
+    entry: &AuditEntry,
+) -> Option<Message> {
     let (_, assignee) = entry.detail.split_once("assignee=").filter(|_| entry.what == "finding")?;
     let finding = state.finding(&change.tenant, entry.about.parse::<FindingId>().ok()?)?;
     if finding.assignee != assignee || entry.by == assignee {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::sinks::Cursor;
+use wardmesh_domain::state::detection::sinks::Cursor;
 
 use super::message::Message;
 

@@ -13,8 +13,8 @@ use wardmesh_analysis::exposures::{
     Assessed, Catalogue, Equipment, Matcher, Rated, Standing, Urgency,
 };
 use wardmesh_common::id::{SiteId, TenantId};
-use wardmesh_domain::state::announced::{Announced, ExposureDelta, NewExposure, Unit};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::announced::{Announced, ExposureDelta, NewExposure, Unit};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::{State, Stored};
 
 /// The limits of one message. Further units go into further messages; the advisory lists further CVEs.
@@ -38,7 +38,6 @@ pub(super) fn split_remedy(exposure: &NewExposure) -> (Option<Urgency>, Option<&
 }
 
 /// Each tenant's exposures at its latest assessment, with their first units.
-#[doc(hidden)]
 #[derive(Clone, Default)]
 pub struct Current(Arc<Mutex<BTreeMap<TenantId, Arc<[NewExposure]>>>>);
 

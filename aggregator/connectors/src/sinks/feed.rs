@@ -3,10 +3,10 @@
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::changes::{Change, Changed, FindingChange, Transition};
-use wardmesh_domain::state::findings::{Finding, Severity};
-use wardmesh_domain::state::sinks::{Cursor, Filter, Topic};
-use wardmesh_domain::state::steps::CHANGE_DIGEST;
+use wardmesh_domain::state::detection::changes::{Change, Changed, FindingChange, Transition};
+use wardmesh_domain::state::detection::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::sinks::{Cursor, Filter, Topic};
+use wardmesh_domain::state::detection::steps::CHANGE_DIGEST;
 
 use super::message::Message;
 
@@ -33,7 +33,7 @@ impl Reader {
                 has_parts(&finding.rule) || self.worsened(state, finding).is_some()
             }
             Some(Changed::Audit(number)) if self.filter.topics.contains(&Topic::Assignments) => {
-                let id = state.deed(*number).and_then(|entry| entry.about.parse().ok());
+                let id = state.audit_entry(*number).and_then(|entry| entry.about.parse().ok());
                 id.and_then(|id| state.finding(&self.tenant, id))
                     .is_some_and(|one| has_parts(&one.rule))
             }
@@ -87,7 +87,7 @@ impl Reader {
             return Some(Message::gap(self, change.at, expected..=self.cursor.change));
         }
         if let (Changed::Audit(number), Some(next)) = (&change.subject, self.cursor.audit) {
-            let next = next.max(state.retained_deeds().start);
+            let next = next.max(state.retained_audit_entries().start);
             self.cursor.audit = Some(next.min(*number) + 1);
             if next < *number {
                 return self.audit(state, next);
@@ -135,7 +135,8 @@ impl Reader {
 
     fn audit(&self, state: &State, number: u64) -> Option<Message> {
         let is_wanted = self.filter.topics.contains(&Topic::Audit) && self.filter.sites.is_none();
-        let deed = state.deed(number).filter(|deed| is_wanted && deed.tenant == self.tenant)?;
+        let deed =
+            state.audit_entry(number).filter(|deed| is_wanted && deed.tenant == self.tenant)?;
         Some(Message::audit(self, state, deed))
     }
 }

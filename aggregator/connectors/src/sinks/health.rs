@@ -4,26 +4,25 @@ use super::Environment;
 use std::collections::BTreeSet;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{BackupSchedule, LatestBackup, find};
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::audit::DEEDS_MAX;
-use wardmesh_domain::state::changes::CHANGES_MAX;
-use wardmesh_domain::state::connectors::Connector;
-use wardmesh_domain::state::findings::{Severity, Status};
-use wardmesh_domain::state::sinks::Sink;
+use wardmesh_domain::state::audit::AUDIT_ENTRIES_MAX;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::changes::CHANGES_MAX;
+use wardmesh_domain::state::detection::findings::{Severity, Status};
+use wardmesh_domain::state::detection::sinks::Sink;
+use wardmesh_domain::state::resources::connectors::Connector;
 use wardmesh_domain::state::{State, Stored};
 
 /// Longer than the restart of a receiver.
 const FAILING_AFTER: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// Leaves a month to act at 180 audit entries a day.
-const AUDIT_BACKLOG_MAX: u64 = DEEDS_MAX / 10 * 9;
+const AUDIT_BACKLOG_MAX: u64 = AUDIT_ENTRIES_MAX / 10 * 9;
 
 const SINK_BACKLOG_MAX: u64 = CHANGES_MAX as u64 / 2;
 
 const FILES_OF: &str = "Deliveries from node ";
 
 /// The key of a failing connector's finding.
-#[doc(hidden)]
 pub fn connector_key(name: &str) -> AlertKey {
     AlertKey::new("connector-failing", None, name)
 }
@@ -60,10 +59,11 @@ pub fn review(state: &State, tenant: &TenantId) -> Alerts {
         set(connector_key(name), Severity::Medium, fault);
     }
     let delivered = sinks().filter_map(|sink| sink.progress.cursor.audit).max().unwrap_or(0);
-    let is_at_risk = state.retained_deeds().end.saturating_sub(delivered) >= AUDIT_BACKLOG_MAX;
+    let is_at_risk =
+        state.retained_audit_entries().end.saturating_sub(delivered) >= AUDIT_BACKLOG_MAX;
     let title = || {
         format!(
-            "The audit log keeps {DEEDS_MAX} entries, and no sink has received the oldest, which are overwritten next"
+            "The audit log keeps {AUDIT_ENTRIES_MAX} entries, and no sink has received the oldest, which are overwritten next"
         )
     };
     set(
@@ -99,7 +99,6 @@ fn review_backups(state: &State, tenant: &TenantId, alerts: &mut Alerts) {
 }
 
 /// The finding about the secret files that one node lacks. A follower needs them when it becomes the leader.
-#[doc(hidden)]
 pub fn review_files(
     state: &State,
     tenant: &TenantId,
@@ -126,7 +125,6 @@ pub fn review_files(
 }
 
 /// The names of the secret files that a tenant's sinks and connectors read.
-#[doc(hidden)]
 pub fn secret_files(state: &State, tenant: &TenantId) -> BTreeSet<String> {
     let sinks = Sink::all(state).filter(|sink| sink.tenant == *tenant);
     let connectors = Connector::all(state).filter(|connector| connector.tenant == *tenant);
@@ -147,7 +145,6 @@ fn fault(state: &State, sink: &Sink) -> Option<String> {
 }
 
 /// The warning for a backlog that may leave the change feed before it is delivered.
-#[doc(hidden)]
 pub fn overflow_warning(backlog: u64) -> Option<String> {
     (backlog >= SINK_BACKLOG_MAX)
         .then(|| format!("{backlog} changes behind, and the change feed keeps {CHANGES_MAX}"))

@@ -13,14 +13,14 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Deadlines, Person, find};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::announced::{NewExposure, Unit};
-use wardmesh_domain::state::audit::Deed;
-use wardmesh_domain::state::changes::{Change, FindingChange, Transition};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::findings::{Finding, Severity, Status};
+use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::detection::announced::{NewExposure, Unit};
+use wardmesh_domain::state::detection::changes::{Change, FindingChange, Transition};
+use wardmesh_domain::state::detection::findings::{Finding, Severity, Status};
+use wardmesh_domain::state::inventory::devices::Device;
 
-use wardmesh_domain::state::notices::{Notice, Occasion};
-use wardmesh_domain::state::steps::CHANGE;
+use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::steps::CHANGE;
 
 use super::exposures::split_remedy;
 use super::feed::Reader;
@@ -312,7 +312,7 @@ impl Message {
     }
 
     /// The facts are the entry as `GET /audit` has it, so a receiver can verify the hash chain.
-    pub(super) fn audit(reader: &Reader, state: &State, deed: &Deed) -> Self {
+    pub(super) fn audit(reader: &Reader, state: &State, deed: &AuditEntry) -> Self {
         let provenance = state.provenance(deed);
         let hash = HEXLOWER.encode(&deed.hash());
         let given = |text: &str| (!text.is_empty()).then(|| text.to_owned());

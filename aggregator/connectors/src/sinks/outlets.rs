@@ -5,8 +5,8 @@ use std::io::ErrorKind;
 
 use url::Url;
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::state::connectors::Connector;
-use wardmesh_domain::state::sinks::Sink;
+use wardmesh_domain::state::detection::sinks::Sink;
+use wardmesh_domain::state::resources::connectors::Connector;
 use wardmesh_domain::state::{State, Stored};
 
 use super::Environment;
@@ -15,7 +15,6 @@ use crate::outbound::host_of;
 
 /// A sink or a connector.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Outlet {
     /// Its owner.
     pub tenant: TenantId,
@@ -77,14 +76,12 @@ impl Outlet {
 
 impl Environment {
     /// The secrets of these outlets that can be sent to any host.
-    #[doc(hidden)]
     pub fn unbound_secrets<'a>(&self, outlets: &'a [Outlet]) -> BTreeSet<&'a str> {
         let used = outlets.iter().filter_map(|one| one.secret.as_deref());
         used.filter(|name| self.secret_hosts.iter().all(|(bound, _)| bound != name)).collect()
     }
 
     /// The bound names for which none of these tenants has a file. Blocks.
-    #[doc(hidden)]
     pub fn bindings_without_file(&self, tenants: &[TenantId]) -> BTreeSet<&str> {
         let bound = self.secret_hosts.iter().map(|(name, _)| name.as_str());
         bound

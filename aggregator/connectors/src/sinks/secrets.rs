@@ -26,7 +26,6 @@ impl Environment {
     }
 
     /// The name of a secret that was given by name or by its full path.
-    #[doc(hidden)]
     pub fn secret_name(&self, tenant: &TenantId, given: &str) -> Result<String, String> {
         let directory = self.secrets_of(tenant)?;
         let name =
@@ -74,7 +73,6 @@ impl Environment {
     }
 
     /// The reason why a secret cannot be read on this node, if there is one. Blocks.
-    #[doc(hidden)]
     pub fn secret_fault(&self, tenant: &TenantId, name: &str) -> Option<String> {
         self.secret_lines(tenant, name).err()
     }

@@ -1,7 +1,7 @@
 //! Validates a sink's settings, and keeps secrets out of them. No error quotes a URL.
 
 use url::Url;
-use wardmesh_domain::state::sinks::{Format, Settings, SinkType, Topic};
+use wardmesh_domain::state::detection::sinks::{Format, Settings, SinkType, Topic};
 
 const NAME_LENGTH_MAX: usize = 64;
 const URL_LENGTH_MAX: usize = 2_048;
@@ -32,7 +32,6 @@ pub const fn formats(kind: SinkType) -> &'static [Format] {
         SinkType::Email => &[Text],
         SinkType::Splunk => &[Json, Ocsf, Ecs, Cef],
         SinkType::Alertmanager => &[Json],
-        _ => &[],
     }
 }
 
@@ -147,7 +146,6 @@ pub(super) fn parse_url(kind: SinkType, text: &str) -> Result<Url, String> {
         SinkType::Syslog => &["tls", "tcp", "udp"],
         SinkType::Email => &["smtp", "smtps"],
         SinkType::Webhook | SinkType::Splunk | SinkType::Alertmanager => &["https", "http"],
-        _ => return Err(unsupported(kind)),
     };
     let expected =
         format!("type {kind} needs a URL of the form {}://HOST[:PORT]", schemes.join("|"));
@@ -161,10 +159,6 @@ pub(super) fn parse_url(kind: SinkType, text: &str) -> Result<Url, String> {
         Ok(_) => Err(expected),
         Err(cause) => Err(format!("{expected}: {cause}")),
     }
-}
-
-pub(super) fn unsupported(kind: SinkType) -> String {
-    format!("this build cannot send to sinks of type {kind}")
 }
 
 pub(crate) fn holds_secret(url: &Url) -> bool {

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::sinks::Progress;
+use wardmesh_domain::state::detection::sinks::Progress;
 
 /// Starts the cause of a sink that delivers, but not everything.
 pub const PARTIAL: &str = "not everything is delivered: ";

@@ -2,10 +2,12 @@
 
 #![allow(clippy::unwrap_used)]
 
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::sinks::{
+    AddSink, Cursor, Format, Settings, SinkType, Topic,
+};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::sinks::{AddSink, Cursor, Format, Settings, SinkType, Topic};
 use wardmesh_domain::state::testkit::{Fleet, sink, sink_filter, site, tenant};
 
 use super::feed::Reader;

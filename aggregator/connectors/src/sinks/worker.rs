@@ -7,9 +7,9 @@ use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::changes::{Change, Changed, FindingChange, Transition};
-use wardmesh_domain::state::sinks::Cursor;
-use wardmesh_domain::state::sinks::{Progress, Sink, SinkType, Topic};
+use wardmesh_domain::state::detection::changes::{Change, Changed, FindingChange, Transition};
+use wardmesh_domain::state::detection::sinks::Cursor;
+use wardmesh_domain::state::detection::sinks::{Progress, Sink, SinkType, Topic};
 
 use super::deferred::Deferred;
 use super::exposures::Current;

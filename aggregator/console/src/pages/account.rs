@@ -17,7 +17,7 @@ pub(super) fn routes() -> Router {
         .route("/console/account/tokens/{id}/revoke", post(revoke_token))
 }
 
-fn current_factors() -> Markup {
+fn current_factors() -> Html {
     html! {
         (Field::new("password", "Current password").autocomplete("current-password").required().input("password"))
         (ui::one_time_code(CODE))

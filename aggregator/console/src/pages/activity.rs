@@ -4,7 +4,7 @@ use super::parts;
 use super::period;
 use crate::prelude::*;
 
-fn subject(page: &Page, entry: &Value) -> Markup {
+fn subject(page: &Page, entry: &Value) -> Html {
     let list = match entry["kind"].text() {
         "finding" => "/findings",
         "device" => "/devices",

@@ -11,7 +11,7 @@ pub(super) fn routes() -> Router {
     Router::new().route("/console/addresses/{ip}", get(show))
 }
 
-pub(super) fn link(page: &Page, ip: &str) -> Markup {
+pub(super) fn link(page: &Page, ip: &str) -> Html {
     html! { @if ip.parse::<IpAddr>().is_ok() { a href=(period::keep(page, Link::console("/addresses").join(ip))) { (ip) } } @else { (ip) } }
 }
 

@@ -78,7 +78,7 @@ pub(super) fn routes() -> Router {
         .route("/console/admin/audit", get(audit::list))
 }
 
-fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
+fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
     render_with(
         page,
         view,
@@ -88,7 +88,7 @@ fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
     )
 }
 
-fn render_with(page: &Page, view: &str, lead: &str, actions: Markup, body: Markup) -> Reply {
+fn render_with(page: &Page, view: &str, lead: &str, actions: Html, body: Html) -> Reply {
     let views = crate::navigation::ADMIN.iter().filter(|(.., route)| page.may("GET", route));
     let views: Vec<_> = views.map(|&(label, path, _)| (label, path)).collect();
     page.render(
@@ -98,6 +98,6 @@ fn render_with(page: &Page, view: &str, lead: &str, actions: Markup, body: Marku
 }
 
 /// The form that adds to a list. It is open while the list is empty.
-fn adder(title: &str, list: &Value, form: Markup) -> Markup {
+fn adder(title: &str, list: &Value, form: Html) -> Html {
     if list.items().is_empty() { ui::card(title, form) } else { ui::disclosure(title, form) }
 }

@@ -17,7 +17,7 @@ fn rule(campaign: &Value) -> Option<&str> {
 }
 
 /// The timeline of a campaign, and the same findings as a table.
-pub(super) async fn spread(page: &Page, campaign: &Value) -> Result<Markup, Failure> {
+pub(super) async fn spread(page: &Page, campaign: &Value) -> Result<Html, Failure> {
     let linked = campaign["linked"].items();
     let candidates = if let [only] = linked {
         json!([page.optional(Link::api("/findings").join(only.text())).await?])

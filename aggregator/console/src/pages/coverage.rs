@@ -63,7 +63,7 @@ pub(super) fn is_of_mirror(fault: &Value) -> bool {
 }
 
 /// The faults that the page's head only counts.
-fn warnings(page: &Page) -> Markup {
+fn warnings(page: &Page) -> Html {
     let shown_above = usize::from(page.faults_in_view().any(|fault| fault["failed"].flag()));
     let faults = Vec::from_iter(page.faults_in_view().skip(shown_above));
     html! {
@@ -73,7 +73,7 @@ fn warnings(page: &Page) -> Markup {
     }
 }
 
-fn card(title: &str, unit: &str, parts: &[Part], step: Option<(String, Link)>) -> Markup {
+fn card(title: &str, unit: &str, parts: &[Part], step: Option<(String, Link)>) -> Html {
     let linked: Vec<_> = parts
         .iter()
         .map(|(label, count, tone, to)| (html! { a href=(to) { (label) } }, *count, *tone))
@@ -104,7 +104,7 @@ fn detection_source(page: &Page) -> Link {
     Link::api("/detection/coverage").with("site", page.site()).with("max_age", "1h")
 }
 
-async fn sensors(page: &Page) -> Result<Markup, Failure> {
+async fn sensors(page: &Page) -> Result<Html, Failure> {
     let (sensors, list) = (read(page, "/sensors").await?, page.link("/admin/sensors"));
     let states = [
         ("online", "Reporting", Tone::Good),
@@ -183,7 +183,7 @@ async fn sensors(page: &Page) -> Result<Markup, Failure> {
     ))
 }
 
-async fn networks(page: &Page) -> Result<Markup, Failure> {
+async fn networks(page: &Page) -> Result<Html, Failure> {
     let (networks, list) = (read(page, "/networks").await?, page.link("/coverage/networks"));
     let blind = count(&networks, |one| one["blind_spot"].flag());
     let parts = [
@@ -252,7 +252,7 @@ async fn devices(
     ))
 }
 
-async fn identification(page: &Page) -> Result<Markup, Failure> {
+async fn identification(page: &Page) -> Result<Html, Failure> {
     let parts = [
         devices(page, "Model known", Tone::Good, &[("model", "known")]).await?,
         devices(page, "Class only", Tone::Medium, &[("model", "unknown"), ("class", "known")])
@@ -266,7 +266,7 @@ async fn identification(page: &Page) -> Result<Markup, Failure> {
     Ok(card("Identification", "All devices", &parts, step))
 }
 
-async fn versions(page: &Page) -> Result<Markup, Failure> {
+async fn versions(page: &Page) -> Result<Html, Failure> {
     let parts = [
         devices(page, "Checked", Tone::Good, &[("category", "medical"), ("assessment", "checked")])
             .await?,
@@ -307,7 +307,7 @@ async fn versions(page: &Page) -> Result<Markup, Failure> {
     ))
 }
 
-async fn feeds(page: &Page) -> Result<Markup, Failure> {
+async fn feeds(page: &Page) -> Result<Html, Failure> {
     let (feeds, list) = (page.get(Link::api("/feeds")).await?, Link::console("/admin/feeds"));
     let part = |label, states: &[&str], tone| {
         (
@@ -331,7 +331,7 @@ async fn feeds(page: &Page) -> Result<Markup, Failure> {
     Ok(card("Feeds", "Sources of advisories and exploits", &parts, step.map(|step| (step, list))))
 }
 
-async fn detection(page: &Page) -> Result<Markup, Failure> {
+async fn detection(page: &Page) -> Result<Html, Failure> {
     let (all, list) = (page.all(detection_source(page)).await?, page.link("/coverage/detection"));
     let parts = DETECTION.map(|(state, label, tone)| {
         (label, count(&all, |one| one["state"] == state), tone, list.clone().with("state", state))
@@ -345,7 +345,7 @@ async fn detection(page: &Page) -> Result<Markup, Failure> {
 }
 
 /// The mark beside a list of findings: how many behaviours cannot raise one at some site.
-pub(super) async fn detection_gap(page: &Page) -> Result<Markup, Failure> {
+pub(super) async fn detection_gap(page: &Page) -> Result<Html, Failure> {
     let all = page.all(detection_source(page)).await?;
     let behaviours = |state: &str| {
         let rows = all.items().iter().filter(|one| one["state"] == state);
@@ -353,7 +353,7 @@ pub(super) async fn detection_gap(page: &Page) -> Result<Markup, Failure> {
     };
     let kinds = |count| format!("{} of attack", ui::plural(count as u64, "kind"));
     let text = match (behaviours("not_visible"), behaviours("learning")) {
-        (0, 0) => return Ok(Markup::default()),
+        (0, 0) => return Ok(Html::default()),
         (blind, 0) => format!("{} cannot be seen", kinds(blind)),
         (0, learning) => format!("Still learning to see {}", kinds(learning)),
         (blind, learning) => format!("{} cannot be seen, and {learning} not yet", kinds(blind)),

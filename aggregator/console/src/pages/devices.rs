@@ -59,11 +59,11 @@ pub(super) fn only_seen_by_default(link: Link) -> Link {
 }
 
 /// The frame of the lists of devices, models and equipment.
-pub(super) fn section(page: &Page, body: Markup) -> Reply {
-    section_with(page, &Markup::default(), body)
+pub(super) fn section(page: &Page, body: Html) -> Reply {
+    section_with(page, &Html::default(), body)
 }
 
-fn section_with(page: &Page, actions: &Markup, body: Markup) -> Reply {
+fn section_with(page: &Page, actions: &Html, body: Html) -> Reply {
     let tabs = [
         ("Inventory", "/devices"),
         ("Models", "/models"),

@@ -15,7 +15,7 @@ fn clock(seconds: &Value) -> String {
     format!("{}:{:02}", seconds.number() / 60, seconds.number() % 60)
 }
 
-fn start_form(page: &Page, exercise: &Value, label: &str) -> Markup {
+fn start_form(page: &Page, exercise: &Value, label: &str) -> Html {
     page.form(
         page.link("/drills"),
         html! { (ui::hidden("exercise", exercise.text())) button.primary { (label) } },
@@ -45,7 +45,7 @@ async fn list(page: Page) -> Reply {
     page.render(Heading::new("Drills").lead(lead), body)
 }
 
-fn result_cells(page: &Page, drill: &Value) -> Markup {
+fn result_cells(page: &Page, drill: &Value) -> Html {
     let (result, steps) = (&drill["result"], drill["steps"].number());
     let mistakes = result["unsafe_choices"].number();
     html! {
@@ -93,7 +93,7 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
     )
 }
 
-fn step(page: &Page, drill: &Value) -> Markup {
+fn step(page: &Page, drill: &Value) -> Html {
     let (step, steps) = (&drill["step"], drill["steps"].number());
     let title = format!("Step {} of {steps}: {}", step["number"], step["phase"].text());
     let situation = html! {

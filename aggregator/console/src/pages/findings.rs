@@ -54,7 +54,7 @@ pub(super) fn routes() -> Router {
         .route("/console/findings/suppressions", get(suppressions::show).post(suppressions::create))
 }
 
-pub(super) fn status(finding: &Value) -> Markup {
+pub(super) fn status(finding: &Value) -> Html {
     let word = finding["status"].text();
     let known = STATUSES.iter().find(|(status, _)| *status == word);
     ui::badge(Tone::of(word), known.map_or(word, |(_, label)| label))
@@ -76,7 +76,7 @@ pub(super) fn pending(list: Link) -> Link {
 }
 
 /// A short list of findings on another page.
-pub(super) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> Markup {
+pub(super) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> Html {
     Table::new(name).columns(&["Severity", "Finding", "Status", "Last seen"]).empty(empty, "").rows(
         findings.items(),
         |finding| {
@@ -95,7 +95,7 @@ pub(super) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> M
     )
 }
 
-fn verdict_field() -> Markup {
+fn verdict_field() -> Html {
     Field::new("verdict", "Verdict").placeholder("None").keywords(&VERDICTS)
 }
 
@@ -132,7 +132,7 @@ async fn queue(page: Page) -> Reply {
     }))
 }
 
-pub(super) fn rules(page: &Page, list: &List<'_>, actions: Markup) -> Reply {
+pub(super) fn rules(page: &Page, list: &List<'_>, actions: Html) -> Reply {
     page.render(
         Heading::new("Findings").actions(actions),
         html! { (parts::tabs(page, "Rules", &VIEWS)) (list.whole()) },
@@ -141,8 +141,8 @@ pub(super) fn rules(page: &Page, list: &List<'_>, actions: Markup) -> Reply {
 
 #[derive(Default)]
 struct Counts {
-    badges: Markup,
-    medians: Markup,
+    badges: Html,
+    medians: Html,
 }
 
 /// The number of the list's findings of each severity, and their times to respond.
@@ -218,13 +218,13 @@ pub(super) fn reach(finding: &Value) -> String {
 }
 
 /// The first advice of a pending incident. Empty for another finding.
-pub(super) fn first_step(finding: &Value) -> Markup {
+pub(super) fn first_step(finding: &Value) -> Html {
     let is_pending = !matches!(finding["status"].text(), "resolved" | "suppressed");
     let advice = finding["advice"].items().first().filter(|_| is_pending);
     html! { @if let Some(advice) = advice { small { b { "First: " } (advice["text"].text()) } } }
 }
 
-pub(super) fn title_cell(page: &Page, finding: &Value) -> Markup {
+pub(super) fn title_cell(page: &Page, finding: &Value) -> Html {
     let id = finding["id"].text();
     let title = title(finding);
     let suppress = page.may("POST", "/findings/triage").then(|| suppressions::link(finding));
@@ -250,7 +250,7 @@ pub(super) fn title_cell(page: &Page, finding: &Value) -> Markup {
     }
 }
 
-fn bulk_actions(choices: &Owners) -> Markup {
+fn bulk_actions(choices: &Owners) -> Html {
     let (common, rare): (Vec<_>, Vec<_>) =
         TRANSITIONS.into_iter().partition(|(status, _)| matches!(*status, "ack" | "resolved"));
     let buttons = |transitions: &[(&str, &str)]| {
@@ -267,7 +267,7 @@ fn bulk_actions(choices: &Owners) -> Markup {
         div.row { button.primary { "Save" } (buttons(&rare)) }
     };
     html! {
-        (ui::selection_bar(&Markup::default(), &html! { (ui::selection_menu("Update", &update)) (buttons(&common)) }))
+        (ui::selection_bar(&Html::default(), &html! { (ui::selection_menu("Update", &update)) (buttons(&common)) }))
         p.row.muted.no-print.keys {
             @for (key, effect) in [("j", "next"), ("k", "previous"), ("Enter", "open"), ("x", "select"), ("a", "acknowledge"), ("r", "resolve"), ("s", "suppress")] {
                 small { kbd { (key) } " " (effect) }

@@ -67,7 +67,7 @@ async fn show(page: Page, Path(rule): Path<String>) -> Reply {
     page.render(heading, body)
 }
 
-fn card(page: &Page, guide: &Value, card: &Value) -> Markup {
+fn card(page: &Page, guide: &Value, card: &Value) -> Html {
     let site = guide["site"].text();
     html! {
         section.card.staff-card {

@@ -14,7 +14,7 @@ pub(super) fn routes() -> Router {
         .route("/console/help/{*name}", get(show))
 }
 
-fn navigation(page: &Page, current: &str) -> Markup {
+fn navigation(page: &Page, current: &str) -> Html {
     let parts = Article::named(INDEX).map(|index| index.parts()).unwrap_or_default();
     let is_current = |address: &String| *address == manual::address(current);
     html! {
@@ -33,7 +33,7 @@ fn navigation(page: &Page, current: &str) -> Markup {
     }
 }
 
-fn results(text: &str) -> Markup {
+fn results(text: &str) -> Html {
     let hits = manual::search(text);
     html! {
         @if hits.is_empty() { (ui::empty("No section has all of these words", "")) }

@@ -39,7 +39,7 @@ async fn list(page: Page) -> Reply {
     })
 }
 
-fn form(page: &Page) -> Markup {
+fn form(page: &Page) -> Html {
     page.upload_form(Link::console("/hunts"), html! {
         (Field::new("indicators", "Indicators").placeholder("203.0.113.7\nevil[.]example")
             .hint("IP addresses, ranges, domains, URLs, JA4 fingerprints or certificate hashes.").textarea(4))
@@ -116,7 +116,7 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
 }
 
 /// Every reason why the hits may be incomplete.
-fn gaps(hunt: &Value) -> Markup {
+fn gaps(hunt: &Value) -> Html {
     let reasons = html! {
         @if hunt["state"] == "running" { li data-reload { "The search is still running. This page updates when it ends." } }
         @if hunt["state"] == "lost" { li { "The search was interrupted, because its node stopped. " @if hunt["feed"].is_null() { "Start the hunt again." } @else { "The feed's next sync repeats it." } } }
@@ -130,10 +130,10 @@ fn gaps(hunt: &Value) -> Markup {
             }
         }
     };
-    html! { @if !reasons.0.is_empty() { (ui::notice(Tone::Medium, "The hits may be incomplete", html! { ul { (reasons) } })) } }
+    html! { @if let Some(reasons) = ui::non_empty(reasons) { (ui::notice(Tone::Medium, "The hits may be incomplete", html! { ul { (reasons) } })) } }
 }
 
-fn hits(page: &Page, hunt: &Value) -> Markup {
+fn hits(page: &Page, hunt: &Value) -> Html {
     let skipped = page.query("cursor").parse().unwrap_or(0);
     let hits =
         hunt["hits"].items().iter().filter(|hit| parts::in_view(page, &hit["site"])).skip(skipped);

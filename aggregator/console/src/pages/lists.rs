@@ -200,9 +200,9 @@ impl<'a> List<'a> {
     }
 
     /// The menus for views, watches and exports.
-    pub(super) async fn actions(&self, shortcuts: &[(&str, Link)]) -> Result<Markup, Failure> {
+    pub(super) async fn actions(&self, shortcuts: &[(&str, Link)]) -> Result<Html, Failure> {
         if self.mistake.is_some() {
-            return Ok(Markup::default());
+            return Ok(Html::default());
         }
         let zoned = self.here().with("tz", self.summary()["tz"].text());
         // An address with released parameters can be saved before the cluster's upgrade too.
@@ -227,7 +227,7 @@ impl<'a> List<'a> {
     }
 
     /// The filter bar and the rows, for a list without bulk actions.
-    pub(super) fn whole(&self) -> Markup {
+    pub(super) fn whole(&self) -> Html {
         html! { (self.bar()) (self.tools("")) (self.table(None)) }
     }
 

@@ -39,7 +39,7 @@ pub(super) fn source(page: &Page, text: &str) -> Link {
         .and("by", "model")
 }
 
-pub(super) fn table(page: &Page, table: Table, counts: &[Value]) -> Markup {
+pub(super) fn table(page: &Page, table: Table, counts: &[Value]) -> Html {
     let known = counts.iter().filter(|row| row["values"]["model"].is_string());
     table.columns(&["Model", "Vendor"]).numbers(&["Devices", "Highest risk"]).rows(known, |row| html! {
         @let one = &row["values"];
@@ -50,7 +50,7 @@ pub(super) fn table(page: &Page, table: Table, counts: &[Value]) -> Markup {
     })
 }
 
-fn chooser(page: &Page) -> Markup {
+fn chooser(page: &Page) -> Html {
     html! {
         form.filters method="get" action="/console/models/review" {
             (Field::new("vendor", "Vendor").value(page.query("vendor")).text())
@@ -89,7 +89,7 @@ fn version(firmware: &str) -> &str {
     if firmware.is_empty() { "Unknown" } else { firmware }
 }
 
-fn units(page: &Page, review: &Value) -> Markup {
+fn units(page: &Page, review: &Value) -> Html {
     let mut sites = BTreeMap::<_, BTreeMap<_, _>>::new();
     for row in review["units"].items() {
         sites
@@ -115,7 +115,7 @@ fn units(page: &Page, review: &Value) -> Markup {
     }
 }
 
-fn advisories(page: &Page, review: &Value) -> Markup {
+fn advisories(page: &Page, review: &Value) -> Html {
     let table = Table::new("Advisories")
         .columns(&["Advisory", "By firmware", "Fixed in"])
         .numbers(&["CVSS"]);
@@ -138,7 +138,7 @@ fn advisories(page: &Page, review: &Value) -> Markup {
     }
 }
 
-fn connections(page: &Page, traffic: &Value, are_new: bool) -> Markup {
+fn connections(page: &Page, traffic: &Value, are_new: bool) -> Html {
     let rows = traffic["connections"]
         .items()
         .iter()
@@ -181,7 +181,7 @@ fn connections(page: &Page, traffic: &Value, are_new: bool) -> Markup {
 }
 
 /// Recalls, SBOMs, end of support, policies and decisions.
-async fn records(page: &Page, review: &Value) -> Result<Markup, Failure> {
+async fn records(page: &Page, review: &Value) -> Result<Html, Failure> {
     let mut recalls = Vec::new();
     for id in review["recalls"].items().iter().rev().take(RECALLS_MAX) {
         recalls.push(page.get(Link::api("/recalls").join(id.text())).await?);
@@ -197,7 +197,9 @@ async fn records(page: &Page, review: &Value) -> Result<Markup, Failure> {
     };
     let decisions = page.all(Link::api("/dispositions")).await?;
     let is_own = |one: &&Value| one["model"].text().eq_ignore_ascii_case(review["model"].text());
-    let or = |list: Markup, none: &str| html! { @if list.0.is_empty() { span.muted { (none) } } @else { (list) } };
+    let or = |list: Html, none: &str| {
+        ui::non_empty(list).unwrap_or_else(|| html! { span.muted { (none) } })
+    };
     Ok(html! {
         dl.facts {
             (ui::fact("Recalls", or(html! {
@@ -223,7 +225,7 @@ async fn records(page: &Page, review: &Value) -> Result<Markup, Failure> {
     })
 }
 
-fn support_form(page: &Page, review: &Value) -> Markup {
+fn support_form(page: &Page, review: &Value) -> Html {
     page.form(Link::console("/models/support"), html! {
         (ui::hidden("vendor", review["vendor"].text())) (ui::hidden("model", review["model"].text()))
         (Field::new("date", "Last day of support").value(review["support_ends"].text()).hint("Empty removes it.").input("date"))
@@ -238,7 +240,7 @@ async fn set_support(page: Page, form: Form) -> Reply {
     page.done(page.back(), "End of support saved.")
 }
 
-fn headlines(review: &Value) -> Markup {
+fn headlines(review: &Value) -> Html {
     let versions: BTreeSet<_> = review["units"]
         .items()
         .iter()

@@ -60,7 +60,7 @@ async fn overview(page: Page) -> Reply {
 }
 
 /// The chart, and the ways in which it differs from the tiles.
-fn trend(figures: &Figures) -> Markup {
+fn trend(figures: &Figures) -> Html {
     html! {
         (figures.chart())
         @if figures.listed("devices") > 0 || figures.has_imported_days() { p { small {
@@ -74,8 +74,8 @@ async fn has_listed_equipment(page: &Page) -> Result<bool, Failure> {
     Ok(!page.take(Link::api("/devices").with("seen", false), 1).await?.items().is_empty())
 }
 
-fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Markup {
-    let stat = |key: &str, tone: Tone, note: Markup| figures.stat(page, key, tone, note);
+fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Html {
+    let stat = |key: &str, tone: Tone, note: Html| figures.stat(page, key, tone, note);
     let change = |key: &str| figures.change(page, key);
     let unchecked = match figures.value("unchecked") {
         0 if !coverage["warnings"].items().is_empty() => {
@@ -105,7 +105,7 @@ fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Markup {
     }
 }
 
-fn happening(page: &Page, findings: &Value, has_only_lists: bool) -> Markup {
+fn happening(page: &Page, findings: &Value, has_only_lists: bool) -> Html {
     html! {
         @if findings.items().is_empty() && has_only_lists {
             (ui::empty("No sensor has seen a device", html! { "The figures come from your equipment lists. To detect attacks, " a href="/console/setup" { "connect a sensor" } "." }))
@@ -125,7 +125,7 @@ fn happening(page: &Page, findings: &Value, has_only_lists: bool) -> Markup {
     }
 }
 
-fn next(page: &Page, actions: &Value) -> Markup {
+fn next(page: &Page, actions: &Value) -> Html {
     html! {
         @if actions.items().is_empty() { (ui::empty("Nothing to fix was found", ui::coverage(page, &actions["meta"]["coverage"]))) }
         ul.list.brief.clipped {

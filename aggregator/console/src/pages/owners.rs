@@ -21,7 +21,7 @@ impl Owners {
     }
 
     /// A choice that keeps `current` even if it is unknown. Where no people exist, it is free text.
-    pub(super) fn field(&self, field: Field<'_>, current: &str) -> Markup {
+    pub(super) fn field(&self, field: Field<'_>, current: &str) -> Html {
         if self.0.items().is_empty() {
             return field.value(current).text();
         }
@@ -41,7 +41,7 @@ impl Owners {
 }
 
 /// The `owner` or `assignee` of a row by name. Text that names no person or team is marked.
-pub(super) fn shown(row: &Value, member: &str) -> Markup {
+pub(super) fn shown(row: &Value, member: &str) -> Html {
     html! {
         @match (row[format!("{member}_name")].as_str(), row[member].as_str()) {
             (Some(name), _) => (name),

@@ -21,7 +21,7 @@ pub(super) fn reason() -> Field<'static> {
 }
 
 /// The choice of one site.
-pub(super) fn one_site(page: &Page) -> Markup {
+pub(super) fn one_site(page: &Page) -> Html {
     let field = Field::new("site", "Site").value(page.site()).required();
     let field =
         if page.sites.items().len() == 1 { field } else { field.placeholder("Choose a site") };
@@ -29,7 +29,7 @@ pub(super) fn one_site(page: &Page) -> Markup {
 }
 
 /// The choice of one site or all. A site-scoped visitor cannot act for all.
-pub(super) fn any_site(page: &Page) -> Markup {
+pub(super) fn any_site(page: &Page) -> Html {
     if page.user["sites"].is_array() {
         return one_site(page);
     }
@@ -40,11 +40,11 @@ pub(super) fn any_site(page: &Page) -> Markup {
 }
 
 /// Checkboxes named `sites`.
-pub(super) fn some_sites(page: &Page) -> Markup {
+pub(super) fn some_sites(page: &Page) -> Html {
     chosen_sites(page, |id| id == page.site())
 }
 
-pub(super) fn chosen_sites(page: &Page, is_chosen: impl Fn(&str) -> bool) -> Markup {
+pub(super) fn chosen_sites(page: &Page, is_chosen: impl Fn(&str) -> bool) -> Html {
     html! {
         @if !page.sites.items().is_empty() {
             fieldset.choices {
@@ -100,26 +100,26 @@ pub(super) async fn classes(page: &Page) -> Result<Vec<(String, String)>, Failur
 }
 
 /// Tabs between console paths.
-pub(super) fn tabs(page: &Page, current: &str, views: &[(&str, &'static str)]) -> Markup {
+pub(super) fn tabs(page: &Page, current: &str, views: &[(&str, &'static str)]) -> Html {
     ui::tabs("Views", views.iter().map(|&(label, path)| (label, page.link(path), label == current)))
 }
 
-pub(super) fn bullets(page: &Page, texts: &Value) -> Markup {
+pub(super) fn bullets(page: &Page, texts: &Value) -> Html {
     html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::advice(page, &ui::sentence(text.text()))) } } } } }
 }
 
 /// A notice with a list. Nothing for an empty one.
-pub(super) fn warnings(page: &Page, title: &str, texts: &Value) -> Markup {
+pub(super) fn warnings(page: &Page, title: &str, texts: &Value) -> Html {
     html! { @if !texts.items().is_empty() { (ui::notice(Tone::Medium, title, bullets(page, texts))) } }
 }
 
 /// Titled lists for one notice. Empty ones are left out.
-pub(super) fn sections(page: &Page, lists: &[(&str, &Value)]) -> Markup {
+pub(super) fn sections(page: &Page, lists: &[(&str, &Value)]) -> Html {
     html! { @for (title, texts) in lists { @if !texts.items().is_empty() { p.part { strong { (title) } } (bullets(page, texts)) } } }
 }
 
 /// The coverage of a list of exposures.
-pub(super) async fn coverage(page: &Page, exposures: Link) -> Result<Markup, Failure> {
+pub(super) async fn coverage(page: &Page, exposures: Link) -> Result<Html, Failure> {
     Ok(ui::coverage(page, &page.get(exposures.with("limit", 1)).await?["meta"]["coverage"]))
 }
 
@@ -131,7 +131,7 @@ pub(crate) fn has_advisories(feeds: &Value) -> bool {
     })
 }
 
-pub(super) fn patient_safety(advice: impl maud::Render) -> Markup {
+pub(super) fn patient_safety(advice: impl maud::ToHtml) -> Html {
     ui::notice(Tone::High, "Patient safety", advice)
 }
 
@@ -159,7 +159,7 @@ pub(crate) fn remedy_units(remedy: &Value) -> String {
 }
 
 /// A link to the advisory or the whole software that a disposition is about.
-pub(super) fn decided_about(page: &Page, subject: &str) -> Markup {
+pub(super) fn decided_about(page: &Page, subject: &str) -> Html {
     match subject.strip_prefix("software:") {
         Some(name) => {
             html! { a href=(page.link("/vulnerabilities").with("software", name)) { "All vulnerabilities of " (name) } }
@@ -169,7 +169,7 @@ pub(super) fn decided_about(page: &Page, subject: &str) -> Markup {
 }
 
 /// A link to a web address from an imported document. Any other scheme stays text.
-pub(super) fn external(page: &Page, url: &str) -> Markup {
+pub(super) fn external(page: &Page, url: &str) -> Html {
     html! {
         @if url.starts_with("https://") || url.starts_with("http://") {
             a.anywhere href=(url) rel="noreferrer" { (url) }
@@ -178,12 +178,12 @@ pub(super) fn external(page: &Page, url: &str) -> Markup {
 }
 
 /// A button that makes a change after asking `question`, unless that is empty.
-pub(super) fn action(page: &Page, to: Link, label: &str, question: &str) -> Markup {
+pub(super) fn action(page: &Page, to: Link, label: &str, question: &str) -> Html {
     page.form(to, html! { button.small data-confirm=(question) { (label) } })
 }
 
 /// A secret in the answer to a form. Reloading returns to the list instead of creating another.
-pub(super) fn shown_once(page: &Page, title: &str, secret: &str, advice: Markup) -> Markup {
+pub(super) fn shown_once(page: &Page, title: &str, secret: &str, advice: Html) -> Html {
     html! {
         div data-url=(page.back()) {
             (ui::card(title, html! {
@@ -263,6 +263,6 @@ pub(super) fn name(form: &Form) -> Result<&str, Failure> {
 }
 
 /// The age of an answer that may have been reused.
-pub(crate) fn computed(page: &Page, list: &Value) -> Markup {
+pub(crate) fn computed(page: &Page, list: &Value) -> Html {
     html! { small { "Computed " (ui::ago(page, &list["meta"]["as_of"])) } }
 }

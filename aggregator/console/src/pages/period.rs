@@ -40,7 +40,7 @@ pub(super) fn zoned_label(page: &Page, label: &str) -> String {
 const EARLIEST: &str = "1970-01-01T00:00:00Z";
 
 /// The fields for [`Page::filters`]. `default` names the period that applies if nothing is chosen.
-pub(super) fn fields(page: &Page, default: &str) -> Markup {
+pub(super) fn fields(page: &Page, default: &str) -> Html {
     let has_days = !page.query("start").is_empty() || !page.query("end").is_empty();
     let span = match has_days {
         true => Field::new("since", "Period").placeholder("These days"),

@@ -23,10 +23,10 @@ fn section(
     title: &str,
     all: Link,
     answer: &Result<Value, Failure>,
-    table: impl FnOnce(&Value) -> Markup,
-) -> Markup {
+    table: impl FnOnce(&Value) -> Html,
+) -> Html {
     match answer {
-        Ok(list) if list.items().is_empty() => Markup::default(),
+        Ok(list) if list.items().is_empty() => Html::default(),
         Ok(list) => ui::card_with(title, html! { a href=(all) { "Show all" } }, table(list)),
         Err(failure) => {
             ui::card(&format!("{title} were not searched"), html! { p { (failure.detail) } })
@@ -178,7 +178,7 @@ async fn search(page: Page) -> Reply {
             .await
             .unwrap_or_default()
     } else {
-        Markup::default()
+        Html::default()
     };
     let pages = pages(&page, text);
     let results = html! {
@@ -199,7 +199,8 @@ async fn search(page: Page) -> Reply {
         })))
         (section("Peers", page.link("/segmentation/hosts").with("peer", text).with("since", "-7d"), &peers, |list| segmentation::hosts::table(&page, Table::new("Peers"), list)))
     };
-    if results.0.is_empty()
+    let results = ui::non_empty(results);
+    if results.is_none()
         && page.query("typed").is_empty()
         && let Some(words) = corrected(&page, text).await
     {
@@ -208,8 +209,8 @@ async fn search(page: Page) -> Reply {
     }
     let lead = html! { "Results for “" (text) "”" @if !page.query("typed").is_empty() { ", because nothing has “" (page.query("typed")) "”" } };
     page.render(Heading::new("Search").lead(lead), html! {
-        @if results.0.is_empty() { div.card { (ui::empty("Nothing matches", "Wardmesh knows only what its sensors have seen and what was imported.")) } }
-        (coverage) (results)
+        @if results.is_none() { div.card { (ui::empty("Nothing matches", "Wardmesh knows only what its sensors have seen and what was imported.")) } }
+        (coverage) (results.unwrap_or_default())
         small {
             "Searched: devices, listed equipment, models, imported advisories, findings, work and networks"
             @if is_peer { ", and the traffic of the last 7 days" } ". "

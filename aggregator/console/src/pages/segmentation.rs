@@ -96,14 +96,14 @@ async fn list(page: Page) -> Reply {
     )
 }
 
-pub(super) fn rules(page: &Page, list: &super::lists::List<'_>, actions: Markup) -> Reply {
+pub(super) fn rules(page: &Page, list: &super::lists::List<'_>, actions: Html) -> Reply {
     page.render(
         Heading::new("Segmentation").actions(actions),
         html! { (parts::tabs(page, "Rules", &VIEWS)) (list.whole()) },
     )
 }
 
-fn progress(page: &Page, policy: &Value) -> Markup {
+fn progress(page: &Page, policy: &Value) -> Html {
     let mut counts = BTreeMap::<&str, u64>::new();
     for site in policy["sites"].items().iter().filter(|site| parts::in_view(page, &site["site"])) {
         *counts.entry(site["status"].text()).or_default() += 1;
@@ -116,7 +116,7 @@ fn progress(page: &Page, policy: &Value) -> Markup {
     }
 }
 
-async fn forms(page: &Page) -> Result<Markup, Failure> {
+async fn forms(page: &Page) -> Result<Html, Failure> {
     let selector = html! {
         (Field::new("name", "Policy name").hint("An existing name revises that policy.").required().text())
         (Field::new("class", "Device class").value(page.query("class")).placeholder("Any class").select(parts::classes(page).await?))

@@ -246,7 +246,7 @@ impl Checklist {
     }
 
     /// A button to the checklist, until it is done.
-    pub(super) fn reminder(&self) -> Markup {
+    pub(super) fn reminder(&self) -> Html {
         let (total, open) = (self.checks.iter().flatten().count(), self.open().len());
         html! { @if open > 0 && self.may_change { a.button href="/console/setup" { "Set-up: " (total - open) " of " (total) " done" } } }
     }

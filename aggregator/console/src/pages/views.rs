@@ -53,7 +53,7 @@ async fn address_to(page: &Page, view: &str, recipients: &str) -> Result<String,
 }
 
 /// The fields that choose who gets a view, and when; `None` without a way to send it.
-async fn delivery_fields(page: &Page) -> Result<Option<Markup>, Failure> {
+async fn delivery_fields(page: &Page) -> Result<Option<Html>, Failure> {
     let sinks = page.optional(Link::api("/views/sinks")).await?;
     let sinks = sinks
         .items()
@@ -76,13 +76,13 @@ pub(super) async fn menus(
     list: &str,
     address: &Link,
     shortcuts: &[(&str, Link)],
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let saved = page.optional(Link::api("/views")).await?;
     let may_save = page.may("PUT", "/views/{name}");
     let is_report = list == "report";
     let delivery = if may_save { delivery_fields(page).await? } else { None };
     let unconnected = html! { p { small { "To mail it, an administrator first " a href="/console/setup#mail" { "connects mail" } "." } } };
-    let form = |fields: Markup| {
+    let form = |fields: Html| {
         page.form(
             Link::console("/work-items/views"),
             html! { (ui::hidden("list", list)) (ui::hidden("query", address.query())) (fields) },

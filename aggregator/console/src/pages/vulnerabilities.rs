@@ -41,14 +41,14 @@ const VIEWS: [(&str, &str); 4] = [
     ("All advisories", "/vulnerabilities/library"),
 ];
 
-pub(super) fn exposures(page: &Page, list: &lists::List<'_>, actions: Markup) -> Reply {
+pub(super) fn exposures(page: &Page, list: &lists::List<'_>, actions: Html) -> Reply {
     page.render(Heading::new("Vulnerabilities").actions(actions), html! {
         (parts::tabs(page, "Exposures", &VIEWS))
         (list.bar()) (list.tools("")) (ui::coverage(page, &list.answer["meta"]["coverage"])) (list.table(None))
     })
 }
 
-fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
+fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
     let import = html! { @if page.may("POST", "/recalls/import") { a.button href=(page.link("/vulnerabilities/letters")) { "Record a letter" } " " a.button href="/console/admin/feeds" { "Import" } } };
     page.render(
         Heading::new("Vulnerabilities").lead(lead).actions(import),
@@ -56,22 +56,22 @@ fn render(page: &Page, view: &str, lead: &str, body: Markup) -> Reply {
     )
 }
 
-fn exploited(advisory: &Value) -> Markup {
+fn exploited(advisory: &Value) -> Html {
     html! { @if !advisory["known_exploited"].items().is_empty() { (ui::badge(Tone::Critical, "Known exploited")) } }
 }
 
-fn cvss(advisory: &Value) -> Markup {
+fn cvss(advisory: &Value) -> Html {
     let severity = advisory["severity"].text();
     html! { @if ui::is_letter(advisory) { (ui::badge(Tone::of(severity), format!("{}, by the vendor", ui::label(severity)))) }
     @else if let Some(score) = advisory["cvss"].as_f64() { (ui::badge(Tone::of(severity), format!("CVSS {score:.1} {severity}"))) } }
 }
 
-fn advisory_cell(page: &Page, id: &str, advisory: &Value) -> Markup {
+fn advisory_cell(page: &Page, id: &str, advisory: &Value) -> Html {
     html! { td.wide { a href=(page.link("/vulnerabilities").join(id)) { (id) } " " (exploited(advisory)) small { (advisory["title"].text()) } } }
 }
 
 /// A row that stands for all CVEs of one software, with the most urgent of them.
-pub(super) fn software_cell(page: &Page, row: &Value) -> Markup {
+pub(super) fn software_cell(page: &Page, row: &Value) -> Html {
     let (group, id) = (&row["group"], row["advisory"].text());
     html! {
         td.wide {
@@ -83,7 +83,7 @@ pub(super) fn software_cell(page: &Page, row: &Value) -> Markup {
 }
 
 /// The name of a device or of listed equipment that no sensor has seen, and where to find it.
-fn equipment_cells(page: &Page, unit: &Value) -> Markup {
+fn equipment_cells(page: &Page, unit: &Value) -> Html {
     html! {
         td {
             (ui::device_link(unit)) @if !unit["seen"].flag() { small { "Not seen on the network" } }
@@ -94,7 +94,7 @@ fn equipment_cells(page: &Page, unit: &Value) -> Markup {
 }
 
 /// Badges with the count of each status, which lead to those devices.
-fn counts(states: &Value, devices: &Link) -> Markup {
+fn counts(states: &Value, devices: &Link) -> Html {
     let counts = STATES.map(|state| (state, states[state].number()));
     ui::or_dash(html! {
         @for (state, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
@@ -180,7 +180,7 @@ async fn library(page: Page) -> Reply {
     let query = page.query("q").trim();
     let coverage = match advisories.items().is_empty() && query.to_uppercase().starts_with("CVE-") {
         true => parts::coverage(&page, Link::api("/exposures").with("advisory", query)).await?,
-        false => Markup::default(),
+        false => Html::default(),
     };
     let table = Table::new("Advisories")
         .columns(&["Advisory", "Severity", "Publisher", "Last revised"])

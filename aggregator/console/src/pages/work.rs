@@ -37,24 +37,24 @@ pub(super) fn routes() -> Router {
         .route("/console/work-items/{id}", get(item::show).post(item::update))
 }
 
-pub(super) fn render(page: &Page, view: &str, body: Markup) -> Reply {
+pub(super) fn render(page: &Page, view: &str, body: Html) -> Reply {
     page.render(
         Heading::new("Work").lead("Updates, recalls and responses, followed device by device."),
         html! { (parts::tabs(page, view, &VIEWS)) (body) },
     )
 }
 
-pub(super) fn link(page: &Page, item: &Value) -> Markup {
+pub(super) fn link(page: &Page, item: &Value) -> Html {
     html! { a href=(page.link("/work-items").join(item["id"].number())) { (item["title"].text()) } }
 }
 
-fn progress(item: &Value) -> Markup {
+fn progress(item: &Value) -> Html {
     let (done, total) = (item["done"].number(), item["total"].number());
     html! { @if total > 0 { b { (ui::number(done)) " of " (ui::number(total)) " done" } (chart::meter(done, total, Tone::Good)) } @else { (ui::or_dash("")) } }
 }
 
 /// An action's work item with its owner, due date and progress.
-pub(super) fn brief(page: &Page, item: &Value) -> Markup {
+pub(super) fn brief(page: &Page, item: &Value) -> Html {
     html! {
         a.nowrap href=(page.link("/work-items").join(item["id"].number())) { "Work " (item["id"].number()) }
         @if item["status"] != "open" { " " (ui::status(item["status"].text())) }
@@ -64,14 +64,14 @@ pub(super) fn brief(page: &Page, item: &Value) -> Markup {
 }
 
 /// The same word as on the page of its action, advisory or finding.
-fn urgency(item: &Value) -> Markup {
+fn urgency(item: &Value) -> Html {
     match item["kind"].text() {
         "finding" | "recall" => ui::status(item["severity"].text()),
         _ => ui::urgency_badge(item),
     }
 }
 
-pub(super) fn table(page: &Page, table: Table, items: &Value) -> Markup {
+pub(super) fn table(page: &Page, table: Table, items: &Value) -> Html {
     table.columns(&["Work", "Urgency", "Owner", "Due", "Progress"]).rows(items.items(), |item| html! {
         td.wide { (link(page, item)) small { "Work " (item["id"].number()) " · " (parts::scope(page, &item["sites"])) @for one in item["tickets"].items() { " · " (one["number"].or("Ticket")) ": " (one["summary"].text()) } @if item["tickets"].items().is_empty() { @if let Some(ticket) = item["ticket"].as_str() { " · " (ticket) } } } }
         td { (ui::or_dash(urgency(item))) }
@@ -81,7 +81,7 @@ pub(super) fn table(page: &Page, table: Table, items: &Value) -> Markup {
     })
 }
 
-fn advice(page: &Page) -> Markup {
+fn advice(page: &Page) -> Html {
     html! {
         "Create work from an " a href=(page.link("/lists/exposures")) { "advisory" } ", a " a href=(page.link("/vulnerabilities/recalls")) { "recall" }
         ", an " a href=(page.link("/vulnerabilities")) { "action" } " or a " a href=(page.link("/findings")) { "finding" } "."

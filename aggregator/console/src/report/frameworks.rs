@@ -115,7 +115,7 @@ const TOPICS: [Topic; 7] = [
     },
 ];
 
-pub(super) fn mapping(evidence: &Evidence) -> Markup {
+pub(super) fn mapping(evidence: &Evidence) -> Html {
     let table = Table::new("Evidence by framework").columns(&[
         "Evidence",
         "HICP practice 9 [1]",

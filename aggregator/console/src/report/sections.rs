@@ -3,16 +3,16 @@
 use super::evidence::{EXPOSED, Evidence, TOP, facet_count, is_deployed, sum};
 use crate::prelude::*;
 
-fn count_cell(count: u64) -> Markup {
+fn count_cell(count: u64) -> Html {
     html! { td.num { (ui::number(count)) } }
 }
 
 /// The heading of a ranking that shows at most [`TOP`] of `total` rows.
-fn ranking(title: &str, total: usize) -> Markup {
+fn ranking(title: &str, total: usize) -> Html {
     html! { h3 { (title) @if total > TOP { " " small { (TOP) " of " (ui::number(total as u64)) } } } }
 }
 
-pub(super) fn coverage(evidence: &Evidence) -> Markup {
+pub(super) fn coverage(evidence: &Evidence) -> Html {
     let at = |key: &str, site: &Value| evidence.figures.at_site(key, site);
     let table = Table::new("Sites")
         .columns(&[
@@ -42,7 +42,7 @@ pub(super) fn coverage(evidence: &Evidence) -> Markup {
     }
 }
 
-pub(super) fn sites(evidence: &Evidence) -> Markup {
+pub(super) fn sites(evidence: &Evidence) -> Html {
     let keys = [
         "medical_devices",
         "without_model",
@@ -60,7 +60,7 @@ pub(super) fn sites(evidence: &Evidence) -> Markup {
     }
 }
 
-pub(super) fn inventory(evidence: &Evidence) -> Markup {
+pub(super) fn inventory(evidence: &Evidence) -> Html {
     let medical = evidence.medical["facets"]["class"]["values"].items();
     let classes = medical
         .iter()
@@ -89,7 +89,7 @@ pub(super) fn inventory(evidence: &Evidence) -> Markup {
     }
 }
 
-pub(super) fn risks(evidence: &Evidence) -> Markup {
+pub(super) fn risks(evidence: &Evidence) -> Html {
     let devices = Table::new("Devices at most risk")
         .columns(&["Risk", "Device", "Main reason and remedy"])
         .empty("No risk was found", "This covers only the devices that could be checked.");
@@ -134,7 +134,7 @@ pub(super) fn risks(evidence: &Evidence) -> Markup {
     }
 }
 
-pub(super) fn findings(evidence: &Evidence) -> Markup {
+pub(super) fn findings(evidence: &Evidence) -> Html {
     let stages = &evidence.counts;
     let columns = [&stages.open, &stages.handled, &stages.suppressed, &stages.resolved];
     let counts = ["critical", "high", "medium", "low", "informational"]
@@ -167,7 +167,7 @@ pub(super) fn findings(evidence: &Evidence) -> Markup {
     }
 }
 
-pub(super) fn segmentation(evidence: &Evidence) -> Markup {
+pub(super) fn segmentation(evidence: &Evidence) -> Html {
     let mut rollouts = evidence.rollouts();
     let drifted =
         |sites: &[&Value]| sites.iter().filter(|one| one["status"] == "drifted").count() as u64;

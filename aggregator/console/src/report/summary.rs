@@ -3,7 +3,7 @@
 use super::evidence::{Evidence, facet_count};
 use crate::prelude::*;
 
-pub(super) fn summary(evidence: &Evidence) -> Markup {
+pub(super) fn summary(evidence: &Evidence) -> Html {
     let figures = &evidence.figures;
     let stat = |key: &str, note: &str, tone| {
         let value = figures.value(key);
@@ -43,7 +43,7 @@ pub(super) fn summary(evidence: &Evidence) -> Markup {
 }
 
 /// What comes before routine work, in the overview's order.
-fn first_things(evidence: &Evidence) -> Markup {
+fn first_things(evidence: &Evidence) -> Html {
     let severe = evidence
         .findings
         .items()
@@ -65,7 +65,7 @@ fn first_things(evidence: &Evidence) -> Markup {
         @if let count @ 1.. = evidence.figures.value("vulnerable_life_support") { li { span { (ui::plural(count, "life-support device")) " with known vulnerabilities" } } }
         @if let count @ 1.. = evidence.figures.value("blind_spots") { li { span { "No traffic is seen from " (ui::plural(count, "network")) } } }
     };
-    html! { @if !items.0.is_empty() { h3 { "Most urgent" } ol.priorities { (items) } } }
+    html! { @if let Some(items) = ui::non_empty(items) { h3 { "Most urgent" } ol.priorities { (items) } } }
 }
 
 /// The figures and limits that a mail states above the report.
@@ -148,7 +148,7 @@ fn limits(evidence: &Evidence) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn trend(evidence: &Evidence) -> Markup {
+pub(super) fn trend(evidence: &Evidence) -> Html {
     let levels = ["critical", "high", "medium", "low", "none"].map(|level| {
         (ui::label(level), facet_count(&evidence.inventory, "risk", level), Tone::of(level))
     });

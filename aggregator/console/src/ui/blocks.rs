@@ -1,6 +1,6 @@
 //! Cards, badges, notices and other small blocks.
 
-use maud::Render;
+use maud::ToHtml;
 
 use crate::prelude::*;
 
@@ -39,9 +39,9 @@ impl Tone {
     }
 }
 
-impl Render for Tone {
-    fn render_to(&self, buffer: &mut String) {
-        buffer.push_str(match self {
+impl ToHtml for Tone {
+    fn append_html_to(&self, output: &mut maud::Output) {
+        output.push(match self {
             Self::Critical => "critical",
             Self::High => "high",
             Self::Medium => "medium",
@@ -52,17 +52,17 @@ impl Render for Tone {
     }
 }
 
-pub(crate) fn badge(tone: Tone, text: impl Render) -> Markup {
+pub(crate) fn badge(tone: Tone, text: impl ToHtml) -> Html {
     html! { span.badge.(tone) { (text) } }
 }
 
 /// A badge for a severity, risk level or state. Nothing for an empty word.
-pub(crate) fn status(word: &str) -> Markup {
+pub(crate) fn status(word: &str) -> Html {
     html! { @if !word.is_empty() { (badge(Tone::of(word), ui::label(word))) } }
 }
 
 /// A device's risk score and level. A low score of an unchecked device is no all-clear.
-pub(crate) fn risk(risk: &Value) -> Markup {
+pub(crate) fn risk(risk: &Value) -> Html {
     let Some(level) = risk["level"].as_str() else { return ui::or_dash("") };
     let (score, reason) = (risk["score"].number(), ui::sentence(risk["assessment_reason"].text()));
     let rated = badge(Tone::of(level), html! { b { (score) } " " (ui::label(level)) });
@@ -80,32 +80,32 @@ pub(crate) fn risk(risk: &Value) -> Markup {
     }
 }
 
-pub(crate) fn notice(tone: Tone, title: &str, body: impl Render) -> Markup {
+pub(crate) fn notice(tone: Tone, title: &str, body: impl ToHtml) -> Html {
     html! { div.notice.(tone) { strong { (title) } (body) } }
 }
 
-pub(crate) fn card(title: &str, body: impl Render) -> Markup {
+pub(crate) fn card(title: &str, body: impl ToHtml) -> Html {
     card_with(title, "", body)
 }
 
 /// A card with a link or a remark beside its title.
-pub(crate) fn card_with(title: &str, aside: impl Render, body: impl Render) -> Markup {
+pub(crate) fn card_with(title: &str, aside: impl ToHtml, body: impl ToHtml) -> Html {
     html! { section.card { div.card-head { h2 { (title) } div.row { (aside) } } (body) } }
 }
 
 /// A card that opens on demand, usually around a form.
-pub(crate) fn disclosure(title: &str, body: impl Render) -> Markup {
+pub(crate) fn disclosure(title: &str, body: impl ToHtml) -> Html {
     html! { details.card { summary { (title) } div.stack { (body) } } }
 }
 
 /// A headline number, for use inside `div.stats`.
 pub(crate) fn stat(
     label: &str,
-    value: impl Render,
+    value: impl ToHtml,
     note: &str,
     tone: Tone,
     link: Option<Link>,
-) -> Markup {
+) -> Html {
     let body = html! { span { (label) } strong { (value) } small { (note) } };
     html! {
         @if let Some(link) = link { a.stat.(tone) href=(link) { (body) } } @else { div.stat.(tone) { (body) } }
@@ -113,15 +113,12 @@ pub(crate) fn stat(
 }
 
 /// Says why there is nothing to show and what to do next.
-pub(crate) fn empty(title: &str, advice: impl Render) -> Markup {
+pub(crate) fn empty(title: &str, advice: impl ToHtml) -> Html {
     html! { div.empty { strong { (title) } div { (advice) } } }
 }
 
 /// Links to sibling views: label, URL and whether it is the current one.
-pub(crate) fn tabs<L: Render>(
-    name: &str,
-    tabs: impl IntoIterator<Item = (L, Link, bool)>,
-) -> Markup {
+pub(crate) fn tabs<L: ToHtml>(name: &str, tabs: impl IntoIterator<Item = (L, Link, bool)>) -> Html {
     html! {
         nav.tabs aria-label=(name) {
             @for (label, link, current) in tabs { a href=(link) aria-current=[current.then_some("page")] { (label) } }
@@ -130,18 +127,17 @@ pub(crate) fn tabs<L: Render>(
 }
 
 /// A row of `dl.facts`. Nothing for an empty value.
-pub(crate) fn fact(name: &str, value: impl Render) -> Markup {
-    let value = value.render();
-    html! { @if !value.0.is_empty() { dt { (name) } dd { (value) } } }
+pub(crate) fn fact(name: &str, value: impl ToHtml) -> Html {
+    html! { @if let Some(value) = super::non_empty(value) { dt { (name) } dd { (value) } } }
 }
 
 /// A command or file with a button that copies it.
-pub(crate) fn code(text: &str) -> Markup {
+pub(crate) fn code(text: &str) -> Html {
     html! { div.code { pre tabindex="0" { (text) } button.small type="button" data-copy { "Copy" } } }
 }
 
 /// A link to a device, from a device row or from a host with a `device` member. Plain text if it has no id.
-pub(crate) fn device_link(device: &Value) -> Markup {
+pub(crate) fn device_link(device: &Value) -> Html {
     let (id, name) = (device["device"].or(device["id"].text()), ui::device_name(device));
     html! { @if id.is_empty() { (name) } @else { a href=(Link::console("/devices").join(id)) { (name) } } }
 }

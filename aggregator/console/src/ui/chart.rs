@@ -1,6 +1,6 @@
 //! SVG charts. Horizontal positions are percentages, so text keeps its size at every width.
 
-use maud::Render;
+use maud::ToHtml;
 
 use crate::prelude::*;
 
@@ -9,12 +9,12 @@ fn percent(part: f64, whole: f64) -> String {
 }
 
 /// A thin bar that illustrates a number printed beside it.
-pub(crate) fn meter(value: u64, max: u64, tone: Tone) -> Markup {
+pub(crate) fn meter(value: u64, max: u64, tone: Tone) -> Html {
     html! { svg.meter aria-hidden="true" { rect.(tone) width=(percent(value as f64, max as f64)) height="100%" {} } }
 }
 
 /// Horizontal bars with their labels and values.
-pub(crate) fn bars<L: Render>(rows: impl IntoIterator<Item = (L, u64, Tone)>) -> Markup {
+pub(crate) fn bars<L: ToHtml>(rows: impl IntoIterator<Item = (L, u64, Tone)>) -> Html {
     let rows: Vec<_> = rows.into_iter().collect();
     let max = rows.iter().map(|(_, value, _)| *value).max().unwrap_or_default();
     html! {
@@ -25,7 +25,7 @@ pub(crate) fn bars<L: Render>(rows: impl IntoIterator<Item = (L, u64, Tone)>) ->
 }
 
 /// One bar divided into the parts of a whole, with a legend.
-pub(crate) fn shares<L: Render>(parts: &[(L, u64, Tone)]) -> Markup {
+pub(crate) fn shares<L: ToHtml>(parts: &[(L, u64, Tone)]) -> Html {
     let sum = |count: usize| parts[..count].iter().map(|(_, value, _)| *value as f64).sum::<f64>();
     let total = sum(parts.len());
     html! {
@@ -43,7 +43,7 @@ pub(crate) fn lines(
     title: &str,
     labels: &[String],
     series: &[(&str, Tone, Vec<Option<u64>>)],
-) -> Markup {
+) -> Html {
     let top = axis_top(
         series.iter().flat_map(|(.., values)| values).flatten().copied().max().unwrap_or(0),
     );

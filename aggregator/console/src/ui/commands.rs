@@ -18,11 +18,11 @@ const PAGES: [(&str, &str, &str); 19] = [
 ];
 
 /// A sentence, followed by a link for each command in it whose page the visitor may open, and for each file of the manual.
-pub(crate) fn advice(page: &Page, text: &str) -> Markup {
+pub(crate) fn advice(page: &Page, text: &str) -> Html {
     linked(text, &|path| crate::navigation::may_open(page, path))
 }
 
-fn linked(text: &str, may_open: &dyn Fn(&str) -> bool) -> Markup {
+fn linked(text: &str, may_open: &dyn Fn(&str) -> bool) -> Html {
     let commands =
         text.split("wardmesh ").skip(1).filter(|command| !command.starts_with("cluster upgrade"));
     let mut pages: Vec<_> = commands
@@ -57,8 +57,8 @@ mod tests {
             .iter()
             .flat_map(|text| text.lines())
             .filter(|line| line.contains("wardmesh ") && !line.contains("wardmesh certs"));
-        let (with_link, bare): (Vec<_>, Vec<_>) =
-            lines.partition(|line| linked(line, &|_| true).0.contains("href=\"/console/"));
+        let (with_link, bare): (Vec<_>, Vec<_>) = lines
+            .partition(|line| linked(line, &|_| true).into_string().contains("href=\"/console/"));
         assert!(with_link.len() > 30 && bare.is_empty(), "{bare:?}");
     }
 

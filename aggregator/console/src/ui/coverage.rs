@@ -3,12 +3,12 @@
 use crate::prelude::*;
 
 /// A short mark beside a figure or a list that depends on a gap. It leads to the gap and its remedy.
-pub(crate) fn gap(to: Link, text: &str) -> Markup {
+pub(crate) fn gap(to: Link, text: &str) -> Html {
     html! { a.gap href=(to) { (text) } }
 }
 
 /// The mark for the API's `coverage` object, and its notes on the advisory that was asked for.
-pub(crate) fn coverage(page: &Page, coverage: &Value) -> Markup {
+pub(crate) fn coverage(page: &Page, coverage: &Value) -> Html {
     let text = match coverage["checked"].number() {
         0 if coverage["devices"].number() > 0 => Some("No device is fully checked"),
         _ if coverage["checked"] != coverage["devices"] => {
@@ -28,8 +28,8 @@ pub(crate) fn coverage(page: &Page, coverage: &Value) -> Markup {
 }
 
 /// When to act on an exposure, an advisory, an action or a work item. Nothing if it has no urgency.
-pub(crate) fn urgency_badge(row: &Value) -> Markup {
-    let Some(word) = row["urgency"].as_str() else { return Markup::default() };
+pub(crate) fn urgency_badge(row: &Value) -> Html {
+    let Some(word) = row["urgency"].as_str() else { return Html::default() };
     let tone = match word {
         "now" => Tone::Critical,
         "soon" => Tone::Medium,
@@ -39,7 +39,7 @@ pub(crate) fn urgency_badge(row: &Value) -> Markup {
 }
 
 /// The same with its deadline, or a dash if nothing is to be done.
-pub(crate) fn urgency(row: &Value) -> Markup {
+pub(crate) fn urgency(row: &Value) -> Html {
     ui::or_dash(html! {
         @if row["urgency"].is_string() {
             (urgency_badge(row)) small.nowrap { "Within " (ui::plural(row["act_within_days"].number(), "day")) }
@@ -53,7 +53,7 @@ pub(crate) fn is_letter(row: &Value) -> bool {
 }
 
 /// The CVSS score of one flaw of a row, or a dash.
-pub(crate) fn score(row: &Value, flaw: &Value) -> Markup {
+pub(crate) fn score(row: &Value, flaw: &Value) -> Html {
     ui::or_dash(if is_letter(row) { String::new() } else { flaw["cvss"].plain() })
 }
 

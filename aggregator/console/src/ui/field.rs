@@ -1,6 +1,6 @@
 //! Labelled form controls.
 
-use maud::Render;
+use maud::ToHtml;
 
 use crate::prelude::*;
 
@@ -42,34 +42,34 @@ impl<'a> Field<'a> {
         Self { required: true, ..self }
     }
 
-    pub(crate) fn text(self) -> Markup {
+    pub(crate) fn text(self) -> Html {
         self.input("text")
     }
 
     /// A text input that suggests the options of a `datalist`.
-    pub(crate) fn suggesting(self, list: &str) -> Markup {
+    pub(crate) fn suggesting(self, list: &str) -> Html {
         self.around(html! { input type="text" name=(self.name) value=(self.value) list=(list); })
     }
 
     /// An input of an HTML type such as `date`, `number` or `file`.
-    pub(crate) fn input(self, kind: &str) -> Markup {
+    pub(crate) fn input(self, kind: &str) -> Html {
         let value = Some(self.value).filter(|value| !value.is_empty());
         self.around(html! {
             input type=(kind) name=(self.name) value=[value] placeholder=[self.placeholder] autocomplete=[self.autocomplete] required[self.required];
         })
     }
 
-    pub(crate) fn textarea(self, rows: u8) -> Markup {
+    pub(crate) fn textarea(self, rows: u8) -> Html {
         self.around(html! {
             textarea name=(self.name) rows=(rows) placeholder=[self.placeholder] required[self.required] { (self.value) }
         })
     }
 
     /// A choice of values with their labels. The placeholder labels a first, empty option.
-    pub(crate) fn select<V: AsRef<str>, L: Render>(
+    pub(crate) fn select<V: AsRef<str>, L: ToHtml>(
         self,
         options: impl IntoIterator<Item = (V, L)>,
-    ) -> Markup {
+    ) -> Html {
         self.around(html! {
             select name=(self.name) required[self.required] {
                 @if let Some(label) = self.placeholder { option value="" { (label) } }
@@ -81,12 +81,12 @@ impl<'a> Field<'a> {
     }
 
     /// A choice of API keywords.
-    pub(crate) fn keywords(self, keywords: &[&str]) -> Markup {
+    pub(crate) fn keywords(self, keywords: &[&str]) -> Html {
         self.select(keywords.iter().map(|keyword| (keyword, ui::label(keyword))))
     }
 
     /// A checkbox that sends its value, or `true` if it has none.
-    pub(crate) fn checkbox(self, checked: bool) -> Markup {
+    pub(crate) fn checkbox(self, checked: bool) -> Html {
         let value = if self.value.is_empty() { "true" } else { self.value };
         html! {
             label.check {
@@ -96,19 +96,19 @@ impl<'a> Field<'a> {
         }
     }
 
-    fn around(self, control: Markup) -> Markup {
+    fn around(self, control: Html) -> Html {
         html! { label.field { span { (self.label) } (control) @if let Some(hint) = self.hint { small { (hint) } } } }
     }
 }
 
 /// The field for a second factor.
-pub(crate) fn one_time_code(name: &str) -> Markup {
+pub(crate) fn one_time_code(name: &str) -> Html {
     let field = Field::new(name, "Code").hint("From your authenticator app, or a recovery code.");
     field.autocomplete("one-time-code").required().text()
 }
 
 /// The field in which a person chooses a password, and the one that repeats it.
-pub(crate) fn new_password(name: &str) -> Markup {
+pub(crate) fn new_password(name: &str) -> Html {
     let field = |name, label| Field::new(name, label).autocomplete("new-password").required();
     html! {
         (field(name, "New password").hint("At least 12 characters. A few unrelated words work well.").input("password"))
@@ -116,6 +116,6 @@ pub(crate) fn new_password(name: &str) -> Markup {
     }
 }
 
-pub(crate) fn hidden(name: &str, value: impl Render) -> Markup {
+pub(crate) fn hidden(name: &str, value: impl ToHtml) -> Html {
     html! { input type="hidden" name=(name) value=(value); }
 }

@@ -28,11 +28,11 @@ const CLASSES: [(&[&str], &str); 19] = [
 const OTHER_CLASS: &str =
     "M6 6h12v12H6zM10 3v3M14 3v3M10 18v3M14 18v3M3 10h3M3 14h3M18 10h3M18 14h3";
 
-pub(crate) fn icon(path: &str) -> Markup {
+pub(crate) fn icon(path: &str) -> Html {
     html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(path) {} } }
 }
 
-pub(crate) fn class_icon(class: &str) -> Markup {
+pub(crate) fn class_icon(class: &str) -> Html {
     let known =
         CLASSES.iter().find(|(words, _)| class.split('-').any(|word| words.contains(&word)));
     icon(known.map_or(OTHER_CLASS, |(_, path)| path))

@@ -1,6 +1,6 @@
 //! Tables with paging and export.
 
-use maud::Render;
+use maud::ToHtml;
 
 use crate::prelude::*;
 
@@ -8,10 +8,10 @@ use crate::prelude::*;
 #[derive(Default)]
 pub(crate) struct Table {
     name: String,
-    headers: Vec<Markup>,
-    empty: Option<Markup>,
-    export: Option<Markup>,
-    pager: Option<Markup>,
+    headers: Vec<Html>,
+    empty: Option<Html>,
+    export: Option<Html>,
+    pager: Option<Html>,
 }
 
 impl Table {
@@ -32,7 +32,7 @@ impl Table {
     }
 
     /// What stands in place of a table without rows.
-    pub(crate) fn empty(self, title: &str, advice: impl Render) -> Self {
+    pub(crate) fn empty(self, title: &str, advice: impl ToHtml) -> Self {
         Self { empty: Some(ui::empty(title, advice)), ..self }
     }
 
@@ -60,13 +60,13 @@ impl Table {
     pub(crate) fn rows<T>(
         self,
         items: impl IntoIterator<Item = T>,
-        cells: impl FnMut(T) -> Markup,
-    ) -> Markup {
+        cells: impl FnMut(T) -> Html,
+    ) -> Html {
         self.render(items.into_iter().map(cells).collect())
     }
 
     /// Not generic, so that every table shares it.
-    fn render(self, rows: Vec<Markup>) -> Markup {
+    fn render(self, rows: Vec<Html>) -> Html {
         let export = self.export.filter(|_| !rows.is_empty());
         html! {
             div.table {
@@ -89,17 +89,17 @@ impl Table {
 }
 
 /// A row's checkbox. A [`selection_bar`] in the same form shows while any is ticked.
-pub(crate) fn select_cell(name: &str, value: &str, label: &str) -> Markup {
+pub(crate) fn select_cell(name: &str, value: &str, label: &str) -> Html {
     html! { td.select { input type="checkbox" name=(name) value=(value) data-select aria-label={ "Select " (label) }; } }
 }
 
 /// The actions for the ticked rows, on one line: at most three buttons or [`selection_menu`]s.
 /// The Enter key presses a form's first button, so a menu with text fields comes first.
-pub(crate) fn selection_bar(select_all: &Markup, actions: &Markup) -> Markup {
+pub(crate) fn selection_bar(select_all: &Html, actions: &Html) -> Html {
     html! { div.bulk { div.count { strong { span data-selected-count {} " selected" } (select_all) } (actions) } }
 }
 
 /// Fields and further buttons that open above a [`selection_bar`].
-pub(crate) fn selection_menu(label: &str, body: &Markup) -> Markup {
+pub(crate) fn selection_menu(label: &str, body: &Html) -> Html {
     html! { details.menu { summary.button.quiet { (label) } div.form { (body) } } }
 }

@@ -1,6 +1,6 @@
 //! Numbers, times and identifiers as people read them.
 
-use maud::Render;
+use maud::ToHtml;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording;
 pub(crate) use wardmesh_common::wording::{bytes, label, rule_name, sentence};
@@ -48,13 +48,13 @@ pub(crate) fn timestamp(value: &Value) -> Option<Timestamp> {
 }
 
 /// An RFC 3339 time in UTC. `shell.js` converts it to the browser's time zone.
-pub(crate) fn time(value: &Value) -> Markup {
+pub(crate) fn time(value: &Value) -> Html {
     let Some(minute) = wording::minute(value.text()) else { return or_dash(value.text()) };
     html! { time datetime=(value.text()) title=(value.text()) data-local { (minute) } }
 }
 
 /// A time relative to that of the page's data, such as `5 min ago`.
-pub(crate) fn ago(page: &Page, value: &Value) -> Markup {
+pub(crate) fn ago(page: &Page, value: &Value) -> Html {
     let (Some(now), Some(then)) = (timestamp(&page.sites["meta"]["as_of"]), timestamp(value))
     else {
         return time(value);
@@ -67,14 +67,15 @@ pub(crate) fn ago(page: &Page, value: &Value) -> Markup {
     html! { time datetime=(value.text()) title=(value.text()) { (text) } }
 }
 
+/// The rendered value, unless it is empty.
+pub(crate) fn non_empty(value: impl ToHtml) -> Option<Html> {
+    let text = value.to_html().into_string();
+    (!text.is_empty()).then(|| Html::from_already_escaped(text))
+}
+
 /// The value, or a dash if it is empty.
-pub(crate) fn or_dash(value: impl Render) -> Markup {
-    let value = value.render();
-    if value.0.is_empty() {
-        html! { span.muted { "–" } }
-    } else {
-        value
-    }
+pub(crate) fn or_dash(value: impl ToHtml) -> Html {
+    non_empty(value).unwrap_or_else(|| html! { span.muted { "–" } })
 }
 
 /// The most recognisable name of a device or host.

@@ -3,14 +3,13 @@
 use super::claim::{Claim, Field};
 use super::classes::ClassTraits;
 use super::{Input, Knowledge, decide};
-use crate::state::evidence;
+use crate::state::inventory::evidence;
 
 /// The criticality of a life-support product whose class has a lower one.
 const LIFE_SUPPORT: u16 = 900;
 
 /// What a device is. A field is `None` where the evidence is too weak.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Classification {
     /// The kind of device, such as `infusion-pump`.
     pub class: Option<Answer>,
@@ -38,7 +37,6 @@ pub struct Classification {
 
 /// The value of one field, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Answer {
     /// The value.
     pub value: String,
@@ -52,7 +50,6 @@ pub struct Answer {
 
 /// A fact that supports an answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Basis {
     /// The attribute.
     pub key: String,

@@ -14,7 +14,6 @@ use super::vendors::{is_brand_of, is_filler};
 /// A manufacturer.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Vendor {
     /// The name that the inventory shows.
     pub name: String,
@@ -26,7 +25,6 @@ pub struct Vendor {
 /// A product line.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Product {
     /// The name of its vendor.
     pub vendor: String,
@@ -83,7 +81,6 @@ impl Folded {
     }
 }
 
-#[doc(hidden)]
 pub fn without_accent(letter: char) -> char {
     let vowels = [("àáâäå", 'a'), ("èéêë", 'e'), ("íï", 'i'), ("óôöø", 'o'), ("úü", 'u')];
     vowels.iter().find(|(forms, _)| forms.contains(letter)).map_or(letter, |(_, plain)| *plain)
@@ -130,7 +127,6 @@ impl Catalogue {
     }
 
     /// The vendors that have products, each with its parsed name.
-    #[doc(hidden)]
     pub fn makers(&self) -> &[(String, Maker)] {
         &self.makers
     }

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use super::Knowledge;
-pub use crate::state::profile::Category;
+pub use crate::state::inventory::profile::Category;
 
 /// Bounds a walk up the parents, which two imported packs could join into a cycle.
 const DEPTH_MAX: usize = 8;
@@ -26,7 +26,6 @@ pub(super) struct Definition {
 
 /// What a class implies for a device without labels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ClassTraits {
     /// `None` for a class that no pack defines.
     pub category: Option<Category>,
@@ -69,7 +68,6 @@ impl Knowledge {
     }
 
     /// The classes that packs define. Some may repeat.
-    #[doc(hidden)]
     pub fn class_names(&self) -> impl Iterator<Item = &str> {
         self.layers().flat_map(|layer| layer.classes.keys()).map(String::as_str)
     }
@@ -80,7 +78,6 @@ impl Knowledge {
 
     /// Whether `class` is `ancestor` or descends from it.
     /// Whether a class is `ancestor` or one of its subclasses.
-    #[doc(hidden)]
     pub fn is_a(&self, class: &str, ancestor: &str) -> bool {
         self.lineage(class).any(|name| name == ancestor)
     }

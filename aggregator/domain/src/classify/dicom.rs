@@ -111,7 +111,6 @@ struct Role<'a> {
 
 impl Knowledge {
     /// The meaning of an attribute whose value is a code, as a phrase whose subject is the device.
-    #[doc(hidden)]
     #[must_use]
     pub fn meaning(&self, key: &str, value: &str) -> Option<String> {
         self.built_in.modalities.in_words(key, value)

@@ -11,7 +11,7 @@ use super::pattern::Pattern;
 use super::recog::Fingerprints;
 use super::rules::{Rule, check_confidence};
 use crate::packs;
-pub use crate::state::packs::{PACK_BYTES_MAX, PACKS_MAX};
+pub use crate::state::resources::packs::{PACK_BYTES_MAX, PACKS_MAX};
 
 /// The number of regular expressions in one pack. A case counts once for each key of its rule.
 const PATTERNS_MAX: usize = 4_096;
@@ -43,7 +43,6 @@ pub(super) const ATTRIBUTES: &str = include_str!("../../../knowledge/attributes.
 
 /// Why a pack cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum PackError {
     /// It exceeds [`PACK_BYTES_MAX`].
     #[error("the pack has {0} bytes and the limit is {PACK_BYTES_MAX}: split it")]

@@ -13,7 +13,6 @@ pub(super) const OUI_VENDOR: &str = "link.oui_vendor";
 
 /// Everything known about one device.
 #[derive(Clone, Copy, Debug, Default, Hash)]
-#[non_exhaustive]
 pub struct Input<'a> {
     /// Raw attribute values: distinct, and within a key the one that counts first.
     pub facts: &'a [Fact<'a>],

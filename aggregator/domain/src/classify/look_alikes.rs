@@ -156,7 +156,6 @@ impl Knowledge {
     }
 
     /// Whether a class earns a host exemptions, so that only a label may give it.
-    #[doc(hidden)]
     pub fn needs_label(&self, class: &str) -> bool {
         let traits = self.class(class);
         traits.intermediary

@@ -34,7 +34,6 @@ pub(crate) use dicom::acquires;
 pub use import::{ImportedPack, PACK_BYTES_MAX, PACKS_MAX, PackError};
 pub use input::{Fact, Input, Service, Stored};
 pub use knowledge::Knowledge;
-#[doc(hidden)]
 pub use vendors::is_filler;
 
 use claim::{Claim, Field};

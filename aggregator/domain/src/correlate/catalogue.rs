@@ -26,7 +26,6 @@ enum Grouping {
 
 /// The purpose of a step of an intrusion, after MITRE ATT&CK.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Tactic {
     InitialAccess,
     DefenceEvasion,

@@ -12,7 +12,6 @@ use std::collections::BTreeMap;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 
-#[doc(hidden)]
 pub mod catalogue;
 pub mod reference;
 mod rules;

@@ -17,7 +17,6 @@ pub struct EventRef {
 
 impl EventRef {
     /// The first place after this one.
-    #[doc(hidden)]
     pub fn successor(self) -> Self {
         match (self.ordinal, self.position) {
             (u32::MAX, u32::MAX) => Self { index: self.index.saturating_add(1), ..Self::default() },

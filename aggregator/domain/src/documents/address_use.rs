@@ -13,7 +13,6 @@ use crate::state::storage::record::{record, variants, words};
 
 /// How many devices an address stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Use {
     /// One device.
     Single,
@@ -29,7 +28,6 @@ words!(Use { Single => "single", Relay => "relay", Pool => "pool", Service => "s
 
 /// The addresses that a statement covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Addresses {
     /// A prefix, or one IP address.
     Prefix(IpNet),
@@ -75,7 +73,6 @@ impl FromStr for Addresses {
 
 /// The use of some addresses of a site. It overrides all signs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AddressUse {
     /// The site.
     pub site: SiteId,

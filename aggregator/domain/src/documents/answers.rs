@@ -9,7 +9,6 @@ use crate::state::storage::record::record;
 
 /// The answers about one revision.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NeedAnswers {
     /// The revision's number.
     pub revision: u64,

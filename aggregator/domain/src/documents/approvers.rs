@@ -7,7 +7,6 @@ use crate::state::storage::record::record;
 
 /// The credential of each approver, by lower-case name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Approvers {
     /// The ID of the credential, and its issuer. Records from 0.4.0 go on with that issuer's own issuers.
     pub credentials: BTreeMap<String, (String, Vec<String>)>,

@@ -30,7 +30,6 @@ impl Kind for LatestBackup {
 
 /// The latest report of a scheduled backup. It is stored for the default tenant, under [`LatestBackup::KEY`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BackupSchedule {
     /// The time of the report.
     pub at: Timestamp,

@@ -5,7 +5,6 @@ use crate::state::storage::record::record;
 
 /// The days within which to act on a flaw of each urgency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Deadlines {
     /// For the urgency `now`.
     pub now: u16,

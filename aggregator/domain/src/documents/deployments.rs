@@ -4,12 +4,11 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 
 use super::Kind;
-use crate::state::segmentation::{Approval, Prefix};
+use crate::state::resources::segmentation::{Approval, Prefix};
 use crate::state::storage::record::record;
 
 /// The last complete approval. It counts only while the rollout's own approval waits for a second person.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct EarlierApproval {
     /// The approval as the rollout held it.
     pub approval: Approval,
@@ -30,7 +29,6 @@ impl Kind for EarlierApproval {
 
 /// The export that a confirmation named, and the latest search for it in the equipment's listing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RuleCheck {
     /// Identifies the deployment.
     pub confirmed_at: Timestamp,
@@ -53,7 +51,6 @@ impl Kind for RuleCheck {
 
 /// The devices that deployed rules cover now. The leader keeps it current.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RuleCoverage {
     /// Identifies the deployment.
     pub confirmed_at: Timestamp,

@@ -9,7 +9,6 @@ use crate::state::storage::record::record;
 
 /// The figures of one site, or of the tenant, on some consecutive days.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FigureDays {
     /// By UTC day since 1970: whether the day was imported, and the value of each figure by its key.
     pub days: BTreeMap<u64, (bool, BTreeMap<String, u64>)>,
@@ -24,7 +23,6 @@ impl Kind for FigureDays {
 
 /// The devices that the figures of one site, or of the tenant, counted at the end of one day.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FigureMembers {
     /// By the figure's key. The devices of an absent figure were not recorded.
     pub devices: BTreeMap<String, Vec<DeviceId>>,

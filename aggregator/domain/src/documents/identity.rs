@@ -12,7 +12,6 @@ use crate::state::storage::record::record;
 ///
 /// A copy under the ID reserves that, so that two accounts cannot take it at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProviderAccount {
     /// The ID under which it acts.
     pub person: String,
@@ -36,7 +35,6 @@ impl ProviderAccount {
 
 /// The origin of a service token, group token or link, under its ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CredentialOrigin {
     /// The ID of the responsible person; empty if it goes back to the admin token.
     pub holder: String,
@@ -69,7 +67,6 @@ impl CredentialOrigin {
 
 /// The changes of control over a person's account, under the person's key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AccountHistory {
     /// The makers of the latest links and joins, each with the time at which it took effect.
     pub makers: BTreeMap<String, Timestamp>,
@@ -88,7 +85,6 @@ impl Kind for AccountHistory {
 
 /// A person's latest sign-in, under the person's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LastSignIn {
     /// Its time.
     pub at: Timestamp,
@@ -112,7 +108,6 @@ impl LastSignIn {
 
 /// The makers of the approvers' credentials, under the key of [`super::Approvers`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ApproverMakers {
     /// By revision, and then by approver.
     pub revisions: BTreeMap<u64, BTreeMap<String, Vec<String>>>,
@@ -127,7 +122,6 @@ impl Kind for ApproverMakers {
 
 /// The latest logout token, if it was refused.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RefusedLogout {
     /// The reason, with the sender's address.
     pub cause: String,
@@ -142,7 +136,6 @@ impl Kind for RefusedLogout {
 
 /// The latest single sign-on, if it was refused because the provider did not say how the user had signed in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MissingFactorClaims {
     /// The claims that were looked for.
     pub names: Vec<String>,

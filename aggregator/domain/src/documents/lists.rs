@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use wardmesh_common::time::Timestamp;
 
 use super::{Kind, ServiceStatement};
-use crate::state::annotations::{DeviceNote, Values};
-use crate::state::evidence::Field;
+use crate::state::inventory::annotations::{DeviceNote, Values};
+use crate::state::inventory::evidence::Field;
 use crate::state::storage::record::record;
 
 /// The days on which some entries of a list were last confirmed by its source, under the key `LIST/NUMBER`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ListDates {
     /// By the entry's key.
     pub days: BTreeMap<String, Timestamp>,
@@ -26,7 +25,6 @@ impl Kind for ListDates {
 
 /// A row's host name and status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct EntryDetails {
     /// In lower case; empty if the row has none.
     pub host_name: String,
@@ -38,7 +36,6 @@ record!(EntryDetails { host_name, service });
 
 /// The details of some entries of a list, under the key `LIST/NUMBER`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ListDetails {
     /// By the entry's key.
     pub entries: BTreeMap<String, EntryDetails>,
@@ -53,7 +50,6 @@ impl Kind for ListDetails {
 
 /// The firmware of some entries of a list, under the key `LIST/NUMBER`. An entry's own time moves with any change of the row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FirmwareDates {
     /// By the entry's key: its version, and the time of the first import with that version.
     pub entries: BTreeMap<String, (String, Timestamp)>,
@@ -68,7 +64,6 @@ impl Kind for FirmwareDates {
 
 /// A person's mapping of the words in a list's file, stored under the list's name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ListMapping {
     /// Fields with their headings. An empty heading leaves the field out.
     pub columns: Vec<(String, String)>,
@@ -87,7 +82,6 @@ impl Kind for ListMapping {
 
 /// The lists that a person has found right about one model's firmware.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FirmwareLists {
     /// The time of the answer, by the list's name.
     pub confirmed: BTreeMap<String, Timestamp>,
@@ -102,7 +96,6 @@ impl Kind for FirmwareLists {
 
 /// People's entries for a listed unit that no sensor has seen, under the key `SITE/UNIT`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UnitLabels {
     /// At most one for each field.
     pub labels: Vec<(Field, String)>,

@@ -11,7 +11,6 @@ pub const LOOK_ALIKES_MAX: usize = 2_048;
 
 /// The outcome of a question about look-alikes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Ruling {
     /// The hosts have the answer's class.
     Named,
@@ -27,7 +26,6 @@ words!(Ruling { Named => "named", Split => "split", Mixed => "mixed", Ignored =>
 
 /// An answer. It covers the hosts that lie wholly within its document's sites.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LookAlike {
     /// As [`crate::look_alikes::services`] gives it.
     pub service: String,
@@ -72,7 +70,6 @@ impl Kind for LookAlike {
 
 /// An answer with its document's key and sites.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FleetAnswer {
     /// The document's key.
     pub id: String,

@@ -11,7 +11,7 @@ use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
 use crate::state::State;
-use crate::state::documents::{Change, Content, Document};
+use crate::state::resources::documents::{Change, Content, Document};
 use crate::state::storage::record::{Record, record};
 
 mod address_use;
@@ -80,7 +80,6 @@ pub trait Kind: Record {
 
 /// A document with its decoded value.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Typed<'a, K> {
     /// Its key, revision, sites and expiry.
     pub row: &'a Document,
@@ -90,7 +89,6 @@ pub struct Typed<'a, K> {
 
 /// A stored document that this build cannot decode.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Unreadable {
     /// A newer build wrote it.
     #[error("{kind} '{key}' has version {version}, which needs a newer build: update this node")]

@@ -8,8 +8,8 @@ use wardmesh_common::time::Timestamp;
 
 use super::{Kind, Secret, Typed, all, find};
 use crate::state::State;
-use crate::state::audit::Deed;
-use crate::state::credentials::Role;
+use crate::state::audit::AuditEntry;
+use crate::state::resources::credentials::Role;
 use crate::state::storage::record::record;
 
 /// The start of the ID of a person from single sign-on.
@@ -18,7 +18,6 @@ pub const PROVIDER_PREFIX: &str = "oidc:";
 /// A person. The key is the ID in the audit log: a lower-case e-mail address, or the earliest name from single sign-on.
 /// It never changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Person {
     /// The name that pages show.
     pub name: String,
@@ -70,7 +69,6 @@ impl Person {
 
 /// An audited change to the way in which a person signs in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PersonEvent {
     /// An administrator deleted both factors.
     Reset,
@@ -97,7 +95,7 @@ impl PersonEvent {
     }
 
     /// The event that an audit entry records.
-    pub fn of(entry: &Deed) -> Option<Self> {
+    pub fn of(entry: &AuditEntry) -> Option<Self> {
         let all = [Self::Reset, Self::Enrolled, Self::Renewed, Self::PasswordChanged, Self::Joined];
         all.into_iter()
             .find(|event| entry.what == "person" && entry.detail.starts_with(event.text()))
@@ -106,7 +104,6 @@ impl PersonEvent {
 
 /// A person's password and second factor, under the person's key. Without the nodes' account key, none can be used or guessed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Account {
     /// The fingerprint of the account key.
     pub key: String,
@@ -140,7 +137,6 @@ impl Account {
 ///
 /// After the clock was set back, [`Account::step`] lies in the future, and these tell which earlier codes are unused.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UsedCodes {
     /// Every step up to this one counts as used.
     through: u64,
@@ -179,7 +175,6 @@ impl UsedCodes {
 
 /// A link that sets a person's account once, under the person's key. The document expires with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Invitation {
     /// SHA-256 of the link's token.
     pub hash: [u8; 32],
@@ -201,7 +196,6 @@ impl Kind for Invitation {
 
 /// The sign-in behind a person's session or token. The key is the session's or token's ID, and both expire together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PersonalCredential {
     /// The person's generation at the sign-in.
     pub generation: u64,
@@ -224,7 +218,6 @@ impl Kind for PersonalCredential {
 
 /// Whether a session or token may still act under its name.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Holder {
     /// No person signed in to get it.
     Other,
@@ -252,7 +245,6 @@ impl Holder {
 
 /// The latest use of a session that has an idle limit. The key is the session's ID.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SessionActivity {
     /// The time of the use.
     pub at: Timestamp,

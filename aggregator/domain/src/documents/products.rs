@@ -10,7 +10,6 @@ use crate::state::storage::record::record;
 
 /// One product of a feed, with the hints that rank it for a model.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct FeedProduct {
     /// `vendor:name`.
     pub name: String,
@@ -28,7 +27,6 @@ record!(FeedProduct { name, is_system, words, releases, systems });
 
 /// Products of the records that one import left out. Later imports add documents, and change none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProductList {
     /// Those that were new, or had new hints.
     pub products: Vec<FeedProduct>,
@@ -43,7 +41,6 @@ impl Kind for ProductList {
 
 /// The decisions about one model's products.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProductLink {
     /// The manufacturer; empty if the units have none.
     pub vendor: String,

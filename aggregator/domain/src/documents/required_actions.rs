@@ -7,7 +7,6 @@ use crate::state::storage::record::record;
 
 /// One entry's advice.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RequiredAction {
     /// KEV's `requiredAction`.
     pub text: String,
@@ -19,7 +18,6 @@ record!(RequiredAction { text, links });
 
 /// The advice for the CVEs of one year, which is the document's key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RequiredActions {
     /// By CVE ID.
     pub actions: BTreeMap<String, RequiredAction>,

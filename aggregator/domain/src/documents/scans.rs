@@ -10,7 +10,6 @@ use crate::state::storage::record::{Record, record};
 
 /// A scanner's latest import, under the scanner's name. Every change of its results rewrites it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ScanImport {
     /// The time of the import.
     pub at: Timestamp,
@@ -25,7 +24,6 @@ impl Kind for ScanImport {
 
 /// One test of a scanner, such as a Nessus plugin, under the key `SCANNER/ID`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ScanCheck {
     /// The scanner's title.
     pub title: String,
@@ -46,7 +44,6 @@ impl Kind for ScanCheck {
 
 /// The latest result of one check on one device.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct ScanResult {
     /// The time of the scan.
     pub at: Timestamp,
@@ -60,7 +57,6 @@ record!(ScanResult { at, is_confirmed, is_fixed });
 
 /// One scanner's results for a device at a site.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ScanHost {
     /// By the ID of the check.
     pub results: BTreeMap<String, ScanResult>,

@@ -7,7 +7,6 @@ use crate::state::storage::record::record;
 
 /// A list's or a person's statement. A person's is a document under the key `SITE/DEVICE`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ServiceStatement {
     /// The time at which it was first made.
     pub at: Timestamp,

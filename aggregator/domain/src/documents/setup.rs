@@ -5,7 +5,6 @@ use crate::state::storage::record::record;
 
 /// The skipped steps of a tenant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SkippedSteps {
     /// Their names.
     pub steps: Vec<String>,

@@ -7,7 +7,6 @@ use crate::state::storage::record::record;
 
 /// The end of support of one model.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ModelSupport {
     /// The manufacturer; empty for any.
     pub vendor: String,

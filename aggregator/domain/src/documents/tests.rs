@@ -7,16 +7,16 @@ use std::time::Duration;
 
 use super::*;
 use crate::state::Stored;
-use crate::state::annotations::{DeviceNote, Values};
-use crate::state::credentials::Role;
-use crate::state::documents::{
+use crate::state::intents::Intent;
+use crate::state::inventory::annotations::{DeviceNote, Values};
+use crate::state::inventory::evidence::Field;
+use crate::state::receipt::Receipt;
+use crate::state::resources::credentials::Role;
+use crate::state::resources::documents::{
     ABSENT, BODY_BYTES_MAX, BYTES_MAX, Batch, CHANGES_MAX, DOCUMENTS_MAX, DOCUMENTS_OF_KIND_MAX,
     NAME_BYTES_MAX,
 };
-use crate::state::evidence::Field;
-use crate::state::intents::Intent;
-use crate::state::receipt::Receipt;
-use crate::state::segmentation::{Approval, Simulation};
+use crate::state::resources::segmentation::{Approval, Simulation};
 use crate::state::testkit::{Dice, Fleet, tenant};
 
 /// Version 1 had no `port`.
@@ -149,7 +149,7 @@ fn a_secret_reaches_no_audit_entry_or_debug_text() {
     let mut fleet = Fleet::at(&[]);
     write(&mut fleet, [put("switch", 1)]);
     let tenant = tenant();
-    let entry = fleet.state.deeds(&tenant, None).next().unwrap();
+    let entry = fleet.state.audit_entries(&tenant, None).next().unwrap();
     assert_eq!(
         [&entry.what, &entry.about, &entry.detail],
         ["document", "login", "1 in all: put login/switch"]
@@ -402,7 +402,7 @@ fn kinds_keep_their_encoding() {
         Change::put(
             "sample",
             Vec::new(),
-            &TicketContent::new(crate::state::findings::Severity::High, at, [2, 1]),
+            &TicketContent::new(crate::state::detection::findings::Severity::High, at, [2, 1]),
         ),
         Change::put(
             "sample",

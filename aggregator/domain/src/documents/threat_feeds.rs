@@ -9,7 +9,6 @@ use crate::state::storage::record::record;
 
 /// The place from which a collection is read on. Its key is the connector's name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FeedCursor {
     /// A hash of the collection's URL, which may be a secret.
     pub source: String,
@@ -28,7 +27,6 @@ impl Kind for FeedCursor {
 
 /// The latest version of a STIX indicator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FeedIndicator {
     /// The time of that version.
     pub modified: Option<Timestamp>,
@@ -42,7 +40,6 @@ record!(FeedIndicator { modified, is_revoked, lines });
 
 /// One of a feed's 256 parts. Its key is `CONNECTOR/NUMBER`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FeedIndicators {
     /// By the hash of their STIX ID.
     pub by_id: BTreeMap<u128, FeedIndicator>,

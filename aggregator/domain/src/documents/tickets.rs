@@ -6,12 +6,11 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 
 use super::Kind;
-use crate::state::findings::Severity;
+use crate::state::detection::findings::Severity;
 use crate::state::storage::record::record;
 
 /// A ticket as its system last showed it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RemoteTicket {
     /// Its ID in that system's API.
     pub id: String,
@@ -29,7 +28,6 @@ record!(RemoteTicket { id, number, url, status, is_closed });
 
 /// The ticket of one work item or finding at one connector.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Ticket {
     /// The connector's URL. An ID means nothing at another one.
     pub system: String,
@@ -83,7 +81,6 @@ impl Kind for Ticket {
 
 /// The state of a ticket's subject when it was last sent to the ticket system. It has the ticket's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TicketContent {
     /// The severity.
     pub severity: Severity,

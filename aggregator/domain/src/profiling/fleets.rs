@@ -16,12 +16,12 @@ use crate::classify::Knowledge;
 use crate::classify::look_alikes::{AnswerRules, CONFIDENCE, Naming, Traits};
 use crate::documents::{self, FleetAnswer, LookAlike, Ruling};
 use crate::look_alikes::{is_call, naming_service, prefix, registrant, served, services};
-use crate::state::devices::Device;
-use crate::state::evidence::{Evidence, Field};
-use crate::state::networks::{Network, SiteNetwork};
-use crate::state::profile::Category;
-use crate::state::sites::Site;
-use crate::state::source::Source;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::evidence::{Evidence, Field};
+use crate::state::inventory::networks::{Network, SiteNetwork};
+use crate::state::inventory::profile::Category;
+use crate::state::inventory::source::Source;
+use crate::state::sensing::sites::Site;
 use crate::state::{State, Stored};
 
 /// A host that calls many web servers within this time of its first call is a person's computer. Later, an intruder may cause that.

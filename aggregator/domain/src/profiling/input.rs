@@ -6,10 +6,10 @@ use super::weighing::weigh;
 use crate::classify::look_alikes::Naming;
 use crate::classify::{Classification, Fact, Input, Knowledge, Service, Stored, classify};
 use crate::look_alikes::registered_name;
-use crate::state::devices::Device;
-use crate::state::evidence::Evidence;
-use crate::state::identity::Identity;
-use crate::state::sharing::Sharing;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::evidence::Evidence;
+use crate::state::inventory::identity::Identity;
+use crate::state::inventory::sharing::Sharing;
 
 /// Classifies a device with all its labels.
 pub fn explain(knowledge: &Knowledge, device: &Device) -> Classification {

@@ -9,8 +9,8 @@ use wardmesh_common::id::TenantId;
 
 use super::reclassified;
 use crate::classify::{ImportedPack, Knowledge, PackError};
-use crate::state::devices::Device;
-use crate::state::packs::StoredPack;
+use crate::state::inventory::devices::Device;
+use crate::state::resources::packs::StoredPack;
 
 /// The classifier's knowledge for each tenant.
 #[derive(Debug, Default)]
@@ -56,13 +56,11 @@ impl Library {
     }
 
     /// The tenants whose knowledge is cached.
-    #[doc(hidden)]
     pub fn tenants(&self) -> Vec<TenantId> {
         self.latest.lock().keys().cloned().collect()
     }
 
     /// Compiles the packs that have changed. This can take seconds: do not hold the state's lock.
-    #[doc(hidden)]
     pub fn compile(&self, tenant: &TenantId, rows: Vec<Arc<StoredPack>>) -> Arc<Compiled> {
         let _compiling = self.compiling.lock();
         let cached = self.cached(tenant);
@@ -86,7 +84,6 @@ impl Library {
 
     /// Classifies a reader's copy of a device if its answers are for other facts: the leader has not
     /// answered yet, or the reader may not see every site. Compiles no pack.
-    #[doc(hidden)]
     pub fn refresh<'a>(&self, device: Cow<'a, Device>) -> Cow<'a, Device> {
         if device.is_classified() {
             return device;

@@ -20,17 +20,16 @@ use self::outcome::{Judgement, Occasion};
 use self::watch::Watch;
 use crate::classify::Knowledge;
 use crate::state::State;
-use crate::state::belief::Beliefs;
 use crate::state::command::{Action, Command};
-use crate::state::devices::Device;
 use crate::state::effects::Effects;
 use crate::state::intents::Intent;
-use crate::state::packs::StoredPack;
-use crate::state::verdicts::{Outcome, Verdicts};
+use crate::state::inventory::belief::Beliefs;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::verdicts::{Outcome, Verdicts};
+use crate::state::resources::packs::StoredPack;
 
 mod fleets;
 mod input;
-#[allow(missing_docs)]
 mod library;
 mod observations;
 mod outcome;
@@ -41,12 +40,9 @@ mod tests;
 mod watch;
 mod weighing;
 
-#[doc(hidden)]
 pub use input::explain;
-#[doc(hidden)]
 pub use library::Compiled;
 pub use library::Library;
-#[doc(hidden)]
 pub use outcome::{differences, reclassified};
 
 /// Changed devices in one round.
@@ -63,7 +59,6 @@ type DeviceKey = (TenantId, DeviceId);
 /// The devices that wait to be classified.
 #[derive(Debug, Default)]
 pub struct Profiler {
-    #[doc(hidden)]
     pub library: Arc<Library>,
     /// Changed devices. They become `due` when that is empty, so busy devices starve no others.
     changed: BTreeSet<DeviceKey>,
@@ -93,7 +88,6 @@ impl Profiler {
     }
 
     /// A profiler for a state whose devices are all classified.
-    #[doc(hidden)]
     pub fn following(state: &State) -> Self {
         let mut decisions = Decisions::default();
         decisions.follow(state);
@@ -102,7 +96,6 @@ impl Profiler {
 
     /// An independent copy, with a library of its own.
     #[cfg(feature = "testkit")]
-    #[doc(hidden)]
     pub fn copy(&self) -> Self {
         Self {
             library: Arc::default(),

@@ -7,9 +7,9 @@ use wardmesh_common::time::Timestamp;
 
 use crate::classify::Basis;
 use crate::look_alikes::is_call;
-use crate::state::devices::{Device, ServiceSeen};
-use crate::state::evidence::{Evidence, Field};
-use crate::state::standing::Period;
+use crate::state::inventory::devices::{Device, ServiceSeen};
+use crate::state::inventory::evidence::{Evidence, Field};
+use crate::state::inventory::standing::Period;
 
 /// Observations that appear within this time of each other belong to one episode.
 pub(super) const TOGETHER: Duration = Duration::from_mins(2);

@@ -8,13 +8,13 @@ use super::input::{self, Given};
 use super::weighing::weigh;
 use crate::classify::look_alikes::SERVICE;
 use crate::classify::{Answer, Basis, Classification, Knowledge};
-use crate::state::belief::Belief;
-use crate::state::devices::Device;
-use crate::state::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
-use crate::state::profile::{ANSWERED, Category, Traits};
-use crate::state::sharing::Sharing;
-use crate::state::source::Source;
-use crate::state::verdicts::{Outcome, Value};
+use crate::state::inventory::belief::Belief;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
+use crate::state::inventory::profile::{ANSWERED, Category, Traits};
+use crate::state::inventory::sharing::Sharing;
+use crate::state::inventory::source::Source;
+use crate::state::inventory::verdicts::{Outcome, Value};
 
 /// Why a device is classified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

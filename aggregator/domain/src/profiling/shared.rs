@@ -1,8 +1,8 @@
 //! Finds the observations at a shared address that describe other devices.
 
 use super::observations::{Kind, Observation};
-use crate::state::devices::Device;
-use crate::state::sharing::{Sharing, Value, describes_equipment, protocol_of};
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::sharing::{Sharing, Value, describes_equipment, protocol_of};
 use crate::uses::holders;
 use crate::uses::units;
 

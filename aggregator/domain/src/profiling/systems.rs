@@ -8,9 +8,9 @@ use std::time::Duration;
 use wardmesh_common::time::Timestamp;
 
 use super::observations::{Observation, Succession, TOGETHER};
-use crate::state::DNS_NAME;
-use crate::state::evidence::Field;
-use crate::state::standing::Period;
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::facts::DNS_NAME;
+use crate::state::inventory::standing::Period;
 use crate::uses::holders::{self, SIGN_INTERVAL};
 
 const STACK: &str = "tcp.syn";

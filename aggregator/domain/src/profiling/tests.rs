@@ -8,14 +8,14 @@ use wardmesh_common::event::{Event, Peer};
 use wardmesh_common::mud::Allowed;
 
 use super::*;
-use crate::state::evidence::Field;
-use crate::state::labels::{Label, Speaker};
-use crate::state::merging::Assembly;
-use crate::state::packs::Pack;
-use crate::state::profile::Category;
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::labels::{Label, Speaker};
+use crate::state::inventory::merging::Assembly;
+use crate::state::inventory::profile::Category;
 use crate::state::receipt::Receipt;
+use crate::state::resources::packs::Pack;
+use crate::state::resources::v1::policies::Policy;
 use crate::state::testkit::*;
-use crate::state::v1::policies::Policy;
 
 const DAY: u64 = 86_400;
 /// Its registrant suggests no class.
@@ -81,7 +81,7 @@ fn apply_records_facts_and_stale_answers_are_dropped() {
     assert_eq!(class(&fleet), None);
     fleet.apply_alone(recheck(&fleet).remove(0));
     assert_eq!(class(&fleet), Some("infusion-pump"));
-    assert_eq!(fleet.state.deeds(&tenant(), None).count(), 0);
+    assert_eq!(fleet.state.audit_entries(&tenant(), None).count(), 0);
     let again = hear_unclassified(&mut fleet, &mut feed, says(STATION, 4, &[PUMP]));
     assert!(again.refaceted.is_empty() && recheck(&fleet).is_empty());
 }
@@ -262,7 +262,7 @@ fn a_new_leader_keeps_an_accepted_update_until_the_old_version_is_reported_again
         hear(&mut fleet, &mut feed, 5, &["hl7.firmware=90.0.0"]);
         let device = fleet.device(STATION);
         assert_eq!(device.firmware(), Some("1.0.0"));
-        let is_updated = |device: &crate::state::devices::Device| {
+        let is_updated = |device: &crate::state::inventory::devices::Device| {
             let said = |version| device.evidence.iter().find(|one| &*one.value == version).unwrap();
             device.has_accepted_update(said("1.0.0"), said("90.0.0"))
         };

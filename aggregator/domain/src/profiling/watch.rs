@@ -8,7 +8,7 @@ use wardmesh_common::time::Timestamp;
 
 use super::DeviceKey;
 use crate::state::State;
-use crate::state::devices::Device;
+use crate::state::inventory::devices::Device;
 
 /// Watched devices that one round looks at.
 const LOOKS_MAX: usize = 256;

@@ -12,13 +12,13 @@ use super::input::classify_observed;
 use super::observations::{self, Kind, Observation, Succession};
 use super::{shared, systems};
 use crate::classify::{Answer, Classification, Knowledge, acquires};
-use crate::state::belief::Belief;
-use crate::state::devices::Device;
-use crate::state::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
-use crate::state::profile::ANSWERED;
-use crate::state::sharing::Sharing;
-use crate::state::source::Source;
-use crate::state::standing::{LASTING, Period};
+use crate::state::inventory::belief::Belief;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
+use crate::state::inventory::profile::ANSWERED;
+use crate::state::inventory::sharing::Sharing;
+use crate::state::inventory::source::Source;
+use crate::state::inventory::standing::{LASTING, Period};
 
 /// An answer with less confidence is inferred from a name or a weak banner.
 const STATED: u16 = 700;

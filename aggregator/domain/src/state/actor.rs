@@ -8,7 +8,6 @@ use super::storage::record::record;
 use super::{Entry, State};
 
 /// The start of the name under which a connector acts.
-#[doc(hidden)]
 pub const CONNECTOR: &str = "connector:";
 
 /// The author of a decision.

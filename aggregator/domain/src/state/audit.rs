@@ -19,14 +19,14 @@ use super::storage::table::Entity;
 use super::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
 
 /// Changes that are remembered, those of all tenants together; the oldest make room. The archive has all of them.
-pub const DEEDS_MAX: u64 = 65_536;
+pub const AUDIT_ENTRIES_MAX: u64 = 65_536;
 
 /// What the first entry of a tenant has as the hash of the one before it.
 pub const BEGINNING: [u8; 32] = [0; 32];
 
 /// One change that somebody made, or that was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Deed {
+pub struct AuditEntry {
     /// Counts from 0 over all tenants.
     pub number: u64,
     /// Whose data it is about.
@@ -51,19 +51,19 @@ pub struct Deed {
     pub previous: [u8; 32],
 }
 
-record!(Deed { number, tenant, place, at, by, from, reason, what, about, detail, previous });
+record!(AuditEntry { number, tenant, place, at, by, from, reason, what, about, detail, previous });
 
 /// The oldest one's place is the next one's.
-impl Entity for Deed {
+impl Entity for AuditEntry {
     type Key = u64;
     const KIND: u8 = 11;
 
     fn key(&self) -> u64 {
-        self.number % DEEDS_MAX
+        self.number % AUDIT_ENTRIES_MAX
     }
 }
 
-impl Deed {
+impl AuditEntry {
     /// SHA-256 over the entry before and all that this one says. How all tenants' entries are numbered is left out: nobody
     /// who checks it can know.
     #[must_use]
@@ -78,14 +78,12 @@ impl Deed {
 const SEPARATOR: char = '\u{1f}';
 
 /// The value of [`Signed::from`] that also names the caller's credential and its issuer. It needs apply version 4.
-#[doc(hidden)]
 pub fn with_credential(address: &str, credential: &str, issuer: &str) -> String {
     format!("{address}{SEPARATOR}{credential}{SEPARATOR}{issuer}")
 }
 
 /// Facts about an entry that are outside its hash, because released programs verify the chain. Since apply version 4.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Provenance {
     number: u64,
     /// The number under which the change may be undone.
@@ -105,13 +103,12 @@ impl Entity for Provenance {
     const KIND: u8 = 205;
 
     fn key(&self) -> u64 {
-        self.number % DEEDS_MAX
+        self.number % AUDIT_ENTRIES_MAX
     }
 }
 
 impl State {
-    #[doc(hidden)]
-    pub fn provenance(&self, deed: &Deed) -> Option<&Provenance> {
+    pub fn provenance(&self, deed: &AuditEntry) -> Option<&Provenance> {
         self.tables.provenances.get(&deed.key()).filter(|row| row.number == deed.number)
     }
 
@@ -129,7 +126,7 @@ impl State {
     }
 
     /// Appends an audit entry.
-    pub(super) fn note_deed(
+    pub(super) fn append_audit(
         &mut self,
         at: Timestamp,
         (tenant, by, reason): (&TenantId, &str, &str),
@@ -153,7 +150,7 @@ impl State {
             });
         }
         let chain = self.core.chains.entry(tenant.clone()).or_insert((0, BEGINNING));
-        let deed = Deed {
+        let deed = AuditEntry {
             number,
             tenant: tenant.clone(),
             place: chain.0.saturating_add(1),
@@ -172,18 +169,15 @@ impl State {
     }
 
     /// The numbers of the audit entries that are retained.
-    #[doc(hidden)]
-    pub const fn retained_deeds(&self) -> std::ops::Range<u64> {
-        self.core.deeds.saturating_sub(DEEDS_MAX)..self.core.deeds
+    pub const fn retained_audit_entries(&self) -> std::ops::Range<u64> {
+        self.core.deeds.saturating_sub(AUDIT_ENTRIES_MAX)..self.core.deeds
     }
 
-    #[doc(hidden)]
-    pub fn deed(&self, number: u64) -> Option<&Deed> {
-        self.tables.deeds.get(&(number % DEEDS_MAX)).filter(|deed| deed.number == number)
+    pub fn audit_entry(&self, number: u64) -> Option<&AuditEntry> {
+        self.tables.deeds.get(&(number % AUDIT_ENTRIES_MAX)).filter(|deed| deed.number == number)
     }
 
     /// The tenants that have an audit entry, as every tenant with a sink or an advisory does.
-    #[doc(hidden)]
     pub fn audited_tenants(&self) -> impl Iterator<Item = &TenantId> {
         self.core.chains.keys()
     }
@@ -203,13 +197,18 @@ impl State {
             _ => return,
         };
         if matches!(receipt, Receipt::Accepted | Receipt::Done) {
-            self.note_deed(self.core.at, (&signed.tenant, &signed.by, ""), what);
+            self.append_audit(self.core.at, (&signed.tenant, &signed.by, ""), what);
         }
     }
 
     /// A tenant's changes, the latest first, before the one at a place.
-    pub fn deeds(&self, tenant: &TenantId, before: Option<u64>) -> impl Iterator<Item = &Deed> {
-        let deeds = self.retained_deeds().rev().filter_map(|number| self.deed(number));
+    pub fn audit_entries(
+        &self,
+        tenant: &TenantId,
+        before: Option<u64>,
+    ) -> impl Iterator<Item = &AuditEntry> {
+        let deeds =
+            self.retained_audit_entries().rev().filter_map(|number| self.audit_entry(number));
         let deeds = deeds.filter(move |deed| deed.tenant == *tenant);
         deeds.skip_while(move |deed| before.is_some_and(|before| deed.place >= before))
     }

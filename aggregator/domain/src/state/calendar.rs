@@ -104,7 +104,6 @@ pub(super) const SET: Handler<Timestamp> =
 
 impl State {
     /// The log's time, the calendar and the steady time. Before apply version 5 they are equal.
-    #[doc(hidden)]
     pub fn times(&self) -> Times {
         let now = self.core.at;
         let unset = Calendar { stepped_at: now, ..Calendar::default() };
@@ -144,7 +143,7 @@ impl State {
                 self.redate_history(call.effects);
             }
             let audit = ("clock", "cluster".to_owned(), format!("set back from {from} to {to}"));
-            self.note_deed(*to, (call.actor.tenant, "wardmesh", ""), audit);
+            self.append_audit(*to, (call.actor.tenant, "wardmesh", ""), audit);
         }
         Receipt::Done
     }

@@ -13,10 +13,10 @@ use wardmesh_common::time::Timestamp;
 pub use super::detection::disk_space::ReportNode;
 pub use super::detection::raise::{ReportCertificate, ReportClock};
 pub use super::detection::update::UpdateFinding;
-pub use super::fleet::dedup::OpenEpoch;
-pub use super::fleet::registry::{DefineSite, Enrol, Skip};
-use super::intents::{Carried, Decision, Intent};
+use super::intents::{Decision, Intent};
 pub use super::pipeline::ingest::Submission;
+pub use super::sensing::dedup::OpenEpoch;
+pub use super::sensing::registry::{DefineSite, Enrol, Skip};
 use super::vulnerabilities::advisories::Notice;
 
 mod codec;
@@ -120,11 +120,10 @@ impl Action {
     }
 
     /// The time to which the action sets the calendar, if it does.
-    #[doc(hidden)]
     pub const fn calendar_step(&self) -> Option<Timestamp> {
         let Self::Decide(decision) = self else { return None };
-        match decision.intent.carried() {
-            Some(Carried::SetCalendar(to)) => Some(*to),
+        match decision.intent {
+            Intent::SetCalendar(to) => Some(to),
             _ => None,
         }
     }

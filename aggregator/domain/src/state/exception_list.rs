@@ -5,16 +5,15 @@ use std::collections::BTreeMap;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
-use super::exceptions::{expected_id, role_id, suppression_id, vendor_id};
-use super::expectations::Expectation;
+use super::detection::exceptions::{expected_id, role_id, suppression_id, vendor_id};
+use super::detection::expectations::Expectation;
+use super::detection::settings::{Authorisation, DetectionSettings};
+use super::detection::suppression_terms::NEVER;
 use super::intents::Intent;
-use super::settings::{Authorisation, DetectionSettings};
-use super::suppression_terms::NEVER;
 use super::{Scoped, State, Stored};
 
 /// The reason why findings are not raised or not shown.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Exception {
     pub id: String,
     /// `suppression`, `expected`, `role` or `vendor`.
@@ -37,7 +36,6 @@ pub struct Exception {
 
 impl State {
     /// A tenant's exceptions, with ended suppressions.
-    #[doc(hidden)]
     pub fn exceptions(&self, tenant: &TenantId) -> impl Iterator<Item = Exception> {
         self.suppression_exceptions(tenant)
             .chain(self.expected_exceptions(tenant))

@@ -15,90 +15,50 @@ use wardmesh_common::id::{ClusterId, DeviceId, FindingId, MintedId, NodeId, Site
 use wardmesh_common::map::{HashKey, Lookup, Prehashed};
 use wardmesh_common::time::Timestamp;
 
-#[allow(missing_docs)]
 mod actor;
 pub mod audit;
-#[doc(hidden)]
 pub mod calendar;
 pub mod command;
-mod detection;
+pub mod detection;
 pub mod effects;
-#[allow(missing_docs)]
 pub mod exception_list;
-mod fleet;
 pub mod intents;
-mod inventory;
-mod pipeline;
+pub mod inventory;
+pub mod pipeline;
 mod read;
 pub mod receipt;
-mod resources;
+pub mod resources;
+pub mod sensing;
 mod site_scope;
 pub mod snapshot;
-pub(crate) mod storage;
+pub mod storage;
 mod tables;
-#[doc(hidden)]
 #[cfg(any(test, feature = "testkit"))]
 pub mod testkit;
 #[cfg(test)]
 mod tests;
 mod times;
 mod versions;
-mod vulnerabilities;
+pub mod vulnerabilities;
 
 pub use actor::CONNECTOR;
 pub use actor::{Scope, Scoped};
 pub(crate) use detection::routine::{is_dock, is_virtual};
-pub use detection::{
-    alerts, announced, changes, deviations, exceptions, expectations, finding_devices, findings,
-    first_seen, hunts, incident_title, indicator_hits, indicator_terms, learning, notes, outages,
-    packet_links, peer_groups, retired_nodes, settings, sinks, steps, suppression_terms,
-    suppressions, usage,
-};
-pub use fleet::{dedup, enrolment, retirement, sensors, sites};
-pub use inventory::facts::{DNS_NAME, is_recorded};
-pub use inventory::{annotations, attachments, belief, links, standing, surroundings, switches};
-pub use inventory::{
-    assets, bindings, cmms, devices, evidence, history, identity, labels, merging, networks, oui,
-    presence, profile, protocol, serial_matches, source, unseen, verdicts,
-};
-#[doc(hidden)]
-pub use inventory::{removal, sharing};
-pub use pipeline::flows;
-pub use resources::{
-    contacts, credentials, documents, drills, packs, remote_access, risk_history, segmentation,
-    sessions, shipped, site_rates, weights,
-};
-pub use storage::digest;
+
 pub use storage::record::size_of_record;
 pub use tables::Stored;
 pub use versions::Feature;
-pub use vulnerabilities::{
-    advisories, descriptions, device_dispositions, dispositions, epss, feeds, imports, kev,
-    publications, recalls, records, sboms,
-};
-#[doc(hidden)]
-pub use {
-    detection::{handling, notices, undo, views, work},
-    resources::connectors,
-};
-
-/// The rows and intents that apply version 2 replaced. Clusters that have not upgraded still use them.
-pub mod v1 {
-    pub use super::detection::v1::{firsts, hunts, incidents};
-    pub use super::inventory::v1::assets;
-    pub use super::resources::v1::policies;
-}
 
 use command::{Action, Command};
-use devices::Device;
-use digest::{Digest, Digests};
+use detection::findings::{Cause, EventRef};
 use effects::Effects;
-use findings::{Cause, EventRef};
-use identity::Mark;
 use intents::{Decision, Intent};
+use inventory::devices::Device;
+use inventory::identity::Mark;
 use pipeline::merge::Window;
 use receipt::{BatchReceipt, Receipt};
-use sensors::{ClockFault, Outage};
+use sensing::sensors::{ClockFault, Outage};
+use storage::digest::{Digest, Digests};
 use storage::pages::Slot;
 use storage::record::Record;
 use storage::table::Entity;
@@ -142,7 +102,7 @@ pub struct State {
     /// Rows that are external or at a retired site; follows from `devices`.
     uncounted_devices: usize,
     /// Follows from `documents`.
-    document_usage: documents::Usage,
+    document_usage: resources::documents::Usage,
     scratch: Scratch,
 }
 
@@ -222,9 +182,9 @@ struct Scratch {
     sites: Vec<SiteId>,
     /// What this command forgot.
     forgotten: Vec<Device>,
-    flows: flows::Flows,
+    flows: pipeline::flows::Flows,
     guesses: pipeline::prefetch::Guesses,
-    alerts: Vec<(TenantId, alerts::Queued)>,
+    alerts: Vec<(TenantId, detection::alerts::Queued)>,
 }
 
 impl Clone for Scratch {

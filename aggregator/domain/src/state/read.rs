@@ -11,10 +11,10 @@ use wardmesh_common::time::Timestamp;
 
 use super::State;
 use super::detection::findings::{Finding, Status};
-use super::fleet::sensors::Sensor;
-use super::fleet::sites::Site;
 use super::inventory::devices::{Device, of_tenant};
 use super::inventory::identity::Identity;
+use super::sensing::sensors::Sensor;
+use super::sensing::sites::Site;
 use super::storage::digest::{self, Digest};
 use super::storage::record::Record;
 
@@ -216,19 +216,16 @@ impl State {
     }
 
     /// Changes with any finding.
-    #[doc(hidden)]
     pub fn findings_print(&self) -> u64 {
         self.tables.findings.sum()
     }
 
     /// The findings of all tenants in row order, each with its hash.
-    #[doc(hidden)]
     pub fn hashed_findings(&self) -> impl Iterator<Item = (u64, &Finding)> {
         self.tables.findings.hashed()
     }
 
     /// Changes when a finding may have been suppressed or unsuppressed without a change to its row.
-    #[doc(hidden)]
     pub fn suppression_print(&self) -> u64 {
         // Suppressions expire, and some select devices by class.
         let minute = self.core.at.as_millis() / 60_000;
@@ -236,19 +233,16 @@ impl State {
     }
 
     /// Changes when devices are merged or split.
-    #[doc(hidden)]
     pub fn merge_print(&self) -> u64 {
         self.tables.wholes.sum()
     }
 
     /// A cursor for [`Self::devices_written_since`]. It is local to this copy of the state and its clones.
-    #[doc(hidden)]
     pub const fn device_cursor(&self) -> u64 {
         self.tables.devices.command()
     }
 
     /// The device rows of all tenants that commands have written since a cursor, if only to note a sighting.
-    #[doc(hidden)]
     pub fn devices_written_since(&self, cursor: u64) -> impl Iterator<Item = &Device> {
         self.tables.devices.changed_since(cursor)
     }

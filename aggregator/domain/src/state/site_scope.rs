@@ -25,7 +25,6 @@ impl Device {
     }
 
     /// Whether a caller limited to some sites sees all of it.
-    #[doc(hidden)]
     pub fn is_within(&self, sites: &[SiteId]) -> bool {
         // More sites than are named may have been left out, and a relay may have told another one of it.
         (1..SITES_MAX).contains(&self.sites.len())

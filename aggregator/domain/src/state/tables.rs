@@ -11,7 +11,7 @@ use std::ops::Bound;
 use wardmesh_common::map::HashKey;
 
 use super::State;
-use super::audit::Deed;
+use super::audit::AuditEntry;
 use super::detection::announced::Announced;
 use super::detection::baseline::{Candidate, Familiar};
 use super::detection::campaigns::DueCampaign;
@@ -29,11 +29,6 @@ use super::detection::suppressions::Suppression;
 use super::detection::v1::firsts::First;
 use super::detection::v1::hunts::Hunt;
 use super::detection::v1::incidents::Incident;
-use super::fleet::dedup::PastStart;
-use super::fleet::enrolment::Token;
-use super::fleet::retirement::SiteEnd;
-use super::fleet::sensors::Sensor;
-use super::fleet::sites::Site;
 use super::inventory::aliases::Alias;
 use super::inventory::assets::Asset;
 use super::inventory::bindings::Binding;
@@ -54,6 +49,11 @@ use super::resources::segmentation::{
 };
 use super::resources::v1::policies::PolicySet;
 use super::resources::weights::RiskWeights;
+use super::sensing::dedup::PastStart;
+use super::sensing::enrolment::Token;
+use super::sensing::retirement::SiteEnd;
+use super::sensing::sensors::Sensor;
+use super::sensing::sites::Site;
 use super::storage::section::{SnapshotError, read_table, write_table};
 use super::storage::table::{Entity, Table};
 use super::vulnerabilities::advisories::Advisory;
@@ -74,7 +74,7 @@ use super::vulnerabilities::sboms::StoredSbom;
 /// The `tables!` macro implements this trait for every listed type; do not implement it by hand.
 ///
 /// ```
-/// use wardmesh_domain::state::sites::Site;
+/// use crate::state::sensing::sites::Site;
 /// use wardmesh_domain::state::{State, Stored};
 ///
 /// let state = State::new();
@@ -175,7 +175,7 @@ tables! {
     /// Sensors' signals, as apply version 1 stores them.
     incidents: Incident, "incidents", since 1;
     /// The audit log.
-    deeds: Deed, "changes by people", since 1;
+    deeds: AuditEntry, "changes by people", since 1;
     /// Merged devices and their members.
     wholes: Whole, "devices with parts", since 1;
     /// Dispositions of exposures on individual devices.
@@ -209,14 +209,14 @@ tables! {
     baseline: Familiar, "baseline", since 2;
     candidates: Candidate, "baseline candidates", since 2;
     site_ends: SiteEnd, "site ends", since 2;
-    sessions: super::sessions::Session, "sessions", since 2;
+    sessions: super::resources::sessions::Session, "sessions", since 2;
     policy_revisions: Revision, "policy revisions", since 2;
     rollouts: Rollout, "policy rollouts", since 2;
     exempt_hosts: ExemptHosts, "do-not-block lists", since 2;
     changes: Change, "change feed", since 2;
     announced: Announced, "announced exposures", since 2;
     sinks: Sink, "sinks", since 2;
-    shipped: super::shipped::Span, "shipped spans", since 2;
+    shipped: super::resources::shipped::Span, "shipped spans", since 2;
     finding_contexts: Context, "finding contexts", since 2;
     finding_members: Member, "devices of findings", since 2;
     finding_threads: Thread, "finding notes", since 2;
@@ -233,7 +233,7 @@ tables! {
     list_entries: ListEntry, "equipment list entries", since 2;
     listed_devices: ListedDevice, "listed devices", since 2;
     feeds: FeedPosition, "feed positions", since 2;
-    vendor_approvals: super::remote_access::VendorApproval, "vendor approvals", since 2;
+    vendor_approvals: super::resources::remote_access::VendorApproval, "vendor approvals", since 2;
     weights: RiskWeights, "risk weights", since 2;
     contacts: SiteContacts, "site contacts", since 2;
     risk_history: RiskHistory, "risk history", since 2;
@@ -248,30 +248,30 @@ tables! {
     device_groups: DeviceGroup, "device groups", since 3;
     enforcements: StoredEnforcement, "deployed formats", since 3;
     whereabouts: Whereabouts, "hosts of units", since 3;
-    baseline_ends: super::learning::BaselineEnd, "ends of baselines", since 3;
-    expectations: super::expectations::Expectation, "expected behaviours", since 3;
-    packet_links: super::packet_links::PacketLink, "packet links", since 3;
+    baseline_ends: super::detection::learning::BaselineEnd, "ends of baselines", since 3;
+    expectations: super::detection::expectations::Expectation, "expected behaviours", since 3;
+    packet_links: super::detection::packet_links::PacketLink, "packet links", since 3;
     incident_links: super::detection::intrusions::IncidentLink, "findings of incidents", since 3;
-    stations: super::attachments::Station, "attachments", since 3;
-    polls: super::switches::Poll, "polled switches", since 3;
-    switch_locations: super::switches::SwitchLocation, "switch locations", since 3;
-    annotations: super::annotations::Annotation, "annotations", since 3;
-    listed_values: super::annotations::ListedValues, "listed values", since 3;
-    custom_fields: super::annotations::CustomField, "custom fields", since 3;
-    label_rules: super::annotations::LabelRule, "label rules", since 3;
-    connectors: super::connectors::Connector, "connectors", since 3;
-    reminders: super::notices::Reminder, "reminders", since 3;
-    handlings: super::handling::Handling, "verdicts of findings", since 3;
-    work_items: super::work::WorkItem, "work items", since 3;
-    saved_views: super::views::SavedView, "saved views", since 3;
-    undoables: super::undo::Undoable, "changes that can be undone", since 3;
-    site_rates: super::site_rates::SiteRates, "site rates", since 3;
-    documents: super::documents::Document, "documents", since 4;
-    suppression_terms: super::suppression_terms::SuppressionTerms, "terms of suppressions", since 4;
-    exception_counts: super::exceptions::ExceptionCount, "counts of exceptions", since 4;
+    stations: super::inventory::attachments::Station, "attachments", since 3;
+    polls: super::inventory::switches::Poll, "polled switches", since 3;
+    switch_locations: super::inventory::switches::SwitchLocation, "switch locations", since 3;
+    annotations: super::inventory::annotations::Annotation, "annotations", since 3;
+    listed_values: super::inventory::annotations::ListedValues, "listed values", since 3;
+    custom_fields: super::inventory::annotations::CustomField, "custom fields", since 3;
+    label_rules: super::inventory::annotations::LabelRule, "label rules", since 3;
+    connectors: super::resources::connectors::Connector, "connectors", since 3;
+    reminders: super::detection::notices::Reminder, "reminders", since 3;
+    handlings: super::detection::handling::Handling, "verdicts of findings", since 3;
+    work_items: super::detection::work::WorkItem, "work items", since 3;
+    saved_views: super::detection::views::SavedView, "saved views", since 3;
+    undoables: super::detection::undo::Undoable, "changes that can be undone", since 3;
+    site_rates: super::resources::site_rates::SiteRates, "site rates", since 3;
+    documents: super::resources::documents::Document, "documents", since 4;
+    suppression_terms: super::detection::suppression_terms::SuppressionTerms, "terms of suppressions", since 4;
+    exception_counts: super::detection::exceptions::ExceptionCount, "counts of exceptions", since 4;
     provenances: super::audit::Provenance, "credentials of audit entries", since 4;
     calendar: super::calendar::Calendar, "calendar", since 5;
     lifetimes: super::calendar::Lifetime, "lifetimes", since 5;
-    mirrors: super::fleet::mirrors::Mirror, "faults of mirrors", since 6;
-    removed_networks: super::removal::RemovedNetwork, "removed networks", since 6;
+    mirrors: super::sensing::mirrors::Mirror, "faults of mirrors", since 6;
+    removed_networks: super::inventory::removal::RemovedNetwork, "removed networks", since 6;
 }

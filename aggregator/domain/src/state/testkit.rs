@@ -1,6 +1,6 @@
 //! Sensors, events and commands for tests: what a sensor would send, without one.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use bytes::Bytes;
 use wardmesh_common::event::{Attribute, Counter, Event, EventKind, Party, Peer, Service};
@@ -14,15 +14,15 @@ use wardmesh_common::wire::v1::BatchBuilder;
 
 use super::State;
 use super::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
-use super::devices::Device;
+use super::detection::findings::{Finding, Severity};
+use super::detection::hunts::{NewSearch, Options, SearchReport};
+use super::detection::indicator_hits::IndicatorHit;
+use super::detection::sinks::{AddSink, Filter, Format, Settings, SinkType, Topic};
 use super::effects::Effects;
-use super::findings::{Finding, Severity};
-use super::flows::COUNTERS;
-use super::hunts::{NewSearch, Options, SearchReport};
-use super::indicator_hits::IndicatorHit;
 use super::intents::{Decision, Intent};
+use super::inventory::devices::Device;
+use super::pipeline::flows::COUNTERS;
 use super::receipt::{BatchReceipt, Receipt};
-use super::sinks::{AddSink, Filter, Format, Settings, SinkType, Topic};
 use crate::correlate::Spell;
 use crate::profiling::Profiler;
 
@@ -265,7 +265,11 @@ impl Fleet {
     /// Writes audit entries without a command for each.
     pub fn fill_audit_log(&mut self, entries: u64) {
         for _ in 0..entries {
-            self.state.note_deed(self.now, (&tenant(), "", ""), ("", String::new(), String::new()));
+            self.state.append_audit(
+                self.now,
+                (&tenant(), "", ""),
+                ("", String::new(), String::new()),
+            );
         }
     }
 

@@ -9,7 +9,6 @@ pub const NOTABLE_STEP: Duration = Duration::from_mins(1);
 
 /// The cluster's times after the latest command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Times {
     /// The time that orders commands.
     pub log: Timestamp,

@@ -14,7 +14,6 @@ pub(super) const UPGRADE: Handler<u16> = Handler {
 
 /// A behaviour of `apply`, or of the code that reads its state, from apply version 5 on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Feature {
     /// Each simulation records whether its rules allow IGMP. At version 4, all do.
     RecordedIgmp,
@@ -82,7 +81,6 @@ impl Feature {
 
 impl State {
     /// Whether the cluster's apply version has a feature.
-    #[doc(hidden)]
     pub const fn has(&self, feature: Feature) -> bool {
         self.core.version >= feature.since()
     }
@@ -90,13 +88,11 @@ impl State {
     /// The refusal of an action that is newer than the cluster's apply version.
     ///
     /// Check this before proposing: a node of an older build stops at an entry that it cannot decode.
-    #[doc(hidden)]
     pub fn needs_upgrade(&self, action: &Action) -> Option<Receipt> {
         self.needs_version(action.since())
     }
 
     /// The refusal of a request that needs a feature which the cluster's apply version lacks.
-    #[doc(hidden)]
     pub fn needs_feature(&self, feature: Feature) -> Option<Receipt> {
         self.needs_version(feature.since())
     }

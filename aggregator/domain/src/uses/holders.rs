@@ -7,9 +7,9 @@ use wardmesh_common::time::Timestamp;
 
 use super::Standing;
 use super::signs::{LAPSES_AFTER, established_if};
-use crate::state::devices::Device;
-use crate::state::sharing::{Sharing, values};
-use crate::state::standing::{Period, SIGHTINGS_MIN};
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::sharing::{Sharing, values};
+use crate::state::inventory::standing::{Period, SIGHTINGS_MIN};
 
 /// A sensor repeats a host's traits this often, so a system may be present for this long after its last sign.
 pub(crate) const SIGN_INTERVAL: Duration = Duration::from_hours(1);

@@ -17,9 +17,9 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use crate::documents::{self, AddressUse};
 pub use crate::documents::{Addresses, Use};
 use crate::state::State;
-use crate::state::devices::Device;
-use crate::state::settings::HostRole;
-use crate::state::sharing::Sharing;
+use crate::state::detection::settings::HostRole;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::sharing::Sharing;
 
 pub mod holders;
 mod signs;
@@ -32,7 +32,6 @@ const CURRENT: Duration = Duration::from_hours(24);
 
 /// How far a use can be relied on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Standing {
     /// A sign shows it, and may be forged.
     Suspected,
@@ -55,7 +54,6 @@ impl Standing {
 
 /// The use of an address that is not `single`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Shared {
     /// The use.
     pub kind: Use,

@@ -9,11 +9,11 @@ use wardmesh_common::time::Timestamp;
 
 use super::{Standing, Use, holders, site_of, units};
 use crate::classify::Knowledge;
-use crate::state::devices::Device;
-use crate::state::evidence::{Evidence, Field};
-use crate::state::profile::Category;
-use crate::state::sharing::{ADVERTISED, RELAY_SIGN, Sharing, TRANSLATES};
-use crate::state::standing::{LASTING, Period, SIGHTINGS_MIN};
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::evidence::{Evidence, Field};
+use crate::state::inventory::profile::Category;
+use crate::state::inventory::sharing::{ADVERTISED, RELAY_SIGN, Sharing, TRANSLATES};
+use crate::state::inventory::standing::{LASTING, Period, SIGHTINGS_MIN};
 use crate::state::{State, is_dock, is_virtual};
 
 /// A suspicion ends when its sign has not been repeated for this long.
@@ -25,8 +25,6 @@ const GATEWAYS: [&str; 5] =
 
 /// Evidence of a use. Among signs of equal standing, the first decides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-#[allow(missing_docs, reason = "`text` describes each")]
 pub enum Sign {
     Declaration,
     RepeatedCall,

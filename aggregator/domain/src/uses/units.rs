@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::holders;
-use crate::state::devices::Device;
-use crate::state::sharing::{UNIT_KEY, Value, is_own_serial, values};
-use crate::state::standing::Period;
+use crate::state::inventory::devices::Device;
+use crate::state::inventory::sharing::{UNIT_KEY, Value, is_own_serial, values};
+use crate::state::inventory::standing::Period;
 
 /// Units that are seen within this time of each other are active together.
 const TOGETHER: Duration = Duration::from_hours(1);
@@ -47,7 +47,6 @@ pub(crate) fn is_serial(key: &str) -> bool {
 
 /// The model and serial number with which a unit introduces itself.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Introduction<'a> {
     /// Its model.
     pub model: &'a str,

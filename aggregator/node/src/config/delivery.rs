@@ -11,7 +11,6 @@ use wardmesh_common::config::list;
 /// A node's local settings for sinks and connectors. Their definitions are in the replicated state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct DeliveryConfig {
     /// The directory of the secret files that sinks and connectors may name. Default: `sink-secrets` in `node.data`.
     pub secrets: Option<PathBuf>,

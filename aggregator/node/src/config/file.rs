@@ -57,7 +57,6 @@ impl From<File> for Config {
 
 /// The settings that [`Config`] does not hold.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Extras {
     pub(crate) sign_in: SignInSettings,
     /// Traffic rollups.
@@ -66,10 +65,8 @@ pub struct Extras {
     pub delivery: DeliveryConfig,
     pub(crate) history: HistoryConfig,
     /// Set by `serve`: the folder for uploaded captures.
-    #[doc(hidden)]
     pub captures: Option<std::path::PathBuf>,
     /// Set by `serve`: lets the console change settings of the machine that it runs on.
-    #[doc(hidden)]
     pub machine: Option<std::sync::Arc<dyn wardmesh_query::backend::machine::Machine>>,
 }
 
@@ -110,7 +107,6 @@ impl Extras {
 /// Retention of traffic rollups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct RollupsConfig {
     /// Days for which traffic is kept after it arrived; 0 turns rollups off. Default: `90`.
     pub days: u16,

@@ -13,7 +13,7 @@ use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::config::Defaults;
 use wardmesh_common::time::span;
 use wardmesh_connectors::outbound::Trust;
-use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_query::access::AccountKey;
 use wardmesh_query::access::SignInSettings;
 use wardmesh_query::access::oidc::{self, Client, OidcConfig, OidcOptions};

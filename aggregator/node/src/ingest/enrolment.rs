@@ -26,9 +26,9 @@ use wardmesh_common::wire::enrolment::{
 use wardmesh_common::wire::message::{Message, NotAMessage, Reason, Refusal};
 use wardmesh_common::{link, random};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::enrolment::{Redeem, Rekey};
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::{Admitted, Receipt};
+use wardmesh_domain::state::sensing::enrolment::{Redeem, Rekey};
 use wardmesh_query::denials::{Refusals, Refused};
 use wardmesh_raft::consensus::Consistency;
 

@@ -45,7 +45,7 @@ pub use live::{CONNECTIONS_PER_SENSOR_MAX, Live};
 
 /// The most unanswered batches on one lane. A window of the largest batches (112 KiB each) is about
 /// 3.5 MiB, enough to fill a fast link with high latency.
-pub const WINDOW: u16 = wardmesh_domain::state::dedup::WINDOW as u16;
+pub const WINDOW: u16 = wardmesh_domain::state::sensing::dedup::WINDOW as u16;
 
 /// The context that all sensor sessions share.
 pub struct Ingest {

@@ -7,7 +7,7 @@ use wardmesh_analysis::files::Choices;
 use wardmesh_analysis::networks::list;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::networks::{Network, NetworkChange};
+use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
 use wardmesh_domain::state::receipt::Receipt;
 
 use super::Offline;

@@ -16,12 +16,12 @@ use wardmesh_analysis::segmentation::traffic::Traffic;
 use wardmesh_api::NodeApi;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::alerts::{AlertKey, Alerts};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::documents::Batch;
+use wardmesh_domain::state::detection::alerts::{AlertKey, Alerts};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::segmentation::{Revision, Rollout};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::documents::Batch;
+use wardmesh_domain::state::resources::segmentation::{Revision, Rollout};
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_store::rollups::{Query, Rollups};
 

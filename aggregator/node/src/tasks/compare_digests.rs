@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::digest::Digest;
+use wardmesh_domain::state::storage::digest::Digest;
 use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::Consensus;
 
@@ -82,7 +82,7 @@ impl Comparison {
 
 #[cfg(test)]
 mod tests {
-    use wardmesh_domain::state::digest::DIGESTS_MAX;
+    use wardmesh_domain::state::storage::digest::DIGESTS_MAX;
 
     use super::*;
 

@@ -16,8 +16,8 @@ use wardmesh_connectors::sinks::transport::Sender;
 use wardmesh_connectors::sinks::worker::Worker;
 use wardmesh_connectors::sinks::{Environment, exposures, health};
 use wardmesh_domain::state::Stored;
+use wardmesh_domain::state::detection::sinks::{Checkpoint, Progress, Sink};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::sinks::{Checkpoint, Progress, Sink};
 use wardmesh_raft::consensus::Consistency;
 
 use super::periodic::Pace;

@@ -18,7 +18,7 @@ use wardmesh_connectors::clickhouse::lag::{self, Lag};
 use wardmesh_connectors::clickhouse::{self, History, coverage};
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::shipped::Span;
+use wardmesh_domain::state::resources::shipped::Span;
 use wardmesh_query::metrics::Metrics;
 use wardmesh_raft::consensus::{Consensus, Consistency};
 use wardmesh_store::StoreError;

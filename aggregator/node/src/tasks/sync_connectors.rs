@@ -11,7 +11,7 @@ use wardmesh_common::id::TenantId;
 use wardmesh_connectors::client;
 use wardmesh_connectors::sinks::Environment;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::connectors::Connector;
+use wardmesh_domain::state::resources::connectors::Connector;
 
 use super::LeaderTask;
 use crate::replica::Replica;

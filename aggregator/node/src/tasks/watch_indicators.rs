@@ -10,7 +10,7 @@ use tokio::task::spawn_blocking;
 use wardmesh_analysis::hunts::{Scan, end_of};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::hunts::{Search, SearchReport};
+use wardmesh_domain::state::detection::hunts::{Search, SearchReport};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventQuery, StoreError, StoredEvent};

@@ -9,7 +9,6 @@ use super::AdminToken;
 
 /// The key of `http.account_key`.
 #[derive(Clone)]
-#[doc(hidden)]
 pub struct AccountKey([u8; 32]);
 
 impl AccountKey {
@@ -24,7 +23,6 @@ impl AccountKey {
     }
 
     /// The plain hash is not the key, because the cluster stores that of an admin token.
-    #[doc(hidden)]
     pub fn of(text: &str) -> Self {
         Self(keyed(text.as_bytes(), "account key"))
     }
@@ -35,13 +33,11 @@ impl AccountKey {
     }
 
     /// A keyed hash of a text.
-    #[doc(hidden)]
     pub fn tag(&self, purpose: &str, text: &str) -> String {
         BASE64URL_NOPAD.encode(&keyed(&self.subkey(purpose), text))
     }
 
     /// Tells keys apart without revealing them.
-    #[doc(hidden)]
     pub fn fingerprint(&self) -> String {
         format!("{:.12}", self.tag("fingerprint", ""))
     }
@@ -53,7 +49,6 @@ impl AccountKey {
         Some(BASE64URL_NOPAD.encode(&[nonce.as_ref().as_slice(), &sealed].concat()))
     }
 
-    #[doc(hidden)]
     pub fn open(&self, owner: &str, sealed: &str) -> Option<Vec<u8>> {
         let mut bytes = BASE64URL_NOPAD.decode(sealed.as_bytes()).ok()?;
         let (nonce, rest) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;

@@ -17,7 +17,6 @@ mod settings;
 pub(crate) mod throttle;
 mod token;
 
-#[doc(hidden)]
 pub use account_key::AccountKey;
 pub use files::Reread;
 pub use settings::SignInSettings;

@@ -15,29 +15,24 @@ use serde_json::{Map, Value};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::outbound::Trust;
-use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::resources::credentials::Role;
 
 use super::Reread;
 
-#[allow(missing_docs)]
 mod code_flow;
 mod discovery;
 mod logout;
 mod second_factor;
 #[cfg(any(test, feature = "testkit"))]
-#[doc(hidden)]
 pub mod testing;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use code_flow::Client;
 pub use code_flow::{Flow, Profile, Redeemed};
 use discovery::Discovery;
-#[doc(hidden)]
 pub use discovery::endpoint;
 pub use logout::Logout;
-#[doc(hidden)]
 pub use second_factor::{SecondFactor, Stated};
 
 type Claims = Map<String, Value>;
@@ -56,7 +51,6 @@ enum Token<'a> {
 const TOKEN_LENGTH_MAX: usize = 32 * 1024;
 
 /// The `amr` value of a sign-in with several factors (RFC 8176).
-#[doc(hidden)]
 pub const MFA_AMR: &str = "mfa";
 
 /// The start of every Okta user's ID.
@@ -103,19 +97,16 @@ pub struct OidcConfig {
     pub name_claim: String,
 }
 
-#[doc(hidden)]
 pub fn roles() -> String {
     "roles".to_owned()
 }
 
-#[doc(hidden)]
 pub fn subject() -> String {
     "sub".to_owned()
 }
 
 /// The `http.oidc` keys that the released [`OidcConfig`] does not hold.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct OidcOptions {
     /// The claim values that grant each role. Without a mapping, the role's name does.
     pub roles: Option<Vec<(Role, Vec<String>)>>,
@@ -158,7 +149,6 @@ impl Oidc {
         Self::load_with(config, OidcOptions::default())
     }
 
-    #[doc(hidden)]
     pub fn load_with(config: &OidcConfig, options: OidcOptions) -> Result<Self, String> {
         let key_file = if config.jwks.as_os_str().is_empty() {
             endpoint(&config.issuer)
@@ -185,7 +175,6 @@ impl Oidc {
     }
 
     /// Like [`Self::check`], with the claims that identify the account.
-    #[doc(hidden)]
     pub async fn check_account(
         &self,
         token: &[u8],
@@ -199,7 +188,6 @@ impl Oidc {
         Ok((self.read(&claims, now)?, profile))
     }
 
-    #[doc(hidden)]
     pub fn issuer(&self) -> &str {
         &self.config.issuer
     }

@@ -10,9 +10,9 @@ use wardmesh_domain::documents::{
     Account, AccountHistory, CredentialOrigin, Invitation, PROVIDER_PREFIX, Person, PersonEvent,
 };
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::credentials::{Credential, Role};
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::segmentation::{DeviceGroup, GroupSettings};
+use wardmesh_domain::state::resources::credentials::{Credential, Role};
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::resources::segmentation::{DeviceGroup, GroupSettings};
 
 use super::principal::{Principal, token_id};
 use super::stored;
@@ -118,7 +118,7 @@ pub(crate) fn of_account(
     // An account from 0.4.0 has no history but the audit log.
     let audited = || {
         let issuer = stored::<Account>(state, tenant, id)?.issuer;
-        let mut entries = state.deeds(tenant, None).take_while(|entry| entry.at > since);
+        let mut entries = state.audit_entries(tenant, None).take_while(|entry| entry.at > since);
         let entry = entries
             .find(|one| one.about == id && PersonEvent::of(one) == Some(PersonEvent::Enrolled))?;
         let makers = trace(state, tenant, "", &issuer, entry.at).makers;

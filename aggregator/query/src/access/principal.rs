@@ -7,9 +7,9 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::documents::PersonalCredential;
-use wardmesh_domain::state::credentials::Grant;
-use wardmesh_domain::state::credentials::{Credential, Role};
-use wardmesh_domain::state::segmentation::DeviceGroup;
+use wardmesh_domain::state::resources::credentials::Grant;
+use wardmesh_domain::state::resources::credentials::{Credential, Role};
+use wardmesh_domain::state::resources::segmentation::DeviceGroup;
 
 use crate::access::oidc::Bearer;
 

@@ -14,8 +14,8 @@ use wardmesh_domain::documents::{
     CredentialOrigin, Holder, Invitation, PROVIDER_PREFIX, Person, ProviderAccount, find,
 };
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::credentials::{Credential, Role};
-use wardmesh_domain::state::sessions::Session;
+use wardmesh_domain::state::resources::credentials::{Credential, Role};
+use wardmesh_domain::state::resources::sessions::Session;
 
 use super::identity::account_key;
 use super::origins::{self, ROOT_NAMES, link_id};

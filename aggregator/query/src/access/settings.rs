@@ -2,7 +2,7 @@
 
 use ipnet::IpNet;
 use std::time::Duration;
-use wardmesh_domain::state::sessions::Session;
+use wardmesh_domain::state::resources::sessions::Session;
 
 use super::AccountKey;
 use super::oidc::OidcOptions;
@@ -10,29 +10,20 @@ use super::oidc::OidcOptions;
 /// The `http` keys about authentication that the released `HttpConfig` does not hold.
 #[derive(Clone, Debug)]
 pub struct SignInSettings {
-    #[doc(hidden)]
     pub trust_loopback: Option<bool>,
     /// The origin at which browsers reach the cluster, without a trailing slash.
-    #[doc(hidden)]
     pub public_url: Option<String>,
-    #[doc(hidden)]
     pub session_lifetime: Duration,
     /// Whether browsers are known to use HTTPS.
-    #[doc(hidden)]
     pub is_https: bool,
-    #[doc(hidden)]
     pub oidc: OidcOptions,
     /// Set for local accounts.
-    #[doc(hidden)]
     pub account_key: Option<AccountKey>,
     /// Leaves the console and approvals to named people with a second factor.
-    #[doc(hidden)]
     pub require_mfa: bool,
     /// The idle limit of all sessions. Without it, only those of local accounts have one.
-    #[doc(hidden)]
     pub idle_timeout: Option<Duration>,
     /// The proxies whose `X-Forwarded-For` names the client.
-    #[doc(hidden)]
     pub trusted_proxies: Vec<IpNet>,
 }
 
@@ -55,7 +46,6 @@ impl Default for SignInSettings {
 
 impl SignInSettings {
     /// Whether a direct request from loopback without credentials is an administrator's.
-    #[doc(hidden)]
     pub fn trusts_loopback(&self, has_admin_token: bool) -> bool {
         self.oidc.client.is_none()
             && !self.require_mfa
@@ -63,7 +53,6 @@ impl SignInSettings {
     }
 
     /// The idle limit of a session. Fifteen minutes is within that of NIST SP 800-63B at every level.
-    #[doc(hidden)]
     pub fn idle_limit(&self, session: &Session) -> Option<Duration> {
         self.idle_timeout.or((session.method() == "password").then_some(Duration::from_mins(15)))
     }

@@ -36,7 +36,6 @@ pub trait Machine: Send + Sync + std::fmt::Debug {
 
 /// The faults that `serve` could not mend.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct MachineHealth {
     /// Each with its remedy.
     pub faults: Vec<Fault>,
@@ -46,7 +45,6 @@ pub struct MachineHealth {
 
 /// The settings and jobs of `serve`.
 #[derive(Debug, Default, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct MachineStatus {
     /// The machine's network interfaces.
     pub interfaces: Vec<String>,
@@ -91,7 +89,6 @@ pub struct MachineStatus {
 /// One change of the machine.
 #[derive(Deserialize, ToSchema)]
 #[serde(tag = "change", rename_all = "snake_case", deny_unknown_fields)]
-#[non_exhaustive]
 pub enum MachineChange {
     /// Capture on these interfaces, or on none.
     Capture {

@@ -12,9 +12,9 @@ use wardmesh_connectors::client::{Client, Download};
 use wardmesh_connectors::inventories::netbox::NetBox;
 use wardmesh_connectors::inventories::plan::{Observed, Plan, merged};
 use wardmesh_domain::classify::{Category, Knowledge};
-use wardmesh_domain::state::connectors::{Connector, Source};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::networks::{Network, NetworkChange};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
+use wardmesh_domain::state::resources::connectors::{Connector, Source};
 
 use super::{NAMED_MAX, Sync, cause};
 use crate::QueryApi;
@@ -23,9 +23,9 @@ use crate::aside;
 use crate::backend::Consistency;
 use crate::equipment_import::{self, ImportView, Removals, Request};
 use crate::format::time;
+use crate::long_reads::visible_devices;
 use crate::networks;
 use crate::scan_import;
-use crate::scans::visible_devices;
 use crate::table::choices;
 
 impl Sync {

@@ -16,12 +16,12 @@ use wardmesh_connectors::client::Client;
 use wardmesh_connectors::taxii;
 use wardmesh_domain::documents::{FeedCursor, FeedIndicators};
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::connectors::{Connector, Source};
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::hunts::{
+use wardmesh_domain::state::detection::hunts::{
     LIST_ENTRIES_MAX, ListRevision, NewSearch, Options, Search, indicator_of,
 };
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::connectors::{Connector, Source};
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::{NAMED_MAX, Offer, Sync, cause};
 use crate::access::principal::Principal;

@@ -16,8 +16,8 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::client::{Client, Fault};
 use wardmesh_connectors::tickets::{self, Found, System};
 use wardmesh_domain::documents::{RemoteTicket, Ticket, TicketContent};
-use wardmesh_domain::state::documents::{ABSENT, Change};
-use wardmesh_domain::state::work::{Edit, WorkItem};
+use wardmesh_domain::state::detection::work::{Edit, WorkItem};
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::attachments::Attachment;
+use wardmesh_domain::state::inventory::attachments::Attachment;
 
 use crate::ToSchema;
 use crate::format::time;

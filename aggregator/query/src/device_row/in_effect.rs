@@ -5,8 +5,8 @@ use wardmesh_analysis::cmms::service::Absence;
 use wardmesh_analysis::exposures::Urgency;
 use wardmesh_analysis::in_effect;
 use wardmesh_analysis::risk::Risk;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Criticality;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Criticality;
 
 use crate::ToSchema;
 

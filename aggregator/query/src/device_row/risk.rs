@@ -4,7 +4,7 @@ use serde::Serialize;
 use wardmesh_analysis::exposures::Gap;
 use wardmesh_analysis::feeds::freshness::iso_date;
 use wardmesh_analysis::risk::{Reason, Risk, level};
-use wardmesh_domain::state::weights::Factor;
+use wardmesh_domain::state::resources::weights::Factor;
 
 use crate::ToSchema;
 

@@ -1,7 +1,7 @@
 //! The use of a device's address, and the devices through which it is reached.
 
 use serde::Serialize;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::uses::{Standing, Use};
 
 use crate::ToSchema;

@@ -1,7 +1,7 @@
 //! Whether alarms arrive: some sink gets the findings, and every sink delivers.
 
 use wardmesh_connectors::sinks::health::overflow_warning;
-use wardmesh_domain::state::sinks::{Sink, Topic};
+use wardmesh_domain::state::detection::sinks::{Sink, Topic};
 
 use super::Fault;
 use crate::view::View;

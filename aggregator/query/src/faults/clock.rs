@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::calendar::{NOTABLE_STEP, Times};
-use wardmesh_domain::state::sensors::Sensor;
+use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_domain::state::{Feature, Stored};
 
 use super::Fault;

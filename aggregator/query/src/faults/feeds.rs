@@ -2,8 +2,8 @@
 
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
 
 use super::Fault;

@@ -7,8 +7,8 @@ use wardmesh_analysis::summary::display_name;
 use wardmesh_common::doctor::mirror::explain;
 use wardmesh_common::doctor::{MIRRORED, NO_MIRROR_REMEDY};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::sensors::Sensor;
-use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::sensing::sensors::Sensor;
+use wardmesh_domain::state::sensing::sites::Site;
 
 use super::Fault;
 use crate::QueryApi;

@@ -8,8 +8,8 @@ use std::time::Duration;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::FigureDays;
-use wardmesh_domain::state::documents::{ABSENT, Change};
-use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory, day};
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory, day};
 
 use super::members::{self, Members};
 use super::{DAYS_TO_REMEDIATE, FIGURES, measure};

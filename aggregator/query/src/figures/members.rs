@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::documents::FigureMembers;
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::history::{self, start_of};
 use super::{Figure, Source, filter_at, filter_of, protected_only};

@@ -7,7 +7,7 @@ use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_analysis::risk::{Named, ProfileKey};
 use wardmesh_analysis::search::{Row, Scope};
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::unseen;
+use wardmesh_domain::state::inventory::unseen;
 
 use super::Inventory;
 use crate::QueryApi;

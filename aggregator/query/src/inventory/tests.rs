@@ -8,22 +8,22 @@ use wardmesh_analysis::search::{Attribute, Filter, Order};
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_domain::state::annotations::{LabelRule, Values};
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::device_dispositions::{Remedy, Treat};
-use wardmesh_domain::state::dispositions::{Dispose, Target};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::{Status, Triage};
+use wardmesh_domain::state::detection::findings::{Status, Triage};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::merging::Assembly;
-use wardmesh_domain::state::networks::{Network, NetworkChange};
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::inventory::annotations::{LabelRule, Values};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::merging::Assembly;
+use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
 use wardmesh_domain::state::testkit::{Dice, Feed, Fleet, from_ip, says, site, tenant};
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treat};
+use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::*;
+use crate::long_reads::visible_devices;
 use crate::requester::Requester;
-use crate::scans::visible_devices;
 use crate::testkit::{Fake, fake};
 
 const SITES: [&str; 3] = ["north", "south", "west"];
@@ -263,9 +263,10 @@ async fn each_scope_sees_what_its_own_view_shows() {
                 met[0] |= !survey.is_empty();
             }
             let state = world.node.state.lock();
-            let any = |test: &dyn Fn(&wardmesh_domain::state::devices::Device) -> bool| {
-                state.devices(&tenant(), None).any(test)
-            };
+            let any =
+                |test: &dyn Fn(&wardmesh_domain::state::inventory::devices::Device) -> bool| {
+                    state.devices(&tenant(), None).any(test)
+                };
             met[1] |= any(&|device| device.sites.len() > 1);
             met[2] |= any(&|device| state.whole_of(device.id) != device.id);
             met[3] |= any(&|device| device.sites.iter().any(|at| at.sensors.is_empty()));

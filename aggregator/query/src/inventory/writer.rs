@@ -18,8 +18,8 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::documents::{Kind, ScanImport};
 use wardmesh_domain::profiling::Compiled;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::networks::{Network, SiteNetwork};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::networks::{Network, SiteNetwork};
 use wardmesh_domain::state::{State, Stored};
 
 use super::stand_ins::StandIns;

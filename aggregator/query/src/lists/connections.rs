@@ -18,8 +18,8 @@ use wardmesh_store::rollups::{self, End, Grain, Query};
 
 use self::totals::{Key, Totals};
 use super::{Job, ListQuery, Want};
+use crate::long_reads::Weighed;
 use crate::requester::{Oldest, Requester, Stamp};
-use crate::scans::Weighed;
 use crate::traffic::rebuilding;
 use crate::view::View;
 use crate::{Error, QueryApi};

@@ -7,7 +7,7 @@ use wardmesh_analysis::search::Search;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::rule_name;
 use wardmesh_domain::correlate::RULES;
-use wardmesh_domain::state::handling::Verdict;
+use wardmesh_domain::state::detection::handling::Verdict;
 
 use super::findings::is_pending;
 use super::{ListQuery, Listed};

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_analysis::lists::{Subject, Term, Test};
 use wardmesh_common::id::FindingId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::findings::{Finding, Severity};
+use wardmesh_domain::state::detection::findings::{Finding, Severity};
 
 use super::findings::{SCHEMA, passing};
 use crate::view::Pinned;

@@ -8,10 +8,10 @@ use wardmesh_analysis::lists::{Cell, Row, Schema, Source, Subject as Searched, T
 use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, FindingId, MintedId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::finding_devices::Role;
-use wardmesh_domain::state::findings::{Finding, Status};
-use wardmesh_domain::state::handling::Handling;
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::finding_devices::Role;
+use wardmesh_domain::state::detection::findings::{Finding, Status};
+use wardmesh_domain::state::detection::handling::Handling;
+use wardmesh_domain::state::detection::views::Listing;
 
 use super::{ListQuery, Listed, Want};
 use crate::parameters::Parameters;

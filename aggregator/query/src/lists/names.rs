@@ -6,7 +6,7 @@ use wardmesh_analysis::lists::{Context, Mistake, Term, Test, Type};
 use wardmesh_analysis::search::{Attribute, Filter, UNKNOWN};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::RULES;
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
 
 use crate::requester::Requester;
 use crate::view::View;

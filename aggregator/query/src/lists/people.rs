@@ -3,7 +3,7 @@
 use wardmesh_analysis::lists::{Cell, Row, Schema};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Person;
-use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::resources::credentials::Role;
 
 use super::Job;
 use crate::people::PersonView;

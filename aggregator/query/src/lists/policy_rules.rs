@@ -6,12 +6,12 @@ use wardmesh_analysis::lists::{Cell, Row, Schema, key_of};
 use wardmesh_analysis::rulesets::review_due;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::segmentation::{Entry, Revision, Rollout};
+use wardmesh_domain::state::resources::segmentation::{Entry, Revision, Rollout};
 
 use super::{Job, ListQuery};
+use crate::long_reads::Weighed;
 use crate::requester::Requester;
 use crate::rule_uses::RuleUses;
-use crate::scans::Weighed;
 use crate::{Error, QueryApi};
 
 pub(super) static SCHEMA: Schema = Schema {

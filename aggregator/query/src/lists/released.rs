@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use wardmesh_analysis::annotations::field_name;
 use wardmesh_analysis::lists::{former_field, quoted};
 use wardmesh_common::time::{Timestamp, span};
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
 
 use crate::format::{deadline, time};
 use crate::parameters::{Parameters, StoredQuery, moment_of};

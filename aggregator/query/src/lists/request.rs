@@ -3,7 +3,7 @@
 use wardmesh_analysis::lists::{Context, Mistake, Path, Schema, Sort, Term, quoted};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
 
 use super::released::Translated;
 use crate::Error;

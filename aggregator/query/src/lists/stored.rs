@@ -5,7 +5,7 @@
 
 use url::form_urlencoded;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
 
 use crate::Error;
 use crate::view::View;

@@ -6,8 +6,8 @@ use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::lists::{Cell, Row, Schema, Source};
 use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::state::views::Listing;
-use wardmesh_domain::state::work::{Progress, Unit, WorkItem};
+use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_domain::state::detection::work::{Progress, Unit, WorkItem};
 
 use super::findings::{SEVERITIES, owner};
 use super::{ListQuery, Listed, Want};

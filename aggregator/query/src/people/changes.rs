@@ -2,8 +2,8 @@
 
 use wardmesh_common::wording::counted;
 use wardmesh_domain::documents::{Account, Invitation, PROVIDER_PREFIX, Person, PersonEvent};
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::documents::{ABSENT, CHANGES_MAX, Change};
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::resources::documents::{ABSENT, CHANGES_MAX, Change};
 
 use super::{describe, entry};
 use crate::access::identity::{Labels, joined_to};

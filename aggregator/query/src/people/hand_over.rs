@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 use wardmesh_common::id::FindingId;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::findings::{TRIAGE_MAX, Triage};
+use wardmesh_domain::state::detection::findings::{TRIAGE_MAX, Triage};
+use wardmesh_domain::state::detection::work::Edit;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::work::Edit;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::changes::Changed;
 use super::entry;

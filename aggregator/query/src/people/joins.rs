@@ -1,7 +1,7 @@
 //! Moves a provider's account to another person, and back. The former person stays as a disabled record.
 
 use wardmesh_domain::documents::{AccountHistory, PersonEvent, ProviderAccount};
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::changes::{Changed, Managed};
 use super::entry;

@@ -1,7 +1,7 @@
 //! Approvals for several sites, without HTTP.
 
 use wardmesh_common::id::{DeviceId, MintedId};
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Simulation, Verdict,
 };
 use wardmesh_domain::state::testkit::site;

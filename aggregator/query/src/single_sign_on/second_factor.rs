@@ -2,7 +2,7 @@
 
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::MissingFactorClaims;
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::{LATEST, REPORTED_FOR};
 use crate::access::oidc::{SecondFactor, Stated};

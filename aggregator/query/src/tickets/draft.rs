@@ -10,9 +10,9 @@ use wardmesh_analysis::work::{allowance, instructions};
 use wardmesh_common::id::FindingId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::{Draft, line};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::work::{Origin, Progress, Unit, WorkItem};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::work::{Origin, Progress, Unit, WorkItem};
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::Subject;
 use super::news::finding_of;

@@ -4,8 +4,8 @@ use wardmesh_analysis::lists::key_of;
 use wardmesh_analysis::work::allowance;
 use wardmesh_common::id::FindingId;
 use wardmesh_domain::documents::TicketContent;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::work::{Origin, Progress, WorkItem};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::work::{Origin, Progress, WorkItem};
 
 use super::Subject;
 use crate::view::View;

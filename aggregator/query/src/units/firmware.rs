@@ -8,8 +8,8 @@ use wardmesh_analysis::questions::{Question, firmware};
 use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::documents::FirmwareLists;
-use wardmesh_domain::state::documents::{ABSENT, Change};
 use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use crate::access::principal::Principal;
 use crate::requester::Requester;

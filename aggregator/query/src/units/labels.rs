@@ -4,14 +4,16 @@ use wardmesh_analysis::cmms::service;
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{Kind, UnitLabels};
-use wardmesh_domain::state::annotations::{AnnotationChange, DeviceNote, NOTES_MAX, TAGS_MAX};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::documents::{ABSENT, Batch, Change};
-use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::{Intent, Note};
-use wardmesh_domain::state::labels::{Label, Speaker};
+use wardmesh_domain::state::inventory::annotations::{
+    AnnotationChange, DeviceNote, NOTES_MAX, TAGS_MAX,
+};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
+use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::resources::documents::{ABSENT, Batch, Change};
 
 use crate::access::principal::Principal;
 use crate::consistency::WAIT_DEFAULT;

@@ -11,8 +11,8 @@ use wardmesh_domain::documents::{
     Kind, ScanHost, ServiceStatement, Typed, UnitLabels, Unreadable, decode, find,
 };
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::documents::{ABSENT, Batch, Change, Document};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::documents::{ABSENT, Batch, Change, Document};
 
 use crate::access::principal::Principal;
 use crate::equipment_import::unreadable;

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use wardmesh_analysis::cmms::service::{self, Absence, Author, IN_SERVICE, OUT_OF_SERVICE};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::ServiceStatement;
-use wardmesh_domain::state::documents::Change;
 use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::resources::documents::Change;
 
 use super::AnyDevice;
 use crate::format::{deadline, time, time_of};

@@ -3,7 +3,7 @@
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::sinks::feed::Reader;
 use wardmesh_connectors::sinks::message::Message;
-use wardmesh_domain::state::sinks::{Cursor, Filter, Sink};
+use wardmesh_domain::state::detection::sinks::{Cursor, Filter, Sink};
 
 use super::View;
 

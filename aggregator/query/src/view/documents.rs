@@ -1,8 +1,8 @@
 //! Documents within the caller's scope. Routes read and change every kind through these functions.
 
 use wardmesh_domain::documents::{self, FleetAnswer, Kind, LookAlike, Typed, Unreadable, decode};
-use wardmesh_domain::state::documents::{Batch, Change, Document};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::documents::{Batch, Change, Document};
 
 use super::View;
 use crate::access::principal::Principal;

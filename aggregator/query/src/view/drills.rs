@@ -1,7 +1,7 @@
 //! Drills are private to their participant, and to auditors and administrators of the participant's sites.
 
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::drills::Drill;
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::resources::drills::Drill;
 
 use super::View;
 

@@ -1,10 +1,10 @@
 //! The exceptions that a caller may see.
 
+use wardmesh_domain::state::detection::exceptions::ExceptionCount;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::detection::suppression_terms::Terms;
+use wardmesh_domain::state::detection::suppressions::{Scope, Suppression};
 use wardmesh_domain::state::exception_list::Exception;
-use wardmesh_domain::state::exceptions::ExceptionCount;
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::suppression_terms::Terms;
-use wardmesh_domain::state::suppressions::{Scope, Suppression};
 
 use super::View;
 

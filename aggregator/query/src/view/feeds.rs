@@ -4,10 +4,10 @@ use wardmesh_analysis::advisories::letter;
 use wardmesh_analysis::exposures::Feeds;
 use wardmesh_analysis::feeds::freshness::{Freshness, bulk_state, date_of};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::epss::Scores;
-use wardmesh_domain::state::feeds::{Feed, FeedPosition};
-use wardmesh_domain::state::records::Origin;
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
+use wardmesh_domain::state::vulnerabilities::epss::Scores;
+use wardmesh_domain::state::vulnerabilities::feeds::{Feed, FeedPosition};
+use wardmesh_domain::state::vulnerabilities::records::Origin;
 
 use super::View;
 
@@ -74,8 +74,6 @@ impl View<'_> {
                 freshness.entries = origins.iter().map(|origin| records(*origin)).sum();
                 (freshness.as_of, freshness.left) = (as_of, backlog.max(missing));
             }
-            // Reported as missing.
-            _ => {}
         }
         freshness
     }

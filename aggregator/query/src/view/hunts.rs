@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::hunts::Search;
-use wardmesh_domain::state::indicator_hits::IndicatorHit;
+use wardmesh_domain::state::detection::hunts::Search;
+use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_store::StoredEvent;
 
 use super::View;

@@ -1,7 +1,7 @@
 //! Equipment lists within the caller's scope.
 
-use wardmesh_domain::state::cmms::{Item, Lists};
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::cmms::{Item, Lists};
+use wardmesh_domain::state::inventory::devices::Device;
 
 use super::{Pinned, View};
 

@@ -6,8 +6,8 @@ use ipnet::IpNet;
 use wardmesh_analysis::networks::addresses::Entry;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::networks::{Network, NetworkChange, SiteNetwork};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
 use wardmesh_domain::uses::{self, Shared, Uses, holders};
 
 use super::View;

@@ -13,9 +13,9 @@ use wardmesh_domain::documents::SessionActivity;
 use wardmesh_domain::documents::Typed;
 use wardmesh_domain::documents::{self, Kind};
 use wardmesh_domain::documents::{AccountHistory, CredentialOrigin, Invitation};
-use wardmesh_domain::state::audit::{Deed, Provenance};
-use wardmesh_domain::state::credentials::{Credential, Role};
-use wardmesh_domain::state::sessions::Session;
+use wardmesh_domain::state::audit::{AuditEntry, Provenance};
+use wardmesh_domain::state::resources::credentials::{Credential, Role};
+use wardmesh_domain::state::resources::sessions::Session;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TokenKind {
@@ -173,7 +173,7 @@ impl View<'_> {
         all
     }
 
-    pub fn provenance(&self, entry: &Deed) -> Option<&Provenance> {
+    pub fn provenance(&self, entry: &AuditEntry) -> Option<&Provenance> {
         self.state.provenance(entry)
     }
 }

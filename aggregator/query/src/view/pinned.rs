@@ -8,8 +8,8 @@ use std::sync::Arc;
 use wardmesh_analysis::risk::{OpenFinding, OpenFindings};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::audit::Deed;
-use wardmesh_domain::state::usage::Usage;
+use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::detection::usage::Usage;
 
 use super::{Row, View};
 use crate::QueryApi;
@@ -83,8 +83,8 @@ impl Pinned<'_> {
     }
 
     /// The audit entries before a sequence number, the latest first.
-    pub fn deeds(&self, before: Option<u64>) -> impl Iterator<Item = &Deed> {
-        self.state.deeds(self.tenant(), before)
+    pub fn audit_entries(&self, before: Option<u64>) -> impl Iterator<Item = &AuditEntry> {
+        self.state.audit_entries(self.tenant(), before)
     }
 
     /// The fill of the tables, which all tenants share.

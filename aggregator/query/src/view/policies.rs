@@ -15,16 +15,16 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::documents::{EarlierApproval, NeedAnswers, RuleCheck, RuleCoverage};
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::alerts::Endpoint;
-use wardmesh_domain::state::alerts::Facts;
-use wardmesh_domain::state::finding_devices::Role;
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::detection::alerts::Endpoint;
+use wardmesh_domain::state::detection::alerts::Facts;
+use wardmesh_domain::state::detection::finding_devices::Role;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::detection::steps::HARM;
+use wardmesh_domain::state::resources::segmentation::{
     Approval, DeviceGroup, Draft, Enforcement, Prefix, Revision, Rollout,
 };
-use wardmesh_domain::state::segmentation::{Peer, Resolution, Simulation};
-use wardmesh_domain::state::steps::HARM;
-use wardmesh_domain::state::v1::policies::PolicySet;
+use wardmesh_domain::state::resources::segmentation::{Peer, Resolution, Simulation};
+use wardmesh_domain::state::resources::v1::policies::PolicySet;
 
 use super::View;
 

@@ -1,6 +1,6 @@
 //! Browser sessions within the caller's scope.
 
-use wardmesh_domain::state::sessions::Session;
+use wardmesh_domain::state::resources::sessions::Session;
 
 use super::View;
 use crate::access::rights::Shown;

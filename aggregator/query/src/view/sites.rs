@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::contacts::Contact;
-use wardmesh_domain::state::packet_links::PacketLink;
-use wardmesh_domain::state::retirement::SiteEnd;
-use wardmesh_domain::state::sites::Site;
+use wardmesh_domain::state::detection::packet_links::PacketLink;
+use wardmesh_domain::state::resources::contacts::Contact;
+use wardmesh_domain::state::sensing::retirement::SiteEnd;
+use wardmesh_domain::state::sensing::sites::Site;
 
 use super::View;
 

@@ -3,10 +3,10 @@
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::findings::Host;
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::state::annotations::{CustomField, LabelRule, Values};
-use wardmesh_domain::state::attachments::Attachment;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::inventory::annotations::{CustomField, LabelRule, Values};
+use wardmesh_domain::state::inventory::attachments::Attachment;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::surroundings::Surroundings;
 
 use super::View;
 

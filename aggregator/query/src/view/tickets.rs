@@ -5,8 +5,8 @@ use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Ticket, find};
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::connectors::Connector;
-use wardmesh_domain::state::findings::{Severity, Status};
+use wardmesh_domain::state::detection::findings::{Severity, Status};
+use wardmesh_domain::state::resources::connectors::Connector;
 
 use super::View;
 use crate::tickets::{Subject, TicketView};

@@ -2,8 +2,8 @@
 
 use wardmesh_analysis::flows::matrix::{Axis, Place, home};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::networks::Network;
-use wardmesh_domain::state::remote_access::VendorApproval;
+use wardmesh_domain::state::inventory::networks::Network;
+use wardmesh_domain::state::resources::remote_access::VendorApproval;
 use wardmesh_store::rollups::{End, Row};
 
 use super::View;

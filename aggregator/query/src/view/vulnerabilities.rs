@@ -1,9 +1,9 @@
 //! Advisory revisions and dispositions, within the caller's scope.
 
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::dispositions::{Disposition, Target};
-use wardmesh_domain::state::publications::Details;
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
+use wardmesh_domain::state::vulnerabilities::publications::Details;
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::View;
 

@@ -13,13 +13,13 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::credentials::Role;
-use wardmesh_domain::state::device_dispositions::{self, Treatment};
-use wardmesh_domain::state::dispositions::{Disposition, Target};
-use wardmesh_domain::state::sinks::Sink;
-use wardmesh_domain::state::undo::Undoable;
-use wardmesh_domain::state::views::{Listing, SavedView, Settings};
-use wardmesh_domain::state::work::{Origin, Unit, WorkItem};
+use wardmesh_domain::state::detection::sinks::Sink;
+use wardmesh_domain::state::detection::undo::Undoable;
+use wardmesh_domain::state::detection::views::{Listing, SavedView, Settings};
+use wardmesh_domain::state::detection::work::{Origin, Unit, WorkItem};
+use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{self, Treatment};
+use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
 
 use super::View;
 use crate::Error;
@@ -88,7 +88,8 @@ impl View<'_> {
     /// The latest recent import or removal of an SBOM, VEX document or pack. Only the audit log has these times.
     pub(crate) fn latest_product_import(&self) -> Option<Timestamp> {
         let since = self.at().minus(RECENT);
-        let mut recent = self.state.deeds(self.tenant(), None).take_while(|entry| entry.at > since);
+        let mut recent =
+            self.state.audit_entries(self.tenant(), None).take_while(|entry| entry.at > since);
         recent.find(|entry| matches!(entry.what.as_str(), "sbom" | "pack")).map(|entry| entry.at)
     }
 

@@ -1,7 +1,7 @@
 //! Decides whether a command stays within the caller's scope.
 
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::{Carried, Decision, Intent};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::{Feature, Scope};
 
@@ -68,14 +68,11 @@ impl View<'_> {
             Intent::Lift(number) => self.suppressions().any(|one| one.number == *number),
             Intent::Rescind(id) => self.credentials().any(|one| one.grant.id() == *id),
             Intent::ReportSearch(report) => self.hunt(report.hunt).is_some(),
-            _ if let Some(Carried::DrillAnswer(answer)) = intent.carried() => {
-                self.drills().any(|one| one.id == answer.drill)
-            }
-            _ if let Some(Carried::Conclude((triage, _))) = intent.carried() => {
+            Intent::DrillAnswer(answer) => self.drills().any(|one| one.id == answer.drill),
+            Intent::StopWatch(id) => self.hunt(*id).is_some(),
+            Intent::Triage(triage) | Intent::Conclude((triage, _)) => {
                 triage.findings.iter().all(|id| self.owns_finding(*id))
             }
-            Intent::StopWatch(id) => self.hunt(*id).is_some(),
-            Intent::Triage(triage) => triage.findings.iter().all(|id| self.owns_finding(*id)),
             Intent::Note(_) | Intent::SignIn(_) => true,
             Intent::SignOut(id) => self.sessions().any(|session| session.login.id() == *id),
             Intent::ChangeNetworks(change) if self.forbidden_prefix(change).is_some() => false,

@@ -6,12 +6,12 @@ use std::time::Duration;
 use wardmesh_analysis::risk::{Remedy, level};
 use wardmesh_analysis::work::allowance;
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::work::{
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::work::{
     Edit, NewWork, Origin, Progress, Task, UNITS_MAX, Unit, WorkChange,
 };
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::receipt::Receipt;
 
 use super::{remedy_filter, within_sites};
 use crate::consistency::WAIT_DEFAULT;

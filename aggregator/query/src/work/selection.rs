@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::work::{self, SELECTION_PREFIX};
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::work::{UNITS_MAX, Unit};
+use wardmesh_domain::state::detection::work::{UNITS_MAX, Unit};
 
 use crate::device_filter;
 use crate::requester::Requester;

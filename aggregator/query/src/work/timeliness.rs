@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::work::{Origin, Progress};
+use wardmesh_domain::state::detection::work::{Origin, Progress};
 
 use crate::figures::QUARTER_DAYS;
 use crate::view::View;

@@ -9,8 +9,8 @@ use wardmesh_analysis::search::retired_at;
 use wardmesh_analysis::work::{self, Context, SELECTION_PREFIX};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::work::{Progress, Tracked, UNITS_MAX, Unit, WorkItem};
+use wardmesh_domain::state::detection::work::{Progress, Tracked, UNITS_MAX, Unit, WorkItem};
+use wardmesh_domain::state::inventory::devices::Device;
 
 use crate::access::principal::Principal;
 use crate::requester::Requester;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_analysis::exposures::{Selection, Urgency};
 use wardmesh_analysis::search::{Filter, Search};
-use wardmesh_domain::state::work::{Origin, Task};
+use wardmesh_domain::state::detection::work::{Origin, Task};
 
 use super::remedy_filter;
 use crate::requester::Requester;

@@ -14,8 +14,8 @@ use wardmesh_common::offload;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::{NotAPrincipal, Principal, TlsError};
 use wardmesh_domain::state::command::Command;
-use wardmesh_domain::state::digest::Digest;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::storage::digest::Digest;
 
 use super::disk_space::end_and_remember;
 use super::node::Node;

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use wardmesh_domain::state::digest::Digest;
+use wardmesh_domain::state::storage::digest::Digest;
 
 /// The contents of [`NodeStatus::version`](super::NodeStatus::version).
 #[derive(Clone, Debug, PartialEq, Eq)]

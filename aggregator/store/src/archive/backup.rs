@@ -115,7 +115,6 @@ impl ArchiveBackup {
     ///
     /// The restored log continues after index `resumed`, at time `now`. Placeholder files cover the
     /// entries that are missing between the first copied file and `resumed`.
-    #[doc(hidden)]
     pub fn restore(
         &self,
         folder: &Path,

@@ -48,7 +48,6 @@ pub(super) fn outer_commands(file: &ArchiveFile) -> Option<[Command; 2]> {
 
 impl Archive {
     /// The ranges of missing entries that placeholder files cover, from [`Self::history_from`] on.
-    #[doc(hidden)]
     pub fn gaps(&self) -> Vec<Gap> {
         let mut gaps = self.gaps.read().clone();
         gaps.retain(|gap| self.history_from() <= Some(*gap.entries.start()));

@@ -59,7 +59,6 @@ impl Bundle {
     }
 
     /// Like [`Self::check`], for a stream such as a download.
-    #[doc(hidden)]
     pub fn check_stream(from: impl io::Read) -> io::Result<ClusterId> {
         Ok(read_from(BufReader::new(from), Path::new("the download"), None)?.0)
     }

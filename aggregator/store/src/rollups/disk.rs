@@ -125,12 +125,10 @@ fn read_manifest(folder: &Path) -> io::Result<Manifest> {
 
 impl Rollups {
     /// The rollups' folder, relative to a node's data directory.
-    #[doc(hidden)]
     pub const FOLDER: &str = "store/rollups";
 
     /// Opens the rollups in `folder`, which is created if needed. Damaged files are set aside and
     /// cause no error, since rollups are derived data.
-    #[doc(hidden)]
     pub fn open(folder: &Path, space: Option<Arc<Space>>) -> io::Result<Self> {
         fs::create_dir_all(folder)?;
         let Manifest { entries, settled, mut is_damaged, files } = read_manifest(folder)?;
@@ -168,7 +166,6 @@ impl Rollups {
     }
 
     /// Writes the memtables to segment files.
-    #[doc(hidden)]
     pub fn flush(&self) -> io::Result<()> {
         if self.contents.lock().memtables().all(|table| table.entries.iter().len() == 0) {
             return Ok(());

@@ -13,7 +13,7 @@ use wardmesh_common::net::Transport;
 use wardmesh_common::remote_tools::remote_tool;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::flows::{Flow, Flows, MARK};
+use wardmesh_domain::state::pipeline::flows::{Flow, Flows, MARK};
 
 use super::ranges::Ranges;
 use super::record::{address_bits, subject};

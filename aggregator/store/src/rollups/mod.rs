@@ -34,46 +34,32 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-#[allow(missing_docs)]
 mod bundle;
 mod disk;
-#[doc(hidden)]
 #[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
-#[allow(missing_docs)]
 mod manifest;
 mod memtable;
 mod merged;
 mod ranges;
 mod rebuild;
 mod record;
-#[allow(missing_docs)]
 mod row;
 mod scan;
 mod segment;
-#[allow(missing_docs)]
 mod selection;
 #[cfg(test)]
-#[doc(hidden)]
 pub mod tests;
 mod transfer;
-#[allow(missing_docs)]
 mod upkeep;
-#[allow(missing_docs)]
 mod usage;
 mod writer;
 
-#[doc(hidden)]
 pub use bundle::Bundle;
-#[doc(hidden)]
 pub use manifest::Manifest;
-#[doc(hidden)]
 pub use row::{Counts, DAY, End, Grain, HOUR, Query, Reply, Row, Scanned, floor};
-#[doc(hidden)]
 pub use selection::Selection;
-#[doc(hidden)]
 pub use upkeep::Retention;
-#[doc(hidden)]
 pub use usage::{HourOfUse, USAGE_AGE_MAX, UsageQuery};
 
 use wardmesh_domain::state::State;
@@ -127,7 +113,6 @@ impl Contents {
 impl Rollups {
     /// Runs `apply`, and adds the flows of the entries that it applied unless the files already
     /// hold them or the live memtable is full.
-    #[doc(hidden)]
     pub fn record<T>(&self, state: &mut State, apply: impl FnOnce(&mut State) -> T) -> T {
         let first = state.applied() + 1;
         state.record_flows();
@@ -143,7 +128,6 @@ impl Rollups {
 
     /// An independent copy of rollups that are kept in memory; `None` for those with a folder.
     #[cfg(feature = "testkit")]
-    #[doc(hidden)]
     pub fn copy(&self) -> Option<Self> {
         self.disk
             .is_none()
@@ -159,7 +143,6 @@ impl Rollups {
 
     /// Whether applied entries are missing from the rollups and still expected from the archive or
     /// a peer.
-    #[doc(hidden)]
     pub fn is_rebuilding(&self) -> bool {
         let contents = self.contents.lock();
         contents.gap(contents.stored.settled).is_some()

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use wardmesh_common::wire::frame::Frame;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::flows::Replay;
+use wardmesh_domain::state::pipeline::flows::Replay;
 
 use super::memtable::Memtable;
 use super::upkeep::FLUSH_CELLS;
@@ -22,7 +22,6 @@ impl Store {
     /// history holds, for about a second, and adds their flows. Returns whether it found such
     /// entries. If a segment was lost to damage and the history is complete, first drops all
     /// segments, so that they are rebuilt. Blocks.
-    #[doc(hidden)]
     pub fn rebuild_rollups<S: Deref<Target = State>>(
         &self,
         log: &dyn CommandLog,

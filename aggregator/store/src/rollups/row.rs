@@ -10,7 +10,7 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::remote_tools::remote_tool;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::flows::{COUNTERS, MARK, source_of};
+use wardmesh_domain::state::pipeline::flows::{COUNTERS, MARK, source_of};
 
 pub const HOUR: Duration = Duration::from_hours(1);
 pub const DAY: Duration = Duration::from_hours(24);

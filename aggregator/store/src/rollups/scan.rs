@@ -22,7 +22,6 @@ impl Rollups {
     ///
     /// # Errors
     /// A file cannot be read. A damaged one is set aside, so that later queries skip it.
-    #[doc(hidden)]
     pub fn scan<S: Deref<Target = State>>(
         &self,
         query: &Query,
@@ -37,7 +36,6 @@ impl Rollups {
     ///
     /// # Errors
     /// As for [`Self::scan`].
-    #[doc(hidden)]
     pub fn scan_where<S: Deref<Target = State>>(
         &self,
         query: &Query,
@@ -61,7 +59,6 @@ impl Rollups {
     }
 
     /// The first hour for which the rollups hold traffic of a site. Reads no file.
-    #[doc(hidden)]
     pub fn first_hour(&self, tenant: &TenantId, site: &SiteId) -> Option<Timestamp> {
         let place = (tenant.clone(), site.clone());
         let contents = self.contents.lock();

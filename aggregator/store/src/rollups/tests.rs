@@ -12,7 +12,7 @@ use wardmesh_common::event::Event;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::command::{Action, Command};
-use wardmesh_domain::state::flows::Replay;
+use wardmesh_domain::state::pipeline::flows::Replay;
 use wardmesh_domain::state::testkit::{Feed, Fleet, at, flow, host, tenant};
 
 use super::*;

@@ -15,12 +15,10 @@ use super::{Manifest, Rollups};
 
 impl Rollups {
     /// The id under which peers ask for the manifest.
-    #[doc(hidden)]
     pub const MANIFEST: u64 = 0;
 
     /// Reads part of the manifest or of a segment, for a peer. Reading the manifest from its start
     /// flushes the memtables first.
-    #[doc(hidden)]
     pub fn read_file(&self, id: u64, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         if id == Self::MANIFEST {
             if offset == 0 {
@@ -48,7 +46,6 @@ impl Rollups {
 
     /// Whether a segment was lost to damage, or traffic is missing from before `history_from`,
     /// where the archive starts.
-    #[doc(hidden)]
     pub fn needs_peer(&self, history_from: u64) -> bool {
         let contents = self.contents.lock();
         contents.stored.is_damaged || contents.gap(1).is_some_and(|gap| gap.start < history_from)
@@ -57,7 +54,6 @@ impl Rollups {
     /// Whether a peer's rollups are worth adopting. They must fill a gap below `history_from`, or
     /// be intact while this node's are damaged. They must also hold every entry below
     /// `history_from` that this node's rollups hold.
-    #[doc(hidden)]
     pub fn gains_from(&self, peer: &Manifest, history_from: u64) -> bool {
         let contents = self.contents.lock();
         let own = contents.entries();
@@ -68,7 +64,6 @@ impl Rollups {
 
     /// Records that no reachable peer could supply the entries that are missing below
     /// `history_from`, so that they no longer count as being rebuilt.
-    #[doc(hidden)]
     pub fn settle(&self, history_from: u64) -> io::Result<()> {
         let contents = self.contents.lock();
         let is_new =
@@ -83,7 +78,6 @@ impl Rollups {
 
     /// The path to download a peer's segment to; `None` if this node already has the segment. Fails
     /// if the disk has no space for `bytes`.
-    #[doc(hidden)]
     pub fn fetched_path(&self, id: u64, bytes: u64) -> io::Result<Option<PathBuf>> {
         let disk = self.disk()?;
         disk.reserve(bytes)?;
@@ -96,7 +90,6 @@ impl Rollups {
     /// Verifies a peer's downloaded segments, replaces this node's segments with the peer's set and
     /// empties the memtables. Returns `false` and keeps the rollups if [`Self::gains_from`] no
     /// longer holds.
-    #[doc(hidden)]
     pub fn adopt(&self, peer: Manifest, history_from: impl Fn() -> u64) -> io::Result<bool> {
         let folder = self.disk()?.folder.clone();
         let fetched = |id| segment::path(&folder, id).with_extension("fetched");

@@ -36,7 +36,6 @@ pub struct Retention {
 impl Rollups {
     /// Applies retention, flushes if due, and runs at most one merge. `now` is the cluster's time.
     /// Returns whether more work may be due.
-    #[doc(hidden)]
     pub fn maintain(&self, now: Timestamp, retention: Retention) -> io::Result<bool> {
         if self.disk.is_none() {
             return Ok(false);
@@ -120,7 +119,6 @@ impl Rollups {
     ///
     /// Each traffic segment whose day began by the time of the latest removal is checked once after
     /// startup, and once after each removal.
-    #[doc(hidden)]
     pub fn erase_removed<S: Deref<Target = State>>(
         &self,
         state: impl Fn() -> S,

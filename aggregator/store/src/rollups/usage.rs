@@ -188,7 +188,6 @@ impl Rollups {
     ///
     /// # Errors
     /// A file cannot be read. A damaged one is set aside, so that later queries skip it.
-    #[doc(hidden)]
     pub fn usage(
         &self,
         query: &UsageQuery,

@@ -6,11 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use wardmesh_aggregator::analysis::classify::Knowledge;
-use wardmesh_aggregator::exposures::{Catalogue, Surveyor};
-use wardmesh_aggregator::raft::proposer::JOINED_EVENTS_MAX;
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::news::LEARNING;
+use wardmesh_analysis::exposures::{Catalogue, Surveyor};
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::hundred::{Feeds, Node, TENANT_DEVICES};
 use wardmesh_benches::process::Usage;
@@ -19,6 +15,10 @@ use wardmesh_benches::stopwatch::{memcpy_per_second, quickest};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::wire::frame::Frame;
 use wardmesh_common::wire::v1;
+use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::detection::deviations::LEARNING;
+use wardmesh_raft::proposer::JOINED_EVENTS_MAX;
 
 /// Devices, turns of all of them that are measured once they are known, and events a second that are wanted.
 const NETWORKS: [(u64, u64, f64); 3] =

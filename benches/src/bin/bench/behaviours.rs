@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use wardmesh_aggregator::offline::Offline;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::offline::ingest;
@@ -14,6 +13,7 @@ use wardmesh_common::event::{Event, Peer, Service};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
+use wardmesh_node::offline::Offline;
 
 const START: Timestamp = Timestamp::from_parts(1_767_571_200, 0);
 

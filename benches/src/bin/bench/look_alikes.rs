@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use serde_json::json;
-use wardmesh_aggregator::offline::Offline;
 use wardmesh_benches::client::{Session, enrol, socket};
 use wardmesh_benches::cluster::{Cluster, option};
 use wardmesh_benches::events::event_of;
@@ -15,6 +14,7 @@ use wardmesh_common::calls::{PORT, WEB};
 use wardmesh_common::clock;
 use wardmesh_common::event::{Attribute, Event, EventKind};
 use wardmesh_common::map::HashKey;
+use wardmesh_node::offline::Offline;
 use wardmesh_tests::forge::Forge;
 
 /// Stations in a batch. Each has at most six events.

@@ -4,8 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
-use wardmesh_aggregator::http::LocalApi;
-use wardmesh_aggregator::offline::Offline;
+use wardmesh_api::http::LocalApi;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::events::event_of;
 use wardmesh_benches::latencies::Latencies;
@@ -15,6 +14,7 @@ use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::event::{Event, Peer};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
+use wardmesh_node::offline::Offline;
 
 /// Midnight UTC.
 const START: Timestamp = Timestamp::from_parts(1_767_571_200, 0);

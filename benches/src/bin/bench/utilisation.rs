@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use wardmesh_aggregator::offline::Offline;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::events::{event_of, mixed};
 use wardmesh_benches::offline::ingest;
@@ -13,6 +12,7 @@ use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::random::SplitMix64;
 use wardmesh_common::time::Timestamp;
+use wardmesh_node::offline::Offline;
 
 /// The start of a four-week block.
 const START: Timestamp = Timestamp::from_parts(731 * 28 * 86_400, 0);

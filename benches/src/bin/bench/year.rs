@@ -5,9 +5,6 @@
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use wardmesh_aggregator::offline::Offline;
-use wardmesh_aggregator::state::command::{Action, UpdateFinding};
-use wardmesh_aggregator::state::findings::Status;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::offline::{all_pages, ingest};
 use wardmesh_benches::process::own_peak;
@@ -15,6 +12,9 @@ use wardmesh_benches::report::{Report, Target};
 use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::command::{Action, UpdateFinding};
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_node::offline::Offline;
 
 mod group;
 

@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use wardmesh_aggregator::access::tls::TlsFiles;
-use wardmesh_aggregator::http;
+use wardmesh_api::http;
+use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::space::{Limits, Space};
 
 use super::*;

@@ -3,16 +3,14 @@
 use std::cell::{OnceCell, RefCell};
 use std::io::{self, Read, Seek};
 
-use wardmesh_aggregator::analysis::advisories::records::archive::{
-    Item, Seekable, WalkError, Walker,
-};
-use wardmesh_aggregator::analysis::advisories::records::products::Collected;
-use wardmesh_aggregator::analysis::advisories::records::sweep::Sweep;
-use wardmesh_aggregator::analysis::exposures::{Filter, WatchList};
-use wardmesh_aggregator::analysis::feeds::is_unrelated;
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_analysis::advisories::records::archive::{Item, Seekable, WalkError, Walker};
+use wardmesh_analysis::advisories::records::products::Collected;
+use wardmesh_analysis::advisories::records::sweep::Sweep;
+use wardmesh_analysis::exposures::{Filter, WatchList};
+use wardmesh_analysis::feeds::is_unrelated;
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use crate::commands::prelude::*;
 use crate::feeds::PATH;

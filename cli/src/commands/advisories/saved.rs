@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use wardmesh_aggregator::state::feeds::Feed;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(super) struct SavedState {

@@ -4,11 +4,11 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use wardmesh_aggregator::analysis::advisories::records::sweep::Sweep;
-use wardmesh_aggregator::analysis::feeds::freshness::SYNCED;
-use wardmesh_aggregator::analysis::feeds::is_unrelated;
-use wardmesh_aggregator::analysis::{exposures, recalls};
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_analysis::advisories::records::sweep::Sweep;
+use wardmesh_analysis::feeds::freshness::SYNCED;
+use wardmesh_analysis::feeds::is_unrelated;
+use wardmesh_analysis::{exposures, recalls};
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use super::bulk::Importer;
 use super::saved::SavedState;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use wardmesh_aggregator::offline::Offline;
-use wardmesh_aggregator::state::State;
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::State;
+use wardmesh_node::offline::Offline;
 
 use super::ingest::{self, Totals};
 use super::inputs::Input;

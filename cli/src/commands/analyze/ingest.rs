@@ -5,9 +5,9 @@ use std::io;
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, SendError, SyncSender, sync_channel};
 
-use wardmesh_aggregator::offline::Offline;
 use wardmesh_common::clock;
 use wardmesh_common::id::SensorId;
+use wardmesh_node::offline::Offline;
 use wardmesh_sensor::batch::Archive;
 use wardmesh_sensor::capture::{CaptureError, CaptureFile};
 use wardmesh_sensor::reader::{Outlet, Reader, random_key};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use wardmesh_aggregator::offline::Offline;
 use wardmesh_common::id::SiteId;
+use wardmesh_node::offline::Offline;
 
 use super::DEFAULT_SITE;
 use super::inputs::Input;

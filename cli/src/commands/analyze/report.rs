@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use std::io;
 
 use serde::Serialize;
-use wardmesh_aggregator::correlate::Severity;
 use wardmesh_common::text::{visible, visible_json};
 use wardmesh_common::wording::counted;
+use wardmesh_domain::correlate::Severity;
 
 use crate::commands::devices::columns::{LIST, ip, name, primary_ip};
 use crate::commands::prelude::*;

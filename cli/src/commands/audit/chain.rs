@@ -1,6 +1,6 @@
 //! Verifies the audit log's hash chain.
 
-use wardmesh_aggregator::state::audit::{BEGINNING, Deed};
+use wardmesh_domain::state::audit::{AuditEntry, BEGINNING};
 
 use crate::commands::prelude::*;
 
@@ -52,7 +52,7 @@ pub(super) fn verify(entries: &[Value], contains: Option<&str>) -> Result<Value,
             format!("no entry has the hash {wanted}: the end was cut off, or all was replaced");
         return Err(anyhow::anyhow!(what).into());
     }
-    let ends = |at: Option<&(Deed, [u8; 32])>| at.map(|(deed, _)| deed.place);
+    let ends = |at: Option<&(AuditEntry, [u8; 32])>| at.map(|(deed, _)| deed.place);
     Ok(json!({
         "entries": deeds.len(),
         "first": ends(deeds.first()),
@@ -62,12 +62,12 @@ pub(super) fn verify(entries: &[Value], contains: Option<&str>) -> Result<Value,
 }
 
 /// An entry, and the hash that it says it has.
-fn deed(entry: &Value) -> Option<(Deed, [u8; 32])> {
+fn deed(entry: &Value) -> Option<(AuditEntry, [u8; 32])> {
     let text = |name: &str| match entry.get(name)? {
         Value::Null => Some(String::new()),
         value => value.as_str().map(str::to_owned),
     };
-    let deed = Deed {
+    let deed = AuditEntry {
         number: 0,
         tenant: text("tenant")?.parse().ok()?,
         place: entry.get("number")?.as_u64()?,
@@ -109,7 +109,7 @@ mod tests {
     fn entries() -> Vec<Value> {
         let (mut all, mut previous) = (Vec::new(), BEGINNING);
         for place in 1..=5 {
-            let deed = Deed {
+            let deed = AuditEntry {
                 number: place + 40,
                 tenant: TenantId::default_tenant(),
                 place,

@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal};
 
-use wardmesh_aggregator::state::command::newest_version;
+use wardmesh_domain::state::command::newest_version;
 
 use crate::access::confirm;
 use crate::commands::prelude::*;

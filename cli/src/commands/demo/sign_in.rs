@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use toml::{Table, Value};
-use wardmesh_aggregator::access::draw;
+use wardmesh_query::access::draw;
 
 use crate::commands::prelude::*;
 use crate::local::{Mesh, write_private};

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::{Duration, Instant};
 
-use wardmesh_aggregator::state::findings::Severity;
+use wardmesh_domain::state::detection::findings::Severity;
 
 use crate::commands::prelude::*;
 use crate::failure::Exit;

@@ -1,7 +1,7 @@
 //! Changes to one or many findings.
 
-use wardmesh_aggregator::state::findings::TRIAGE_MAX;
 use wardmesh_common::id::FindingId;
+use wardmesh_domain::state::detection::findings::TRIAGE_MAX;
 
 use super::{Selection, show};
 use crate::api::patch;

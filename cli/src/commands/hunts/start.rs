@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use wardmesh_aggregator::analysis::indicators::IndicatorList;
+use wardmesh_analysis::indicators::IndicatorList;
 use wardmesh_common::text::visible;
 
 use crate::commands::prelude::*;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use wardmesh_aggregator::analysis::classify::ImportedPack;
-use wardmesh_aggregator::state::packs::Pack;
 use wardmesh_common::text::visible;
+use wardmesh_domain::classify::ImportedPack;
+use wardmesh_domain::state::resources::packs::Pack;
 
 use crate::commands::prelude::*;
 use crate::list;

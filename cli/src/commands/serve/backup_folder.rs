@@ -6,12 +6,12 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use wardmesh_aggregator::backup;
-use wardmesh_aggregator::machine::Fault;
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::calendar::{NOTABLE_STEP, Times};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::calendar::{NOTABLE_STEP, Times};
+use wardmesh_node::backup;
+use wardmesh_query::backend::machine::Fault;
 
 use super::recovery::STEM;
 use crate::commands::prelude::*;
@@ -192,7 +192,7 @@ fn neither_a_step_nor_a_new_server_pushes_a_backup_out() -> anyhow::Result<()> {
     };
     [1, 24, 48, 9_000].into_iter().try_for_each(add)?;
     assert_eq!(kept_at(50)?, [1, 24, 48, 9_000]);
-    let mut times = wardmesh_aggregator::state::State::new().times();
+    let mut times = wardmesh_domain::state::State::new().times();
     times.log = hour(9_000);
     assert!(redate(folder.path(), hour(50), times));
     add(50)?;

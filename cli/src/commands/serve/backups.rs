@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wardmesh_aggregator::machine::Fault;
-use wardmesh_aggregator::state::calendar::NOTABLE_STEP;
 use wardmesh_common::clock;
 use wardmesh_common::time::{Timestamp, span};
+use wardmesh_domain::state::calendar::NOTABLE_STEP;
+use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
 use super::backup_folder::{

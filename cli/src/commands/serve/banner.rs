@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use wardmesh_aggregator::machine::Machine;
+use wardmesh_query::backend::machine::Machine;
 
 use super::Running;
 use super::controls::Controls;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use wardmesh_aggregator::config::Config;
+use wardmesh_node::config::Config;
 
 use super::Running;
 use crate::commands::prelude::*;

@@ -6,7 +6,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
-use wardmesh_aggregator::access::tls::TlsFiles;
+use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::Validity;

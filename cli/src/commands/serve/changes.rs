@@ -5,9 +5,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::ensure;
-use wardmesh_aggregator::access::tls::TlsFiles;
-use wardmesh_aggregator::machine::MachineChange;
+use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::time::span;
+use wardmesh_query::backend::machine::MachineChange;
 
 use super::addresses::{self, LOOPBACK};
 use super::choices::{CERTIFICATE, Choices, IN_DATA, KEY, recipients};
@@ -221,7 +221,6 @@ pub(super) fn apply(controls: &Controls, change: MachineChange) -> anyhow::Resul
             }
             draft.commit()?;
         }
-        _ => anyhow::bail!("this change is not supported"),
     }
     controls.recovery.request();
     controls.check_wanted.notify_one();

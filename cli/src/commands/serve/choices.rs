@@ -6,7 +6,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_aggregator::access::tls::TlsFiles;
+use wardmesh_api::tls::TlsFiles;
 
 use super::Args;
 use super::directory::{CHOICES, Directory};

@@ -1,11 +1,11 @@
 //! Generates the node's and the sensor's configuration.
 
 use anyhow::Context;
-use wardmesh_aggregator::config as node;
 use wardmesh_common::config::Layers;
 use wardmesh_common::telemetry::LogConfig;
 use wardmesh_common::tls::IdentityFiles;
 use wardmesh_common::tls::authority::AuthorityFiles;
+use wardmesh_node::config as node;
 use wardmesh_sensor::config as sensor;
 use wardmesh_sensor::uplink::UplinkConfig;
 

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use tokio::sync::Notify;
-use wardmesh_aggregator::machine::{Machine, MachineChange, MachineHealth, MachineStatus};
-use wardmesh_aggregator::replica::Replica;
 use wardmesh_common::wording::sentence;
+use wardmesh_node::replica::Replica;
+use wardmesh_query::backend::machine::{Machine, MachineChange, MachineHealth, MachineStatus};
 
 use super::addresses::Addresses;
 use super::choices::Choices;

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use rustix::fs::Mode;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use wardmesh_aggregator::backup;
 use wardmesh_common::tls::authority::{Authority, AuthorityFiles};
+use wardmesh_node::backup;
 
 use crate::commands::certs;
 use crate::commands::prelude::*;
@@ -244,7 +244,7 @@ impl Directory {
             Some(_) => Ok(()),
             None => self.write(
                 ACCOUNT_KEY,
-                &wardmesh_aggregator::access::draw("wmk_").map_err(anyhow::Error::msg)?,
+                &wardmesh_query::access::draw("wmk_").map_err(anyhow::Error::msg)?,
             ),
         }
     }

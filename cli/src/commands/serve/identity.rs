@@ -1,12 +1,12 @@
 //! The built-in sensor's identity. `serve` holds the CA, so it replaces one that the node would refuse.
 
 use tokio::runtime::Handle;
-use wardmesh_aggregator::state::State;
-use wardmesh_aggregator::state::sensors::Sensor;
 use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::tls::key::fingerprints;
 use wardmesh_common::tls::{Identity, Principal};
 use wardmesh_common::wire::message::Reason;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_sensor::enrolment::{EnrolError, Papers};
 
 use super::addresses::local;
@@ -52,7 +52,7 @@ pub(super) fn is_accepted(running: &Running) -> bool {
 fn first_built_in(state: &State) -> Option<&Sensor> {
     let tenant = TenantId::default_tenant();
     let invited: Vec<_> = state
-        .deeds(&tenant, None)
+        .audit_entries(&tenant, None)
         .filter(|deed| deed.reason == REASON)
         .map(|deed| deed.at)
         .collect();

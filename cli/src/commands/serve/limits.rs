@@ -24,7 +24,7 @@ pub(super) struct Limits {
 impl Default for Limits {
     fn default() -> Self {
         Self {
-            archive_bytes: wardmesh_aggregator::config::RetentionConfig::default().archive_bytes,
+            archive_bytes: wardmesh_node::config::RetentionConfig::default().archive_bytes,
             spool_bytes: wardmesh_sensor::config::SpoolConfig::default().budget_bytes,
         }
     }

@@ -11,10 +11,10 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use sha2::{Digest, Sha256};
-use wardmesh_aggregator::config::DeliveryConfig;
-use wardmesh_aggregator::machine::Fault;
-use wardmesh_aggregator::replica::Replica;
 use wardmesh_common::clock;
+use wardmesh_node::config::DeliveryConfig;
+use wardmesh_node::replica::Replica;
+use wardmesh_query::backend::machine::Fault;
 
 use super::choices::{Choices, IN_DATA, recipients};
 use super::controls::Controls;

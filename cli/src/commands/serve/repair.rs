@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_aggregator::machine::{Fault, MachineHealth};
 use wardmesh_common::clock;
+use wardmesh_query::backend::machine::{Fault, MachineHealth};
 use wardmesh_sensor::capture::live::link::Link;
 
 use super::addresses::Addresses;

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
-use wardmesh_aggregator::backup;
-use wardmesh_aggregator::config::DeliveryConfig;
+use wardmesh_node::backup;
+use wardmesh_node::config::DeliveryConfig;
 
 use super::directory::{
     ACCOUNT_KEY, AUTHORITY, Directory, KEYS, NODE_DATA, RECOVERY_MARK, RESTORED_FROM, RESTORING,

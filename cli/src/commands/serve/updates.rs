@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_aggregator::machine::Fault;
+use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
 use super::job::Outcome;

@@ -5,9 +5,9 @@ use std::io::Seek;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use wardmesh_aggregator::backup::{self, Contents, archive_error};
-use wardmesh_aggregator::store::archive::ArchiveBackup;
 use wardmesh_common::id::ClusterId;
+use wardmesh_node::backup::{self, Contents, archive_error};
+use wardmesh_store::archive::ArchiveBackup;
 
 use super::downloader;
 use crate::commands::prelude::*;

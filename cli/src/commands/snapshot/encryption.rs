@@ -9,7 +9,7 @@ use std::str::FromStr;
 use age::{Decryptor, Encryptor, IdentityFile};
 use anyhow::Context;
 use tempfile::TempDir;
-use wardmesh_aggregator::backup;
+use wardmesh_node::backup;
 
 use crate::failure::Failure;
 

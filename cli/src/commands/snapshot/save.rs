@@ -5,7 +5,7 @@ use std::io::{self, PipeReader, PipeWriter};
 use std::path::Path;
 
 use tempfile::NamedTempFile;
-use wardmesh_aggregator::backup;
+use wardmesh_node::backup;
 
 use super::encryption::{self, Recipient};
 use crate::commands::prelude::*;

@@ -1,6 +1,6 @@
 //! Attacks and harmless changes that only the hosts' relation, or the harm of the act, tells apart. Model-labelled.
 
-use wardmesh_aggregator::state::changes::Changed;
+use wardmesh_domain::state::detection::changes::Changed;
 
 use super::*;
 

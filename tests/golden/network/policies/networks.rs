@@ -1,9 +1,9 @@
 //! The invariants of network policies, and the questions that people ask about them.
 
-use wardmesh_aggregator::state::decisions::Intent;
-use wardmesh_aggregator::state::segmentation::{PolicyChange, Step};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::testkit::sized;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::segmentation::{PolicyChange, Step};
 use wardmesh_tests::draw::Draw;
 
 use super::acl::{Acl, flow};

@@ -357,8 +357,8 @@ impl Cluster {
 
     /// The same, with the addresses that answered it.
     fn accuse_of_reaching(&mut self, ip: &str, targets: &[String]) {
-        use wardmesh_aggregator::state::alerts::{Alert, AlertKey, Alerts, Endpoint};
-        use wardmesh_aggregator::state::findings::Severity;
+        use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts, Endpoint};
+        use wardmesh_domain::state::detection::findings::Severity;
 
         let key = AlertKey::new("port-scan", "a".parse().ok(), "one");
         let mut alert =

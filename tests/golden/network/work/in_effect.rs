@@ -1,8 +1,8 @@
 //! One field for each idea, one urgency for each piece of work, and the filters that older releases stored.
 
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::state::segmentation::{GroupChange, GroupSettings};
-use wardmesh_domain::state::views::{Listing, Settings};
+use wardmesh_domain::state::detection::views::{Listing, Settings};
+use wardmesh_domain::state::resources::segmentation::{GroupChange, GroupSettings};
 
 use super::*;
 

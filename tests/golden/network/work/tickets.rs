@@ -1,7 +1,7 @@
 //! Tickets in stand-ins for ServiceNow and Jira. The leg `connect` uses a real Redmine.
 
-use wardmesh_domain::state::alerts::{Alert, AlertKey, Alerts};
-use wardmesh_domain::state::findings::Severity;
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::testkit::tenant;
 
 use super::desk::Desk;

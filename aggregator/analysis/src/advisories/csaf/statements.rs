@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use wardmesh_domain::state::publications::{ProductStatus, Remediation, Score};
+use wardmesh_domain::state::vulnerabilities::publications::{ProductStatus, Remediation, Score};
 
 use super::schema::{Document, Vulnerability};
 use super::{CsafError, tenths};

@@ -1,7 +1,7 @@
 //! A record of the CVE List, in CVE JSON 5.
 
 use serde::Deserialize;
-use wardmesh_domain::state::records::{
+use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind, Span,
 };
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::records::{CveRecord, Product};
+use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Product};
 
 use crate::advisories::company::{Company, catalogued};
 use crate::advisories::identifier::split_key;

@@ -2,7 +2,9 @@
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use wardmesh_domain::state::records::{Configuration, CveRecord, Form, Origin, Product, Span};
+use wardmesh_domain::state::vulnerabilities::records::{
+    Configuration, CveRecord, Form, Origin, Product, Span,
+};
 
 use super::cve_list::{self, Affected};
 use super::{Description, is_link, merge, span, summary, time};

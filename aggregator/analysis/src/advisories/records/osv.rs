@@ -1,7 +1,7 @@
 //! A record in the OSV schema (ossf.github.io/osv-schema).
 
 use serde::Deserialize;
-use wardmesh_domain::state::records::{
+use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind, Span,
 };
 

@@ -4,7 +4,9 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_domain::documents::FeedProduct;
-use wardmesh_domain::state::records::{Configuration, CveRecord, Product, ProductKind};
+use wardmesh_domain::state::vulnerabilities::records::{
+    Configuration, CveRecord, Product, ProductKind,
+};
 
 use crate::advisories::identifier::{product_name, split_key};
 use crate::advisories::words::{fold, has_digit, is_among};

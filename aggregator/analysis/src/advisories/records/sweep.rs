@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::advisory;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::feeds::Feed;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use super::archive::Item;
 use super::products::Collected;

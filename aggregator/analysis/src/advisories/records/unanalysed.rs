@@ -2,7 +2,9 @@
 //!
 //! NVD publishes a record weeks or months before it adds CPE names, and firewalls are attacked meanwhile.
 
-use wardmesh_domain::state::records::{Configuration, CveRecord, Form, Product, ProductKind};
+use wardmesh_domain::state::vulnerabilities::records::{
+    Configuration, CveRecord, Form, Product, ProductKind,
+};
 
 use super::span;
 use crate::advisories::range::Range;

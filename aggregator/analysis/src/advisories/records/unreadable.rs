@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use wardmesh_common::advisory;
-use wardmesh_domain::state::advisories::ID_BYTES_MAX;
-use wardmesh_domain::state::records::{
+use wardmesh_domain::state::vulnerabilities::advisories::ID_BYTES_MAX;
+use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind,
 };
 

@@ -10,11 +10,11 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::FirmwareLists;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::labels::{Label, Speaker};
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
+use wardmesh_domain::state::inventory::source::Source;
 
 use super::{Entry, ListedUnit};
 use crate::cmms::differences::version;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::{Entry, is_same_host};
 use crate::cmms::likeness::{are_alike, are_other_macs, loose};

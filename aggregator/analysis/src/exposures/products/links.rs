@@ -8,9 +8,9 @@ use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{Kind as _, ProductLink, decode};
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::documents::{ABSENT, Change};
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::offers::OFFERS_MAX;
 use crate::advisories::company::Company;
@@ -228,7 +228,6 @@ impl Links {
 
 impl Catalogue {
     /// The changes of the link documents. Unless `overrules`, a product that people have decided keeps its relation.
-    #[doc(hidden)]
     pub fn decide(
         &self,
         decisions: &[Decision],

@@ -14,9 +14,9 @@ use wardmesh_common::id::TenantId;
 use wardmesh_common::map::HashKey;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{FeedProduct, Kind, ProductList, decode};
-use wardmesh_domain::state::advisories::Published;
-use wardmesh_domain::state::documents::{Change, Document};
+use wardmesh_domain::state::resources::documents::{Change, Document};
 use wardmesh_domain::state::size_of_record;
+use wardmesh_domain::state::vulnerabilities::advisories::Published;
 
 use crate::advisories::identifier::{product_name, split_product};
 use crate::advisories::records::products::Collected;

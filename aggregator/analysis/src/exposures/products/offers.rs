@@ -22,7 +22,6 @@ const ASKED_FROM: f32 = 0.35;
 
 /// One product for one model.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Offer {
     /// `vendor:name`.
     pub product: String,
@@ -37,7 +36,6 @@ pub struct Offer {
 
 /// A flaw that a link would open.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Opened {
     pub advisory: String,
     pub is_exploited: bool,
@@ -70,7 +68,6 @@ impl Assessed<'_> {
 
 impl Catalogue {
     /// Whether a source names a product in any spelling, or a link has it already.
-    #[doc(hidden)]
     pub fn has_product(&self, product: &str) -> bool {
         self.links.has(product) || self.entries_of(product).next().is_some()
     }

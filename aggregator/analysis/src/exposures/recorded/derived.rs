@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::publications::ProductStatus;
-use wardmesh_domain::state::records::{
+use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
+use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind,
 };
 

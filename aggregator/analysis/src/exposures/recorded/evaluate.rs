@@ -2,7 +2,9 @@
 //!
 //! A statement about the package outranks NVD's CPE names, and these outrank the numbering authority's list.
 
-use wardmesh_domain::state::records::{Configuration, CveRecord, Form, Product, ProductKind, Span};
+use wardmesh_domain::state::vulnerabilities::records::{
+    Configuration, CveRecord, Form, Product, ProductKind, Span,
+};
 
 use super::index::{Names, Naming};
 use crate::advisories::identifier::{Identifier, split_key};

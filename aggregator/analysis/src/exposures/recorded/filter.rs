@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use serde::{Deserialize, Serialize};
 use wardmesh_common::advisory::Maker;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::records::{CveRecord, Origin};
+use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Origin};
 
 use super::index::{WINDOWS, known_key, nameable};
 use super::subject::{Named, Subject, readings};

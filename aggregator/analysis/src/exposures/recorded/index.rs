@@ -4,7 +4,9 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use wardmesh_common::advisory::Maker;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::records::{Configuration, CveRecord, Form, Product, ProductKind};
+use wardmesh_domain::state::vulnerabilities::records::{
+    Configuration, CveRecord, Form, Product, ProductKind,
+};
 
 use super::subject::{Named, Subject, readings};
 use crate::advisories::identifier::{Identifier, split_key};

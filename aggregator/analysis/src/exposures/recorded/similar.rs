@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use wardmesh_common::advisory::Maker;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::advisories::AdvisedProduct;
-use wardmesh_domain::state::records::{CveRecord, Form, Product, ProductKind};
+use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
+use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Form, Product, ProductKind};
 
 use super::subject::{Subject, readings};
 use crate::advisories::company::Company;

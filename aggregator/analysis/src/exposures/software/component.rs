@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering::Equal;
 
-use wardmesh_domain::state::sboms::{Component, Sbom};
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom};
 
 use super::windows::{self, Windows};
 use super::{Kind, Software, known};

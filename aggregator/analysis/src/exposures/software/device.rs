@@ -1,11 +1,11 @@
 //! Derives the software of a device or CMMS entry from its labels and traffic.
 
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::assets::Listed;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::source::Source;
-use wardmesh_domain::state::standing::Period;
+use wardmesh_domain::state::inventory::assets::Listed;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::inventory::standing::Period;
 
 use super::banners::CLIENT;
 use super::banners::{self, BANNERS, full_version, version_at};

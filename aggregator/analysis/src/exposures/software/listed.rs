@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::source::Source;
 
 use super::{Kind, Software};
 

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::records::{Form, Product, Span};
+use wardmesh_domain::state::vulnerabilities::records::{Form, Product, Span};
 
 use crate::advisories::scheme::is_unbounded;
 use crate::advisories::words::is_among;
@@ -550,7 +550,7 @@ mod tests {
     fn a_name_without_versions_covers_the_second_release_only_once_that_exists() {
         let product = Product {
             key: "cpe:microsoft:windows_server_2008".into(),
-            kind: wardmesh_domain::state::records::ProductKind::OperatingSystem,
+            kind: wardmesh_domain::state::vulnerabilities::records::ProductKind::OperatingSystem,
             scope: "".into(),
             spans: [Span {
                 form: Form::FromBefore,

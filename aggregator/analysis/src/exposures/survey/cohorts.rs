@@ -12,7 +12,6 @@ pub struct Cohort<'a> {
 
 /// An exposure that each device of a cohort has.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub struct SharedExposure<'a> {
     pub advisory: &'a Advised,
     pub part: &'a Part,
@@ -39,7 +38,6 @@ impl SharedExposure<'_> {
 }
 
 impl Survey {
-    #[doc(hidden)]
     pub fn cohorts(&self) -> impl Iterator<Item = Cohort<'_>> {
         self.groups.iter().map(|group| Cohort { survey: self, group })
     }

@@ -245,7 +245,6 @@ impl Iterator for Ranking<'_> {
 
 impl Survey {
     /// The highest urgency among the open exposures to a selection's advisories.
-    #[doc(hidden)]
     pub fn urgency(&self, selection: &Selection) -> Option<Urgency> {
         let advisories: BTreeSet<u32> =
             selection.advisories.iter().flat_map(|id| self.catalogue.select(id)).collect();
@@ -288,7 +287,6 @@ impl Survey {
     }
 
     /// The selected exposures after a place, the most urgent first.
-    #[doc(hidden)]
     pub fn select<'a>(
         &'a self,
         selection: &Selection,

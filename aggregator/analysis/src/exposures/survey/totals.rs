@@ -35,14 +35,12 @@ pub struct Tally {
 
 impl Survey {
     /// The matching advisories, by priority, then severity, then number of devices.
-    #[doc(hidden)]
     pub fn leads(&self, is_folded: bool) -> &[Lead] {
         self.leads[usize::from(is_folded)]
             .get_or_init(|| self.leads_of(&Selection { is_folded, ..Selection::default() }))
     }
 
     /// Like [`Self::leads`], for the selected software only. It is not cached.
-    #[doc(hidden)]
     pub fn leads_of(&self, selection: &Selection) -> Vec<Lead> {
         let (is_folded, mut runs) = (selection.is_folded, Vec::new());
         let mut by_advisory: Vec<Option<Lead>> = vec![None; self.catalogue.advisories.len()];
@@ -87,7 +85,6 @@ impl Survey {
     }
 
     /// The devices that an advisory matches.
-    #[doc(hidden)]
     pub fn tally(&self, advisory: u32) -> Tally {
         let (mut installed, advised) =
             (HashMap::new(), &self.catalogue.advisories[advisory as usize]);
@@ -115,7 +112,6 @@ impl Survey {
     }
 
     /// The devices with a software, each under the status of its most urgent exposure.
-    #[doc(hidden)]
     pub fn tally_software(&self, part: &Part) -> Tally {
         let (selection, mut runs) =
             (Selection { is_folded: true, ..Selection::default() }, Vec::new());
@@ -166,7 +162,6 @@ impl Survey {
     }
 
     /// How far the selected devices were checked: for all of some questions, or else against the feeds as a whole.
-    #[doc(hidden)]
     pub fn coverage(
         &self,
         selection: &Selection,
@@ -190,7 +185,6 @@ impl Survey {
     }
 
     /// How many of the selected devices have a model, which a recall needs to match.
-    #[doc(hidden)]
     pub fn recall_coverage(&self, selection: &Selection, is_current: bool) -> Coverage {
         let mut coverage = Coverage::default();
         for (group, members) in self.members(selection) {

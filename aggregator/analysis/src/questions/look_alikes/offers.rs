@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use wardmesh_domain::look_alikes::Part;
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::inventory::profile::Category;
 
 use crate::search::{Alike, Kind};
 use crate::summary::built_in;
@@ -18,7 +18,6 @@ const SIMILAR_FACTOR: u32 = 2;
 const OFFERS_MAX: usize = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Offer {
     pub class: String,
     /// Empty if unknown, as is the model.

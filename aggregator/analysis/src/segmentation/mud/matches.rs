@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use ipnet::IpNet;
 use serde_json::Value;
 use wardmesh_common::net::is_public;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Direction, Entry, Family, Peer, Ports, Prefix, Protocol, Verdict,
 };
 

@@ -10,7 +10,7 @@ mod tests;
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, ENTRIES_MAX, Entry, Peer, Role, Verdict,
 };
 

@@ -7,7 +7,7 @@ use utoipa::openapi::path::HttpMethod;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{Content, Ref, ResponseBuilder};
 use utoipa::{Modify, OpenApi, ToSchema};
-use wardmesh_domain::state::credentials::Role;
+use wardmesh_domain::state::resources::credentials::Role;
 
 use crate::http::operation;
 use crate::http::permits::{Need, Permit, Reach};

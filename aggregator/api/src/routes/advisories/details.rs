@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use url::form_urlencoded::byte_serialize;
 use wardmesh_analysis::exposures::{Advised, Vector};
-use wardmesh_domain::state::advisories::AdvisedProduct;
-use wardmesh_domain::state::publications::{ProductDetails, Remediation};
+use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
+use wardmesh_domain::state::vulnerabilities::publications::{ProductDetails, Remediation};
 
 use crate::query::format::cvss;
 use crate::query::format::severity;

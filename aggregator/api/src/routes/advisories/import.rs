@@ -3,12 +3,12 @@
 use wardmesh_analysis::advisories::records::archive::{is_bulk, spool_in_memory};
 use wardmesh_analysis::advisories::{self, CsafError};
 use wardmesh_common::advisory::Advisory;
-use wardmesh_domain::state::advisories::Notice;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::descriptions::Descriptions;
-use wardmesh_domain::state::publications::{PUBLICATION_BYTES_MAX, Publication};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
+use wardmesh_domain::state::vulnerabilities::advisories::Notice;
+use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
+use wardmesh_domain::state::vulnerabilities::publications::{PUBLICATION_BYTES_MAX, Publication};
 
 use crate::http::body::Upload;
 use crate::http::choices::RecordFilters;

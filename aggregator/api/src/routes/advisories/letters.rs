@@ -4,7 +4,7 @@ use wardmesh_analysis::advisories::Rating;
 use wardmesh_analysis::advisories::letter::{Letter, PREFIX};
 use wardmesh_analysis::advisories::range::Range;
 use wardmesh_common::advisory;
-use wardmesh_domain::state::descriptions::Descriptions;
+use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 
 use super::import::{Imported, publish};
 use crate::http::body::web_link;

@@ -9,10 +9,10 @@ use wardmesh_analysis::exposures::{Filter, PRODUCT_LIST_KEY, WatchList, addition
 use wardmesh_analysis::feeds::is_unrelated;
 use wardmesh_analysis::files::json;
 use wardmesh_domain::documents::FeedProduct;
-use wardmesh_domain::state::descriptions::Descriptions;
-use wardmesh_domain::state::imports::{KEY_BYTES_MAX, Part, PartImport};
-use wardmesh_domain::state::publications::Publication;
 use wardmesh_domain::state::size_of_record;
+use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
+use wardmesh_domain::state::vulnerabilities::imports::{KEY_BYTES_MAX, Part, PartImport};
+use wardmesh_domain::state::vulnerabilities::publications::Publication;
 
 use super::import::{Imported, publish};
 use crate::http::body::Upload;

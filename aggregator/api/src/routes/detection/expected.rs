@@ -1,7 +1,7 @@
 //! Behaviours that are marked as expected for a source and a target.
 
 use wardmesh_common::id::FindingId;
-use wardmesh_domain::state::expectations::{Expectation, is_expectable};
+use wardmesh_domain::state::detection::expectations::{Expectation, is_expectable};
 
 use crate::routes::prelude::*;
 

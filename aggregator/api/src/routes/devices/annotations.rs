@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 use wardmesh_analysis::annotations;
-use wardmesh_domain::state::annotations::{AnnotationChange, Values};
-use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::inventory::annotations::{AnnotationChange, Values};
+use wardmesh_domain::state::inventory::surroundings::Surroundings;
 
 use super::find;
 use super::writable::Writable;

@@ -1,7 +1,7 @@
 //! `POST /devices/merge` and `/devices/{id}/split`: manual merges.
 
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::merging::{Assembly, PARTS_MAX};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::merging::{Assembly, PARTS_MAX};
 
 use super::detail;
 use super::view::DeviceDetail;

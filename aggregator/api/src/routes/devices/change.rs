@@ -1,11 +1,11 @@
 //! `PATCH /devices/{id}`: manual labels, which no observation overwrites.
 
 use axum::http::HeaderMap;
-use wardmesh_domain::state::evidence::{Field, VALUE_LENGTH_MAX};
-use wardmesh_domain::state::labels::{CategoryLabel, Label, Speaker};
-use wardmesh_domain::state::profile::Category;
+use wardmesh_domain::state::detection::undo::DEVICES_MAX;
+use wardmesh_domain::state::inventory::evidence::{Field, VALUE_LENGTH_MAX};
+use wardmesh_domain::state::inventory::labels::{CategoryLabel, Label, Speaker};
+use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::undo::DEVICES_MAX;
 
 use super::detail_of;
 use super::view::DeviceDetail;

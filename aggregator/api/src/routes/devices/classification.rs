@@ -2,7 +2,7 @@
 
 use wardmesh_domain::classify::{Answer, Basis, Classification};
 use wardmesh_domain::profiling::explain;
-use wardmesh_domain::state::verdicts::Verdicts;
+use wardmesh_domain::state::inventory::verdicts::Verdicts;
 
 use super::find;
 use crate::http::page::{LIMIT_MAX, Page};

@@ -2,7 +2,7 @@
 
 use wardmesh_analysis::annotations::{KINDS, field_name, value};
 use wardmesh_analysis::cmms::is_built_in;
-use wardmesh_domain::state::annotations::CustomField;
+use wardmesh_domain::state::inventory::annotations::CustomField;
 
 use crate::routes::prelude::*;
 

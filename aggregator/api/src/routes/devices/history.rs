@@ -1,6 +1,6 @@
 //! `GET /devices/{id}/history`: a device's evidence, manual changes and findings over time.
 
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use super::find;
 use crate::query::format::moment;
@@ -80,7 +80,7 @@ fn observed(device: &Device) -> Vec<ChangeView> {
 fn decided(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
     let ids = std::iter::once(device.id).chain(state.parts_of(device));
     let ids: Vec<_> = ids.map(|id| id.to_string()).collect();
-    let deeds = state.deeds(None).filter(|deed| ids.contains(&deed.about));
+    let deeds = state.audit_entries(None).filter(|deed| ids.contains(&deed.about));
     let changes = deeds.map(|deed| ChangeView {
         at: deed.at,
         what: deed.what.clone(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ipnet::IpNet;
 use serde_json::Value;
 use wardmesh_analysis::annotations::tag;
-use wardmesh_domain::state::annotations::{LabelRule, Values};
+use wardmesh_domain::state::inventory::annotations::{LabelRule, Values};
 
 use super::annotations::values;
 use crate::query::propose::label;

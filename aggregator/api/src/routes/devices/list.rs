@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use wardmesh_analysis::cmms::units::Units;
 use wardmesh_analysis::risk::Risk;
 use wardmesh_analysis::search::{Attribute, Order, Position};
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use super::view::DeviceDetail;
 use crate::http::choices::{DeviceAttributes, Expansions};

@@ -1,6 +1,6 @@
 //! `/devices/lists`: the stored equipment lists.
 
-use wardmesh_domain::state::cmms::{List as Stored, ListChange};
+use wardmesh_domain::state::inventory::cmms::{List as Stored, ListChange};
 
 use crate::query::equipment_import::{commit_list, removal};
 use crate::routes::prelude::*;

@@ -2,9 +2,9 @@
 
 use wardmesh_analysis::cmms::differences::{Difference, differences};
 use wardmesh_analysis::summary::display_name;
-use wardmesh_domain::state::cmms::Item;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::cmms::Item;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::LOOKS_MAX;
 use crate::http::choices::Discrepancies;

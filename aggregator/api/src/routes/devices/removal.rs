@@ -1,7 +1,7 @@
 //! `POST /devices/removal`: removes the devices of an excluded network.
 
-use wardmesh_domain::state::removal::{DEVICES_PER_COMMAND_MAX, Removal};
-use wardmesh_domain::state::segmentation::Prefix;
+use wardmesh_domain::state::inventory::removal::{DEVICES_PER_COMMAND_MAX, Removal};
+use wardmesh_domain::state::resources::segmentation::Prefix;
 
 use crate::routes::prelude::*;
 

@@ -9,11 +9,11 @@ use wardmesh_analysis::risk::Risk;
 use wardmesh_analysis::search::vlans;
 use wardmesh_analysis::summary::{display_name, unit_id};
 use wardmesh_common::net::is_link_local;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::{Evidence, Field};
-use wardmesh_domain::state::networks::Network;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::networks::Network;
 
-use wardmesh_domain::state::surroundings::Surroundings;
+use wardmesh_domain::state::inventory::surroundings::Surroundings;
 
 use super::annotations::SurroundingsView;
 use crate::query::device_row::{AddressSharing, InEffect, RiskView};

@@ -1,6 +1,6 @@
 //! A drill as its participant sees it. Ratings are withheld until the last step is answered.
 
-use wardmesh_domain::state::drills::Drill;
+use wardmesh_domain::state::resources::drills::Drill;
 
 use crate::drill_scripts::{Choice, Exercise, Rating, Step};
 use crate::routes::prelude::*;

@@ -2,7 +2,7 @@
 
 use wardmesh_analysis::exposures::{Equipment, Survey};
 use wardmesh_analysis::summary::DeviceSummary;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::access::principal::Principal;
 use crate::routes::prelude::*;

@@ -3,8 +3,8 @@
 use wardmesh_analysis::advisories::range::Range;
 use wardmesh_analysis::exposures::SOFTWARE_PREFIX;
 use wardmesh_analysis::exposures::Survey;
-use wardmesh_domain::state::dispositions::{Dispose, Target};
-use wardmesh_domain::state::sboms::Model;
+use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
+use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::treat::{find_advisory, read_remedy, read_time};
 use super::view::TreatmentView;

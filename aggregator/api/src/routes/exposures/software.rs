@@ -3,8 +3,8 @@
 use wardmesh_analysis::exposures::Kind;
 use wardmesh_analysis::exposures::{Gap, Matcher, Software};
 use wardmesh_analysis::feeds::freshness::iso_date;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::source::Source;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::source::Source;
 
 use super::coverage;
 use crate::routes::prelude::*;

@@ -2,8 +2,8 @@
 
 use wardmesh_analysis::exposures::SOFTWARE_PREFIX;
 use wardmesh_analysis::exposures::{Advised, Catalogue, Equipment, Matcher, Unseen};
-use wardmesh_domain::state::device_dispositions::{Remedy, Treat};
-use wardmesh_domain::state::dispositions::{Dispose, Target};
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treat};
+use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 
 use super::view::ExposureView;
 use crate::http::choices::{Dispositions, not_among};

@@ -6,10 +6,10 @@ use wardmesh_analysis::feeds::{read, required_actions};
 use wardmesh_common::advisory::{Document, KnownExploited, Scored, cve};
 use wardmesh_domain::documents::RequiredActions;
 use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::documents::Change;
-use wardmesh_domain::state::epss::Scores;
-use wardmesh_domain::state::feeds::{Feed, Progress};
-use wardmesh_domain::state::kev::Exploited;
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_domain::state::vulnerabilities::epss::Scores;
+use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
+use wardmesh_domain::state::vulnerabilities::kev::Exploited;
 
 use crate::routes::prelude::*;
 

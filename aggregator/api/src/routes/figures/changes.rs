@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_analysis::summary::DeviceSummary;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::risk_history::day;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::risk_history::day;
 
 use crate::http::page::Meta;
 use crate::query::device_row::RiskView;

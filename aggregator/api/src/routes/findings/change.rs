@@ -3,7 +3,9 @@
 use axum::http::HeaderMap;
 use wardmesh_common::id::FindingId;
 use wardmesh_domain::state::command::{Action, UpdateFinding};
-use wardmesh_domain::state::findings::{ASSIGNEE_LENGTH_MAX, NOTE_LENGTH_MAX, Status, Triage};
+use wardmesh_domain::state::detection::findings::{
+    ASSIGNEE_LENGTH_MAX, NOTE_LENGTH_MAX, Status, Triage,
+};
 
 use super::view::FindingView;
 use super::{find, read_id};

@@ -1,7 +1,7 @@
 //! `GET /findings/{id}/devices`: every device of a finding.
 
 use wardmesh_analysis::findings::Host;
-use wardmesh_domain::state::finding_devices::Role;
+use wardmesh_domain::state::detection::finding_devices::Role;
 
 use super::read_id;
 use crate::http::choices::FindingRoles;

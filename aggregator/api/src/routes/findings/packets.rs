@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use wardmesh_analysis::findings::began;
 use wardmesh_domain::correlate::CAMPAIGN;
-use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::detection::findings::Finding;
 
 use crate::query::connections::{Connection, Search};
 use crate::routes::detection::packet_link::fill;

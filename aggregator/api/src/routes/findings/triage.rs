@@ -1,8 +1,8 @@
 //! `POST /findings/triage`: one change to several findings.
 
 use wardmesh_common::id::FindingId;
-use wardmesh_domain::state::findings::{Status, TRIAGE_MAX};
-use wardmesh_domain::state::handling::Verdict;
+use wardmesh_domain::state::detection::findings::{Status, TRIAGE_MAX};
+use wardmesh_domain::state::detection::handling::Verdict;
 use wardmesh_domain::state::receipt::Receipt;
 
 use super::change::{FindingChange, check_ownership};

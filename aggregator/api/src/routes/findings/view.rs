@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_analysis::findings::{Advice, Host, Step, began};
 use wardmesh_domain::correlate::catalogue;
-use wardmesh_domain::state::expectations::is_expectable;
-use wardmesh_domain::state::findings::Finding;
-use wardmesh_domain::state::notes::Note;
+use wardmesh_domain::state::detection::expectations::is_expectable;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::detection::notes::Note;
 
 use super::packets::FindingPackets;
 use crate::query::format::given;

@@ -14,7 +14,7 @@ use crate::http::choices::FlowAxes;
 use crate::http::page::Meta;
 use crate::http::traffic::{SpanParameters, ranked, searched};
 use crate::query::Error;
-use crate::query::scans::Weighed;
+use crate::query::long_reads::Weighed;
 use crate::routes::prelude::*;
 
 operations! {

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use wardmesh_analysis::exposures::Checked;
 use wardmesh_analysis::risk::level;
 use wardmesh_analysis::rulesets::lists::{List, ListFormat, Listed};
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::{find, members, notice};
 use crate::access::principal::Principal;

@@ -8,8 +8,10 @@ use wardmesh_analysis::search::Order;
 use wardmesh_analysis::segmentation::groups::{Candidate, changes};
 use wardmesh_analysis::segmentation::networks::is_network_policy;
 use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_domain::state::segmentation::{GroupSettings, GroupUpdate, MEMBERS_MAX, Member};
-use wardmesh_domain::state::views::Listing;
+use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_domain::state::resources::segmentation::{
+    GroupSettings, GroupUpdate, MEMBERS_MAX, Member,
+};
 
 use crate::access::principal::Principal;
 use crate::query::device_filter;

@@ -6,8 +6,8 @@ use serde_json::Value;
 use wardmesh_analysis::indicators::{IndicatorList, Remarks};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::span;
-use wardmesh_domain::state::hunts::{LIST_BYTES_MAX, NewSearch, Options};
-use wardmesh_domain::state::v1::hunts::{INDICATORS_MAX, Quarry};
+use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, NewSearch, Options};
+use wardmesh_domain::state::detection::v1::hunts::{INDICATORS_MAX, Quarry};
 
 use crate::query::parameters::moment_of;
 use crate::routes::prelude::*;

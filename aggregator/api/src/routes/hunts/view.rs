@@ -2,9 +2,9 @@
 
 use wardmesh_analysis::findings::Host;
 use wardmesh_analysis::indicators::Remarks;
-use wardmesh_domain::state::hunts::{Search, indicator_of};
-use wardmesh_domain::state::indicator_hits::IndicatorHit;
-use wardmesh_domain::state::v1::hunts::INDICATORS_MAX;
+use wardmesh_domain::state::detection::hunts::{Search, indicator_of};
+use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
+use wardmesh_domain::state::detection::v1::hunts::INDICATORS_MAX;
 
 use crate::routes::prelude::*;
 

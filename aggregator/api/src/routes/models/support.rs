@@ -1,7 +1,7 @@
 //! `PUT /models/support`: the end of a model's support.
 
 use wardmesh_domain::documents::ModelSupport;
-use wardmesh_domain::state::documents::Change;
+use wardmesh_domain::state::resources::documents::Change;
 
 use crate::query::propose::label;
 use crate::routes::exposures::read_model;

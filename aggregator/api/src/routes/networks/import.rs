@@ -4,7 +4,7 @@ use std::num::NonZeroUsize;
 
 use wardmesh_analysis::networks::addresses::{Addresses, Entry, PER_MAC_DEFAULT};
 use wardmesh_analysis::networks::list;
-use wardmesh_domain::state::bindings::{AddressTable, ENTRIES_PER_COMMAND_MAX};
+use wardmesh_domain::state::inventory::bindings::{AddressTable, ENTRIES_PER_COMMAND_MAX};
 
 use super::change::{Sites, difference};
 use crate::http::body::Table;

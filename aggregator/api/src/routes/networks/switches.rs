@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_analysis::networks::ports::Ports;
-use wardmesh_domain::state::attachments::{PORTS_PER_COMMAND_MAX, PortTable};
-use wardmesh_domain::state::switches::{Poll, SwitchLocation};
+use wardmesh_domain::state::inventory::attachments::{PORTS_PER_COMMAND_MAX, PortTable};
+use wardmesh_domain::state::inventory::switches::{Poll, SwitchLocation};
 
 use super::change::Sites;
 use super::import::SkippedEntry;

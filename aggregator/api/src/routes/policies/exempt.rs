@@ -1,6 +1,6 @@
 //! `/sites/{id}/do-not-block`: hosts that every policy allows.
 
-use wardmesh_domain::state::segmentation::{Exemption, Prefix};
+use wardmesh_domain::state::resources::segmentation::{Exemption, Prefix};
 
 use crate::routes::prelude::*;
 

@@ -11,7 +11,7 @@ use wardmesh_analysis::segmentation::selection::Selection;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::segmentation::{Definition, Ports, Prefix};
+use wardmesh_domain::state::resources::segmentation::{Definition, Ports, Prefix};
 
 use super::save;
 use super::set::check_selector;

@@ -11,7 +11,7 @@ use wardmesh_analysis::segmentation::allow;
 use wardmesh_analysis::segmentation::block::Block;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::span;
-use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::detection::findings::Finding;
 
 const BLOCK_DEFAULT: Duration = Duration::from_hours(24);
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::segmentation::Prefix;
+use wardmesh_domain::state::resources::segmentation::Prefix;
 
 use super::answers::first_change;
 use super::changed;

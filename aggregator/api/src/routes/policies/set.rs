@@ -4,14 +4,14 @@ use serde_json::Value;
 use wardmesh_analysis::files;
 use wardmesh_analysis::segmentation::{mud, networks};
 use wardmesh_common::mud::Usage;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::segmentation::{Definition, Draft};
-use wardmesh_domain::state::v1::policies::{ALLOWED_MAX, NAME_LENGTH_MAX, Policy};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::resources::segmentation::{Definition, Draft};
+use wardmesh_domain::state::resources::v1::policies::{ALLOWED_MAX, NAME_LENGTH_MAX, Policy};
 
 use super::save;
 use super::view::{PolicyView, services};
 use crate::http::body::LargeBody;
-use crate::query::scans::visible_devices;
+use crate::query::long_reads::visible_devices;
 use crate::routes::prelude::*;
 
 operations! {

@@ -9,7 +9,7 @@ use wardmesh_analysis::segmentation::simulate::Simulated;
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::traffic::Conversation;
 use wardmesh_analysis::summary::DeviceSummary;
-use wardmesh_domain::state::segmentation::{Entry, Peer, Prefix, Revision};
+use wardmesh_domain::state::resources::segmentation::{Entry, Peer, Prefix, Revision};
 
 use super::review::ReviewView;
 use crate::query::simulations::{Outcome, Trial};

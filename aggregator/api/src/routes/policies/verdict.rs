@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_analysis::segmentation::verdict::{Connection, Decision};
-use wardmesh_domain::state::segmentation::{Protocol, Revision};
+use wardmesh_domain::state::resources::segmentation::{Protocol, Revision};
 
 use super::export::required;
 use crate::routes::prelude::*;

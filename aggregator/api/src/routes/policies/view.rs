@@ -10,7 +10,7 @@ use wardmesh_analysis::segmentation::stamp;
 use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_common::mud::Allowed;
 use wardmesh_domain::documents::RuleCoverage;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
 };
 

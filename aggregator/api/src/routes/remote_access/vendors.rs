@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use wardmesh_analysis::remote_access::window::Window;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::remote_access::{Vendor, VendorApproval, VendorKey};
+use wardmesh_domain::state::resources::remote_access::{Vendor, VendorApproval, VendorKey};
 
 use crate::http::choices::{RemoteTools, not_among};
 use crate::routes::prelude::*;

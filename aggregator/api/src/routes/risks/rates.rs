@@ -1,6 +1,6 @@
 //! `GET /risks/site-changes`: how each site's rates have changed.
 
-use wardmesh_domain::state::site_rates::{SiteCounts, SiteRates};
+use wardmesh_domain::state::resources::site_rates::{SiteCounts, SiteRates};
 
 use crate::routes::prelude::*;
 

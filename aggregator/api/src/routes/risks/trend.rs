@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use wardmesh_analysis::risk::LEVELS;
 use wardmesh_analysis::risk::tally;
 use wardmesh_analysis::search::Filter;
-use wardmesh_domain::state::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
+use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
 
 use crate::routes::prelude::*;
 

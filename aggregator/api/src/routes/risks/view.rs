@@ -7,9 +7,9 @@ use wardmesh_analysis::risk::{Kind, Remedy, Risk};
 use wardmesh_analysis::search::Action;
 use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_domain::documents::Deadlines;
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::unseen::is_stand_in;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::unseen::is_stand_in;
 
 use crate::query::device_row::{InEffect, RiskView};
 use crate::routes::prelude::*;

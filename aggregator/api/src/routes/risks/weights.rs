@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
-use wardmesh_domain::state::weights::Factor;
+use wardmesh_domain::state::resources::weights::Factor;
 
 use crate::http::choices::not_among;
 use crate::routes::prelude::*;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::doctor::mirror::MirrorFault;
 use wardmesh_domain::state::receipt::Watermark;
-use wardmesh_domain::state::sensors::{Fork, Seen, Sensor};
+use wardmesh_domain::state::sensing::sensors::{Fork, Seen, Sensor};
 
 use crate::query::format::hex;
 use crate::query::site_health::Now;

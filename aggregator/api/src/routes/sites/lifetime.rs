@@ -1,8 +1,8 @@
 //! End dates, retirement and reopening of sites.
 
 use wardmesh_common::time::span;
-use wardmesh_domain::state::evidence::{Field, Lifecycle};
-use wardmesh_domain::state::undo::DEVICES_MAX;
+use wardmesh_domain::state::detection::undo::DEVICES_MAX;
+use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
 
 use super::SiteView;
 use crate::routes::prelude::*;

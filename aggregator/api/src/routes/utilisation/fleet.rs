@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use wardmesh_analysis::utilisation::OBSERVED_MINUTES_MIN;
 use wardmesh_analysis::utilisation::{BEDSIDE, Fleet, Signal, Verdict};
-use wardmesh_domain::state::devices::Device;
-use wardmesh_domain::state::evidence::Field;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::{CalendarParameters, calendar};
 use crate::http::choices::FleetAxes;
 use crate::http::page::Meta;
 use crate::http::reuse::reused;
 use crate::http::traffic::ranked;
-use crate::query::scans::visible_devices;
+use crate::query::long_reads::visible_devices;
 use crate::query::utilisation::NamedUnit;
 use crate::query::utilisation::Unit;
 use crate::routes::prelude::*;

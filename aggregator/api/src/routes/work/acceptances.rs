@@ -1,6 +1,6 @@
 //! `GET /acceptances`: the register of accepted and mitigated risks.
 
-use wardmesh_domain::state::device_dispositions::Remedy;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
 
 use crate::routes::prelude::*;
 

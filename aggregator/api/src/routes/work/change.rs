@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use wardmesh_analysis::exposures::Unseen;
-use wardmesh_domain::state::findings::NOTE_LENGTH_MAX;
-use wardmesh_domain::state::work::{Edit, Origin};
+use wardmesh_domain::state::detection::findings::NOTE_LENGTH_MAX;
+use wardmesh_domain::state::detection::work::{Edit, Origin};
 
 use super::{WorkView, find, number};
 use crate::http::body::web_link;

@@ -1,7 +1,7 @@
 //! `/work-items/deadlines`: the days for each urgency, and the share of work that met them.
 
 use wardmesh_domain::documents::Deadlines;
-use wardmesh_domain::state::documents::{ABSENT, Change};
+use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use crate::query::work::Timeliness;
 use crate::routes::prelude::*;

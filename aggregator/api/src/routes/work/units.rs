@@ -3,8 +3,8 @@
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::summary::display_name;
 use wardmesh_analysis::utilisation::{Calendar, DAYS, Load, quietest};
-use wardmesh_domain::state::evidence::Field;
-use wardmesh_domain::state::work::{Progress, Unit};
+use wardmesh_domain::state::detection::work::{Progress, Unit};
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::{given, number};
 use crate::http::choices::UnitStates;

@@ -1,9 +1,9 @@
 //! Product trees, statuses, revisions and publishers.
 
 use wardmesh_common::advisory::Advisory;
-use wardmesh_domain::state::advisories::Notice;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::testkit::tenant;
+use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 
 use super::*;
 

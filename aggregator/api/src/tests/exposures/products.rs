@@ -1,7 +1,7 @@
 //! SBOMs, VEX, recalls and imported product catalogues.
 
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::packs::Pack;
+use wardmesh_domain::state::resources::packs::Pack;
 
 use super::*;
 

@@ -1,8 +1,8 @@
 //! A provider's account is its issuer and subject, whatever its address.
 
 use wardmesh_domain::documents::{PersonalCredential, ProviderAccount, Typed, all};
-use wardmesh_domain::state::documents::{Batch, Change};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::documents::{Batch, Change};
 use wardmesh_domain::state::testkit::tenant;
 
 use super::*;

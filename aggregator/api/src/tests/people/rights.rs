@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, MintedId};
 use wardmesh_domain::documents::{AccountHistory, CredentialOrigin, Kind};
-use wardmesh_domain::state::documents::{Batch, Change};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::segmentation::{
+use wardmesh_domain::state::resources::documents::{Batch, Change};
+use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, PolicyChange, Simulation, Step, Verdict,
 };
 use wardmesh_domain::state::testkit::{site, tenant};

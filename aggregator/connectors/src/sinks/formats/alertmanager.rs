@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::findings::Status;
+use wardmesh_domain::state::detection::findings::Status;
 
 use super::pruned;
 use super::text::{body, by_urgency, fields};

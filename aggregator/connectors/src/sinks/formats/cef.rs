@@ -1,7 +1,7 @@
 //! ArcSight's Common Event Format, version 0.
 
 use serde_json::json;
-use wardmesh_domain::state::findings::{Severity, Status};
+use wardmesh_domain::state::detection::findings::{Severity, Status};
 
 use super::text::{fields, line, plain};
 use super::{PRODUCT, VERSION};

@@ -1,7 +1,7 @@
 //! Elastic Common Schema 8.11. Facts that have no ECS field are under `wardmesh`.
 
 use serde_json::{Value, json};
-use wardmesh_domain::state::findings::{Severity, Status};
+use wardmesh_domain::state::detection::findings::{Severity, Status};
 
 use super::text::plain;
 use super::{PRODUCT, VERSION, pruned};

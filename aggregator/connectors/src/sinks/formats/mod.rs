@@ -5,7 +5,7 @@
 //! ```
 
 use serde_json::{Value, json};
-use wardmesh_domain::state::sinks::Format;
+use wardmesh_domain::state::detection::sinks::Format;
 
 use super::message::Message;
 
@@ -19,7 +19,6 @@ pub mod stix;
 pub(super) mod syslog;
 pub(super) mod text;
 
-#[doc(hidden)]
 pub use text::line;
 
 const PRODUCT: &str = "Wardmesh";

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 use wardmesh_analysis::findings::Host;
-use wardmesh_domain::state::changes::Transition;
-use wardmesh_domain::state::findings::{Severity, Status};
+use wardmesh_domain::state::detection::changes::Transition;
+use wardmesh_domain::state::detection::findings::{Severity, Status};
 
 use super::text::plain;
 use super::{PRODUCT, VERSION, pruned};

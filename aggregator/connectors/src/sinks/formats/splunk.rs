@@ -1,7 +1,7 @@
 //! The body of a request to Splunk's HTTP Event Collector: one JSON envelope a line.
 
 use serde_json::{Value, json};
-use wardmesh_domain::state::sinks::Format;
+use wardmesh_domain::state::detection::sinks::Format;
 
 use crate::sinks::message::Message;
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use wardmesh_analysis::findings::{FindingFacts, Host};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_domain::correlate::{CAMPAIGN, INDICATOR_SEEN};
-use wardmesh_domain::state::findings::Finding;
+use wardmesh_domain::state::detection::findings::Finding;
 
 use super::{PRODUCT, pruned};
 

@@ -1,8 +1,8 @@
 //! RFC 5424 records.
 
 use serde_json::Value;
-use wardmesh_domain::state::findings::Severity;
-use wardmesh_domain::state::sinks::Format;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::sinks::Format;
 
 use super::text::line;
 use crate::sinks::message::Message;

@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 use serde_json::Value;
 use wardmesh_analysis::findings::{DEPENDENTS, Host, SOURCE_DEPENDENTS};
 use wardmesh_analysis::lists::ROW;
-use wardmesh_domain::state::changes::Transition;
-use wardmesh_domain::state::findings::Status;
-use wardmesh_domain::state::steps::CHANGE;
+use wardmesh_domain::state::detection::changes::Transition;
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::detection::steps::CHANGE;
 
 use crate::sinks::message::{Kind, Message};
 

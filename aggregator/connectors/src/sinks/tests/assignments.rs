@@ -4,11 +4,13 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 
 use wardmesh_domain::documents::{Person, PersonEvent};
-use wardmesh_domain::state::documents::{Batch, Change};
-use wardmesh_domain::state::findings::Triage;
+use wardmesh_domain::state::detection::findings::Triage;
+use wardmesh_domain::state::detection::work::{
+    Edit, NewWork, Origin, Progress, Task, Unit, WorkChange,
+};
 use wardmesh_domain::state::intents::Note;
+use wardmesh_domain::state::resources::documents::{Batch, Change};
 use wardmesh_domain::state::testkit::at;
-use wardmesh_domain::state::work::{Edit, NewWork, Origin, Progress, Task, Unit, WorkChange};
 
 use super::*;
 use crate::sinks::Environment;

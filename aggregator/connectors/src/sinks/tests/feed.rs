@@ -2,12 +2,12 @@
 
 use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_common::event::{Event, EventKind};
-use wardmesh_domain::state::advisories::{AdvisedProduct, Notice};
-use wardmesh_domain::state::changes::{Changed, Transition};
 use wardmesh_domain::state::command::{Action, UpdateFinding};
-use wardmesh_domain::state::findings::Status;
-use wardmesh_domain::state::suppressions::{Scope, Suppress};
+use wardmesh_domain::state::detection::changes::{Changed, Transition};
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::testkit::{from_ip, says};
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
 
 use super::*;
 use crate::sinks::exposures::differences;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use wardmesh_common::event::{Counter, Event, EventKind};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::command::{Action, Command, UpdateFinding, newest_version};
-use wardmesh_domain::state::findings::Status;
-use wardmesh_domain::state::sinks::Sink;
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::detection::sinks::Sink;
 use wardmesh_domain::state::testkit::{Feed, at, sensor, sighting};
 
 use super::*;

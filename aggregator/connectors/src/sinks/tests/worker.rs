@@ -5,13 +5,13 @@ use std::time::Duration;
 use serde_json::json;
 use wardmesh_domain::documents::{BackupSchedule, LatestBackup};
 use wardmesh_domain::state::Stored;
-use wardmesh_domain::state::audit::DEEDS_MAX;
-use wardmesh_domain::state::documents;
+use wardmesh_domain::state::audit::AUDIT_ENTRIES_MAX;
+use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::sinks::{Checkpoint, Sink};
+use wardmesh_domain::state::detection::steps::{CHANGE, CHANGE_DIGEST};
 use wardmesh_domain::state::intents::Note;
-use wardmesh_domain::state::notices::{Notice, Occasion};
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::sinks::{Checkpoint, Sink};
-use wardmesh_domain::state::steps::{CHANGE, CHANGE_DIGEST};
+use wardmesh_domain::state::resources::documents;
 use wardmesh_domain::state::testkit::Dice;
 
 use super::*;
@@ -182,7 +182,7 @@ fn an_audit_sink_gets_the_entries_from_before_the_upgrade() {
 #[test]
 fn a_warning_precedes_the_loss_of_audit_entries_and_a_gap_follows_it() {
     let mut fleet = Fleet::at(&["north"]);
-    fleet.fill_audit_log(DEEDS_MAX / 10 * 9 - 1);
+    fleet.fill_audit_log(AUDIT_ENTRIES_MAX / 10 * 9 - 1);
     assert!(!is_pending(&mut fleet, "audit-undelivered"));
     let mut worker = start(&mut fleet, sink(SinkType::Syslog, Format::Json, Topic::Audit));
     assert!(is_pending(&mut fleet, "audit-undelivered"));
@@ -190,7 +190,7 @@ fn a_warning_precedes_the_loss_of_audit_entries_and_a_gap_follows_it() {
     checkpoint(&worker, &mut fleet);
     assert!(!is_pending(&mut fleet, "audit-undelivered"));
 
-    fleet.fill_audit_log(DEEDS_MAX / 9);
+    fleet.fill_audit_log(AUDIT_ENTRIES_MAX / 9);
     let (evicted, mut late) = (fleet.state.last_evicted_change(), reader(Topic::Findings));
     let gap = late.step(&fleet.state).unwrap();
     assert_eq!(

@@ -11,7 +11,7 @@ use lettre::transport::smtp::client::{Certificate, SmtpConnection, TlsParameters
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use url::Url;
-use wardmesh_domain::state::sinks::Settings;
+use wardmesh_domain::state::detection::sinks::Settings;
 
 use super::host_name;
 use super::oauth::{AFTER_REFUSED_LOGIN, OAuth};
@@ -303,7 +303,6 @@ impl Transport for Email {
 }
 
 /// Whether mail can be sent to a bare address.
-#[doc(hidden)]
 pub fn is_address(text: &str) -> bool {
     mailbox(text).is_ok_and(|parsed| parsed.email.to_string() == text)
 }

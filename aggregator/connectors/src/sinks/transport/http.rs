@@ -9,7 +9,7 @@ use ureq::http::{HeaderName, HeaderValue};
 use url::Url;
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::sinks::{Format, Settings, SinkType};
+use wardmesh_domain::state::detection::sinks::{Format, Settings, SinkType};
 
 use super::{Failure, Fault, TIMEOUT, Target, Transport};
 use crate::outbound::{Trust, describe, retry_after, take_login};

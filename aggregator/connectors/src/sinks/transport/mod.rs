@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 
 use url::Url;
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::state::sinks::{Settings, SinkType};
+use wardmesh_domain::state::detection::sinks::{Settings, SinkType};
 
 use super::Environment;
 use super::message::Message;
-use super::settings::{parse_url, unsupported};
+use super::settings::parse_url;
 use crate::outbound::{host_of, with_advice};
 
 mod email;
@@ -21,7 +21,6 @@ mod http;
 pub(super) mod oauth;
 mod syslog;
 
-#[doc(hidden)]
 pub use email::is_address;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -177,7 +176,6 @@ fn open(
         SinkType::Webhook | SinkType::Splunk | SinkType::Alertmanager => {
             Box::new(http::Http::new(settings, target, &trust, node)?)
         }
-        kind => return Err(unsupported(kind)),
     })
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
-use wardmesh_domain::state::sinks::{Format, Settings};
+use wardmesh_domain::state::detection::sinks::{Format, Settings};
 
 use super::{Failure, TIMEOUT, Target, Transport};
 use crate::outbound::Trust;

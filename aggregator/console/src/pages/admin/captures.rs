@@ -4,7 +4,7 @@ use crate::pages::parts;
 use crate::prelude::*;
 
 /// The form, if this node takes captures from the visitor.
-pub(in crate::pages) async fn card(page: &Page) -> Result<Markup, Failure> {
+pub(in crate::pages) async fn card(page: &Page) -> Result<Html, Failure> {
     let is_offered = page.may("POST", "/captures")
         && page.optional(Link::api("/captures")).await?["accepted"].flag();
     let form = page.upload_form(Link::console("/admin/captures"), html! {

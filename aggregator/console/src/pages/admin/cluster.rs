@@ -55,7 +55,7 @@ pub(super) async fn show(page: Page) -> Reply {
     )
 }
 
-fn health(members: &[Value]) -> Markup {
+fn health(members: &[Value]) -> Html {
     let voters = members.iter().filter(|member| member["voter"].flag());
     let (total, reachable) =
         (voters.clone().count(), voters.filter(|member| is_reachable(member)).count());
@@ -80,7 +80,7 @@ fn health(members: &[Value]) -> Markup {
     }
 }
 
-fn membership(page: &Page) -> Markup {
+fn membership(page: &Page) -> Html {
     html! {
         (page.form(Link::console("/admin/cluster"), html! {
             div.filters { (Field::new("address", "Raft address of an empty node").placeholder("host:4434").required().text()) button { "Add node" } }
@@ -95,7 +95,7 @@ fn membership(page: &Page) -> Markup {
 }
 
 /// The tables that are more than half full.
-fn fill(capacity: &Value) -> Markup {
+fn fill(capacity: &Value) -> Html {
     let is_filling = |table: &&Value| {
         table["low"].flag() || table["used"].number() > table["limit"].number() / 2
     };

@@ -23,7 +23,7 @@ const KINDS: [Kind; 7] = [
     Kind { name: "taxii", label: "TAXII feed", example: "https://example.org/taxii2/", user: "User (optional)", secret: "Token or password" },
 ];
 
-fn details(result: &Value) -> Markup {
+fn details(result: &Value) -> Html {
     let lines: Vec<_> =
         ["changes", "remarks"].iter().flat_map(|member| result[member].items()).collect();
     html! { @if !lines.is_empty() { ul { @for line in lines { li { (ui::sentence(line.text())) } } } } }
@@ -76,7 +76,7 @@ pub(super) async fn list(page: Page) -> Reply {
     )
 }
 
-fn ticket_fields(kind: &str) -> Markup {
+fn ticket_fields(kind: &str) -> Html {
     html! {
         div.fields {
             @if kind == "redmine" {
@@ -94,7 +94,7 @@ fn ticket_fields(kind: &str) -> Markup {
 }
 
 /// `name` and `url` in the page's query are those of a collection that a preview has offered.
-fn fields(page: &Page, kind: &Kind, is_serve: bool) -> Markup {
+fn fields(page: &Page, kind: &Kind, is_serve: bool) -> Html {
     let is_offered = !page.query("url").is_empty();
     let is_list = kind.name == "list";
     let is_inventory = is_list || kind.name == "netbox";

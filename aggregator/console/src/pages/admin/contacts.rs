@@ -5,7 +5,7 @@ use crate::prelude::*;
 const ROLES: [&str; 5] = ["security", "biomedical", "network", "clinical", "privacy"];
 const FIELDS: [(&str, &str); 3] = [("name", "text"), ("phone", "tel"), ("email", "email")];
 
-pub(super) async fn card(page: &Page, site: &str) -> Result<Markup, Failure> {
+pub(super) async fn card(page: &Page, site: &str) -> Result<Html, Failure> {
     let answer = page.optional(Link::api("/sites").join(site).join("contacts")).await?;
     let contacts = answer["contacts"].items();
     let table = Table::new("Contacts").columns(&["Role", "Name", "Phone", "Email"]);
@@ -26,7 +26,7 @@ pub(super) async fn card(page: &Page, site: &str) -> Result<Markup, Failure> {
     Ok(ui::card_with("Contacts", "Printed on the response cards, in this order.", body))
 }
 
-fn inputs(contact: &Value) -> Markup {
+fn inputs(contact: &Value) -> Html {
     html! {
         td { select name="role" aria-label="Role" { @for role in ROLES { option value=(role) selected[contact["role"] == role] { (ui::label(role)) } } } }
         @for (name, kind) in FIELDS { td { input.cell type=(kind) name=(name) value=(contact[name].text()) aria-label=(ui::label(name)); } }

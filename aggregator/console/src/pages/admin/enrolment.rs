@@ -3,7 +3,7 @@
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) async fn section(page: &Page, sensors: &Value) -> Result<Markup, Failure> {
+pub(super) async fn section(page: &Page, sensors: &Value) -> Result<Html, Failure> {
     if !page.may("POST", "/enrolment-tokens") || page.sites.items().is_empty() {
         return Ok(html! {});
     }

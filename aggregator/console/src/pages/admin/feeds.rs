@@ -35,7 +35,7 @@ pub(super) async fn show(page: Page) -> Reply {
             td.num { (ui::number(feed["entries"].number())) }
         }
     });
-    let import = |kind: &str, title: &str, formats: &str, fields: Markup| {
+    let import = |kind: &str, title: &str, formats: &str, fields: Html| {
         html! {
             @if page.may("POST", &format!("/{kind}/import")) {
                 (ui::card(title, page.upload_form(Link::console("/admin/feeds").join(kind), html! {

@@ -60,7 +60,7 @@ fn detail(page: &Page, finding: &Finding) -> String {
     if finding.check == "leader" { text } else { ui::sentence(&text) }
 }
 
-fn checks(page: &Page, name: &str, findings: &[Finding]) -> Markup {
+fn checks(page: &Page, name: &str, findings: &[Finding]) -> Html {
     Table::new(name).columns(&["Result", "Check", "Detail"]).empty("Every check passed", "").rows(findings, |finding| html! {
         td { @match finding.verdict {
             Verdict::Bad => (ui::badge(Tone::Critical, "Failed")),

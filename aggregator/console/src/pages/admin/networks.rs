@@ -3,7 +3,7 @@
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) async fn card(page: &Page, site: &str) -> Result<Markup, Failure> {
+pub(super) async fn card(page: &Page, site: &str) -> Result<Html, Failure> {
     let (source, may_edit) =
         (Link::api("/networks").with("site", site), page.may("POST", "/networks"));
     let networks = page.list(source.clone()).await?;
@@ -46,7 +46,7 @@ pub(super) async fn card(page: &Page, site: &str) -> Result<Markup, Failure> {
     ))
 }
 
-fn fields(network: &Value) -> Markup {
+fn fields(network: &Value) -> Html {
     html! {
         div.filters #network {
             (Field::new("prefix", "Prefix").value(network["prefix"].text()).placeholder("10.20.1.0/24").required().text())
@@ -95,7 +95,7 @@ pub(super) async fn import(page: Page, Path(site): Path<String>, upload: Upload)
     )
 }
 
-pub(super) async fn do_not_block(page: &Page, site: &str) -> Result<Markup, Failure> {
+pub(super) async fn do_not_block(page: &Page, site: &str) -> Result<Html, Failure> {
     let list = page.get(Link::api("/sites").join(site).join("do-not-block")).await?;
     let (action, may_edit) = (
         Link::console("/admin/sites").join(site).join("do-not-block"),

@@ -13,7 +13,7 @@ fn link(person: &Value) -> Link {
     Link::console("/admin/people").join(person["id"].text())
 }
 
-fn teams(person: &Value) -> Markup {
+fn teams(person: &Value) -> Html {
     Field::new("teams", "Teams")
         .value(&person["teams"].plain())
         .hint("Separate them with commas, such as Biomed, On call.")
@@ -154,7 +154,7 @@ fn second_factor(person: &Value) -> &'static str {
 }
 
 /// The latest invitation or reset of a local account.
-pub(in crate::pages) fn issued(person: &Value) -> Markup {
+pub(in crate::pages) fn issued(person: &Value) -> Html {
     ui::fact(
         "Invited or reset by",
         html! {
@@ -163,7 +163,7 @@ pub(in crate::pages) fn issued(person: &Value) -> Markup {
     )
 }
 
-fn tokens(page: &Page, person: &Value) -> Markup {
+fn tokens(page: &Page, person: &Value) -> Html {
     Table::new("Tokens")
         .columns(&["Name", "Kind", "Expires", "Actions"])
         .empty("No valid token", "")
@@ -181,7 +181,7 @@ fn tokens(page: &Page, person: &Value) -> Markup {
 }
 
 /// Open for a disabled person, and absent if nothing is left.
-fn hand_over_card(page: &Page, person: &Value, successors: &Owners) -> Markup {
+fn hand_over_card(page: &Page, person: &Value, successors: &Owners) -> Html {
     let items = person["open_work_items"].as_u64().unwrap_or_default();
     let findings = person["open_findings"].as_u64().unwrap_or_default();
     let outlasts = |token: &&Value| matches!(token["kind"].text(), "service" | "group");
@@ -209,7 +209,7 @@ fn hand_over_card(page: &Page, person: &Value, successors: &Owners) -> Markup {
     }
 }
 
-fn join_form(page: &Page, person: &Value, people: &Value) -> Markup {
+fn join_form(page: &Page, person: &Value, people: &Value) -> Html {
     let is_choice = |other: &&Value| {
         other["method"] == "oidc" && other["state"] == "active" && other["id"] != person["id"]
     };

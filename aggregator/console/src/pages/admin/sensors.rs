@@ -103,7 +103,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
 }
 
 /// The latest findings about silent or blind sensors at a site.
-async fn outages(page: &Page, site: &str) -> Result<Markup, Failure> {
+async fn outages(page: &Page, site: &str) -> Result<Html, Failure> {
     let select = |link: Link| {
         link.with("site", site).with("rule", "sensor-silent").and("rule", "sensor-blind")
     };
@@ -120,7 +120,7 @@ async fn outages(page: &Page, site: &str) -> Result<Markup, Failure> {
     Ok(ui::card_with("Latest outages at this site", all, table))
 }
 
-fn mirror_faults(sensor: &Value) -> Markup {
+fn mirror_faults(sensor: &Value) -> Html {
     let table = Table::new("Faults of the mirror").columns(&["Fault", "Network", "Hosts"]);
     table.numbers(&["Share of packets"]).rows(sensor["mirror_faults"].items(), |fault| html! {
         @let hosts = Vec::from_iter(fault["hosts"].items().iter().map(|host| host.text()));
@@ -132,7 +132,7 @@ fn mirror_faults(sensor: &Value) -> Markup {
     })
 }
 
-fn health(page: &Page, sensor: &Value) -> Markup {
+fn health(page: &Page, sensor: &Value) -> Html {
     let counts = [
         ("events", "Events"),
         ("dropped", "Dropped"),

@@ -32,7 +32,7 @@ const TOPICS: [(&str, &str, &str); 8] = [
     ("heartbeat", "Heartbeat", "Shows that Wardmesh runs"),
 ];
 
-fn topics(kind: &str, is_chosen: impl Fn(&str) -> bool) -> Markup {
+fn topics(kind: &str, is_chosen: impl Fn(&str) -> bool) -> Html {
     html! {
         fieldset.choices {
             legend { "Topics" }
@@ -49,7 +49,7 @@ fn chosen_topics(form: &Form) -> Result<Vec<&str>, Failure> {
         .ok_or_else(|| Failure::invalid("Tick at least one topic."))
 }
 
-fn editor(page: &Page, sink: &Value) -> Markup {
+fn editor(page: &Page, sink: &Value) -> Html {
     let has = |list: &str, value: &str| sink[list].items().iter().any(|one| one == value);
     page.form(Link::console("/admin/sinks").join(sink["name"].text()), html! {
         div.fields {
@@ -115,7 +115,7 @@ pub(super) async fn list(page: Page) -> Reply {
     )
 }
 
-fn fields(page: &Page, kind: &Kind) -> Markup {
+fn fields(page: &Page, kind: &Kind) -> Html {
     let url = Field::new("url", "Destination").placeholder(kind.example);
     html! {
         (ui::hidden("type", kind.name))

@@ -99,7 +99,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     })
 }
 
-fn settings(page: &Page, site: &Value) -> Markup {
+fn settings(page: &Page, site: &Value) -> Html {
     let here = Link::console("/admin/sites").join(site["id"].text());
     html! {
         (page.form(here.clone(), html! {

@@ -53,7 +53,7 @@ pub(super) async fn list(page: Page) -> Reply {
     )
 }
 
-async fn sessions(page: &Page) -> Result<Markup, Failure> {
+async fn sessions(page: &Page) -> Result<Html, Failure> {
     let sessions =
         page.optional(Link::api("/sessions").with("cursor", page.query("sessions"))).await?;
     let table = Table::new("Sessions")

@@ -44,7 +44,7 @@ fn tick(span: u64) -> u64 {
     round.unwrap_or_else(|| span.div_ceil(6 * 86_400) * 86_400)
 }
 
-pub(super) fn draw(page: &Page, campaign: &Value, members: &[&Value]) -> Markup {
+pub(super) fn draw(page: &Page, campaign: &Value, members: &[&Value]) -> Html {
     let lanes = lanes(campaign, members);
     let span = lanes.iter().map(|lane| lane.to).max().unwrap_or_default().max(1);
     let step = tick(span);

@@ -53,7 +53,7 @@ fn link(page: &Page, question: &Value) -> Link {
     }
 }
 
-fn rows(page: &Page, table: Table, questions: &[Value]) -> Markup {
+fn rows(page: &Page, table: Table, questions: &[Value]) -> Html {
     table
         .columns(&["Question", "Affects", "Answer"])
         .empty("No open questions", "Questions come from traffic, and from models that resemble a product in the vulnerability feeds.")
@@ -67,7 +67,7 @@ fn rows(page: &Page, table: Table, questions: &[Value]) -> Markup {
         })
 }
 
-pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
+pub(super) async fn card(page: &Page) -> Result<Html, Failure> {
     let list = page.get(source(page).with("limit", FIRST)).await?;
     let age = parts::computed(page, &list);
     if list.items().is_empty() {

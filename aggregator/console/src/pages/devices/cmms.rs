@@ -49,7 +49,7 @@ pub(super) async fn show(page: Page) -> Reply {
     section(&page, html! { (ui::card("Imported lists", table)) (filters) (discrepancies) })
 }
 
-fn cells(page: &Page, row: &Value) -> Markup {
+fn cells(page: &Page, row: &Value) -> Html {
     let name = row["name"].or(row["asset_tag"].or(row["serial"].or("Unnamed device")));
     html! {
         td.name { (ui::device_link(&json!({ "id": row["device"], "name": name }))) }

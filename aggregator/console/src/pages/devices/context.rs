@@ -5,7 +5,7 @@ use crate::prelude::*;
 
 const MOVES_SHOWN: usize = 6;
 
-pub(super) async fn attachment(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn attachment(page: &Page, device: &Value) -> Result<Html, Failure> {
     let place = &device["attachment"];
     if !place.is_object() {
         return Ok(ui::card(
@@ -56,7 +56,7 @@ fn source(place: &Value) -> String {
 }
 
 /// The input for a value of a custom field.
-fn input(field: &Value, value: &str) -> Markup {
+fn input(field: &Value, value: &str) -> Html {
     let (name, label) =
         (format!("field_{}", field["name"].text()), ui::label(field["name"].text()));
     let input = Field::new(&name, &label).value(value).placeholder("Not set");
@@ -77,7 +77,7 @@ fn input(field: &Value, value: &str) -> Markup {
     }
 }
 
-pub(super) async fn records(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn records(page: &Page, device: &Value) -> Result<Html, Failure> {
     let (here, may_change) = (
         Link::console("/devices").join(device["id"].text()).join("annotations"),
         page.may("POST", "/devices/{id}/annotations"),

@@ -96,7 +96,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
 }
 
 /// The four tabs, and the sections of the current one if it has several.
-fn navigation(current: &str, is_seen: bool, link: impl Fn(&str) -> Link) -> Markup {
+fn navigation(current: &str, is_seen: bool, link: impl Fn(&str) -> Link) -> Html {
     let sections = Vec::from_iter(SECTIONS.iter().filter(|one| is_seen || !one.needs_traffic));
     let tabs = Vec::from_iter(sections.chunk_by(|one, next| one.tab == next.tab));
     let is_current = |sections: &[&Section]| sections.iter().any(|one| one.name == current);
@@ -109,7 +109,7 @@ fn navigation(current: &str, is_seen: bool, link: impl Fn(&str) -> Link) -> Mark
     }
 }
 
-fn watch_menu(id: &str) -> Markup {
+fn watch_menu(id: &str) -> Html {
     let watch = |term: &str| {
         Link::console("/devices")
             .with("filter", format!("id:{id} {term}"))

@@ -6,7 +6,7 @@ use crate::prelude::*;
 const CONDITIONS: [&str; 4] = ["site", "subnet", "vlan", "class"];
 const LABELS: [&str; 3] = ["owner", "location", "care_area"];
 
-fn members(rule: &Value, names: &[&str]) -> Markup {
+fn members(rule: &Value, names: &[&str]) -> Html {
     html! { @for name in names.iter().filter(|name| !rule[**name].is_null()) { div { (ui::label(name)) ": " (rule[*name].plain()) } } }
 }
 

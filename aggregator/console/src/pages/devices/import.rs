@@ -67,7 +67,7 @@ pub(super) async fn choose(page: Page) -> Reply {
     page.render(heading(&page), html! { div.split { (ui::card("Choose the export", form)) (ui::card("How it works", help)) } })
 }
 
-fn destination(page: &Page, site: &str, list: &str) -> Markup {
+fn destination(page: &Page, site: &str, list: &str) -> Html {
     html! {
         (Field::new("site", "List for").value(site).placeholder("All sites").select(page.site_options()))
         (Field::new("list", "List name").value(list).placeholder("Optional").text())
@@ -161,7 +161,7 @@ fn quoted_headings(failure: &Failure) -> Vec<&str> {
 }
 
 /// A control for each field. If the file could not be read, its headings are only suggestions.
-fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Markup {
+fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Html {
     let result = outcome.as_ref().ok();
     html! {
         @if let Err(failure) = outcome {
@@ -188,7 +188,7 @@ fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Markup
     }
 }
 
-fn column_choice(field: Field<'_>, name: &str, chosen: &str, result: &Value) -> Markup {
+fn column_choice(field: Field<'_>, name: &str, chosen: &str, result: &Value) -> Html {
     let used = result["columns"].items().iter();
     let found: Vec<_> = used
         .clone()

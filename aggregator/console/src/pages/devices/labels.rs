@@ -28,13 +28,13 @@ const SHARED: usize = 5;
 /// The labels that a listed device takes only once a sensor has seen it.
 const FROM_LIST: [&str; 3] = ["asset_tag", "serial", "category"];
 
-fn control(name: &str, keywords: &[&str], value: &str, placeholder: &str) -> Markup {
+fn control(name: &str, keywords: &[&str], value: &str, placeholder: &str) -> Html {
     let label = ui::label(name);
     let field = Field::new(name, &label).value(value).placeholder(placeholder);
     if keywords.is_empty() { field.text() } else { field.keywords(keywords) }
 }
 
-pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Markup, Failure> {
+pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Html, Failure> {
     let classes = parts::classes(page).await?;
     let total = list.total();
     let select_all = html! {
@@ -65,7 +65,7 @@ pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Markup, Fai
     })
 }
 
-pub(super) async fn editor(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn editor(page: &Page, device: &Value) -> Result<Html, Failure> {
     let known = page.get(Link::api("/devices/classes")).await?;
     let mut classes: Vec<_> = known["classes"]
         .items()

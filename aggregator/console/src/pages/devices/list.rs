@@ -16,7 +16,7 @@ pub(super) async fn show(page: Page) -> Reply {
         let text = text.map(|part| if part == "*" { "" } else { part }).join(" ");
         if let Some(found) = pasted::lookup(&page, &text).await? {
             let all = html! { p { a href=(page.link("/devices")) { "Show all devices" } } };
-            return section_with(&page, &Markup::default(), html! { (found) (all) });
+            return section_with(&page, &Html::default(), html! { (found) (all) });
         }
     }
     let body = match page.may("PATCH", "/devices/{id}") && list.total() > 0 {

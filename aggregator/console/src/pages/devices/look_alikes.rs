@@ -71,7 +71,7 @@ pub(super) async fn show(page: Page) -> Reply {
 }
 
 /// The question as a heading, with its devices as a link.
-fn title(page: &Page, question: &Value) -> Markup {
+fn title(page: &Page, question: &Value) -> Html {
     let devices = page.link("/devices").with("filter", question["group"]["filter"].text());
     let count = html! { a href=(devices) { (ui::plural(question["devices"].number(), "device")) } };
     html! { h2 {
@@ -80,7 +80,7 @@ fn title(page: &Page, question: &Value) -> Markup {
     } }
 }
 
-async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Markup, Failure> {
+async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Html, Failure> {
     let may_answer = page.may("POST", "/look-alikes");
     let evidence = Evidence::read(page, question).await?;
     let facts = html! {
@@ -117,11 +117,11 @@ async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Ma
 }
 
 /// The hint for a control's `aria-keyshortcuts`, which `look-alikes.js` binds.
-fn key(name: impl maud::Render) -> Markup {
+fn key(name: impl maud::ToHtml) -> Html {
     html! { kbd aria-hidden="true" { (name) } }
 }
 
-fn outcome(page: &Page, question: &Value) -> Markup {
+fn outcome(page: &Page, question: &Value) -> Html {
     // Without a name of its own, the server's export would replace the CMMS's or another server's.
     let plain =
         |letter: char| if letter.is_ascii_alphanumeric() || letter == '.' { letter } else { '-' };

@@ -57,7 +57,7 @@ fn identifiers(text: &str) -> Option<Vec<Identifier>> {
 }
 
 /// For a text that has matched no device as a whole. `None` if it is not such a list.
-pub(in crate::pages) async fn lookup(page: &Page, text: &str) -> Result<Option<Markup>, Failure> {
+pub(in crate::pages) async fn lookup(page: &Page, text: &str) -> Result<Option<Html>, Failure> {
     let Some(wanted) = identifiers(text) else { return Ok(None) };
     if wanted.len() > IDENTIFIERS_MAX {
         let advice = format!("Paste at most {IDENTIFIERS_MAX} addresses or numbers at once.");

@@ -7,7 +7,7 @@ use crate::prelude::*;
 pub(in crate::pages) const RETIREMENT: &str = "A retired device keeps its record. Its work is deferred, and it leaves the lists and figures after 30 days off the network. Its traffic raises a finding.";
 
 /// A button that sets the label `lifecycle`.
-fn stage_button(page: &Page, device: &Value, stage: &str, button: Markup) -> Markup {
+fn stage_button(page: &Page, device: &Value, stage: &str, button: Html) -> Html {
     let body = html! {
         (ui::hidden("revision", device["revision"].number()))
         (ui::hidden("lifecycle", stage))
@@ -16,7 +16,7 @@ fn stage_button(page: &Page, device: &Value, stage: &str, button: Markup) -> Mar
     page.form(page.link("/devices").join(device["id"].text()), body)
 }
 
-fn stage_buttons(page: &Page, device: &Value) -> Markup {
+fn stage_buttons(page: &Page, device: &Value) -> Html {
     let set = |stage, button| stage_button(page, device, stage, button);
     let awaits_approval = device["seen"] != false && device["lifecycle"] != "approved";
     html! { div.row {
@@ -30,7 +30,7 @@ fn stage_buttons(page: &Page, device: &Value) -> Markup {
     } }
 }
 
-pub(super) fn card(page: &Page, device: &Value) -> Markup {
+pub(super) fn card(page: &Page, device: &Value) -> Html {
     let absence = &device["out_of_service"];
     let is_retired = device["in_effect"]["state"] == "retired";
     let target = Link::console("/devices").join(device["id"].text()).join("service-state");

@@ -3,16 +3,16 @@
 use crate::pages::period;
 use crate::prelude::*;
 
-fn days(page: &Page) -> Markup {
+fn days(page: &Page) -> Html {
     let spans = [("28", "4 weeks"), ("7", "1 week"), ("91", "3 months"), ("397", "13 months")];
     Field::new("days", "History").value(page.query("days")).select(spans)
 }
 
-fn caution(answer: &Value) -> Markup {
+fn caution(answer: &Value) -> Html {
     html! { p { small { (answer["caution"].text()) } } }
 }
 
-fn quietest(answer: &Value, is_group: bool) -> Markup {
+fn quietest(answer: &Value, is_group: bool) -> Html {
     Table::new("Quietest windows")
         .columns(&[&format!("Quietest windows ({})", answer["tz"].text())])
         .numbers(if is_group { &["Usually in use", "Unknown"] } else { &["Weeks in use"] })
@@ -33,7 +33,7 @@ fn share(share: &Value) -> String {
 }
 
 /// Badges for whether a device is online and in use.
-pub(in crate::pages) fn state(usage: &Value) -> Markup {
+pub(in crate::pages) fn state(usage: &Value) -> Html {
     html! {
         @if usage["online"].flag() { (ui::badge(Tone::Good, "Online")) } @else if usage.is_object() { (ui::badge(Tone::Neutral, "Not seen recently")) }
         @if usage["signal"].is_string() {
@@ -55,7 +55,7 @@ pub(in crate::pages) async fn of_device(page: &Page, id: &str) -> Value {
         .unwrap_or_default()
 }
 
-fn heat_map(usage: &Value) -> Markup {
+fn heat_map(usage: &Value) -> Html {
     html! {
         div.scroll tabindex="0" role="group" aria-label="Mean minutes in use" {
             table.heat {
@@ -75,7 +75,7 @@ fn heat_map(usage: &Value) -> Markup {
     }
 }
 
-pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
+pub(super) async fn tab(page: &Page, id: &str) -> Result<Html, Failure> {
     let usage = page
         .get_zoned(page.forward(Link::api("/devices").join(id).join("utilisation"), &["days"]))
         .await?;

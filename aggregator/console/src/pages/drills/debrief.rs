@@ -3,7 +3,7 @@
 use super::{clock, start_form};
 use crate::prelude::*;
 
-pub(super) fn render(page: &Page, drill: &Value) -> Markup {
+pub(super) fn render(page: &Page, drill: &Value) -> Html {
     let (result, debrief) = (&drill["result"], &drill["debrief"]);
     let mistakes = result["unsafe_choices"].number();
     let time = |label, of: &Value| {
@@ -40,7 +40,7 @@ pub(super) fn render(page: &Page, drill: &Value) -> Markup {
     }
 }
 
-fn decision(decision: &Value) -> Markup {
+fn decision(decision: &Value) -> Html {
     let chosen = &decision["chosen"];
     let (best, others): (Vec<_>, Vec<_>) =
         decision["alternatives"].items().iter().partition(|one| one["rating"] == "best");
@@ -60,7 +60,7 @@ fn decision(decision: &Value) -> Markup {
     )
 }
 
-fn alternative(choice: &Value) -> Markup {
+fn alternative(choice: &Value) -> Html {
     html! { div {
         (ui::badge(tone(choice), ui::label(choice["rating"].text()))) " " (choice["text"].text())
         p.muted { (choice["explanation"].text()) }

@@ -9,12 +9,12 @@ fn event_link(finding: &Value, event: &Value) -> Link {
     Link::console("/findings").join(finding["id"].text()).join("evidence").join(event.text())
 }
 
-pub(super) fn link(finding: &Value) -> Markup {
+pub(super) fn link(finding: &Value) -> Html {
     let events = finding["evidence"].items();
     html! { @if let Some(first) = events.first() { a href=(event_link(finding, first)) { (ui::plural(events.len() as u64, "event")) } } }
 }
 
-async fn events(page: &Page, finding: &Value, current: &str) -> Markup {
+async fn events(page: &Page, finding: &Value, current: &str) -> Html {
     let (ids, mut rows) = (finding["evidence"].items(), Vec::new());
     for id in ids.iter().take(EVENTS_MAX) {
         rows.push((id, page.get(Link::api("/events").join(id.text())).await.unwrap_or_default()));
@@ -41,7 +41,7 @@ pub(super) async fn show(page: Page, Path((id, event_id)): Path<(String, String)
     page.render(heading, html! { (events(&page, &finding, &event_id).await) (body) })
 }
 
-fn describe(page: &Page, event: &Value) -> Markup {
+fn describe(page: &Page, event: &Value) -> Html {
     let pairs = |value: &Value| {
         html! {
             @for (name, value) in value.members().filter(|(name, value)| !value.is_null() && *name != "id") {

@@ -49,7 +49,7 @@ pub(super) async fn list(page: Page) -> Reply {
     })
 }
 
-fn new(page: &Page) -> Markup {
+fn new(page: &Page) -> Html {
     page.form(Link::console(PATH), html! {
         (super::suppressions::warning())
         div.fields {
@@ -91,7 +91,7 @@ pub(super) async fn expect(page: Page, Path(id): Path<String>, form: Form) -> Re
 }
 
 /// The question about an indicator that matches much of the fleet.
-pub(super) fn harmless(page: &Page, finding: &Value) -> Markup {
+pub(super) fn harmless(page: &Page, finding: &Value) -> Html {
     if finding["detail"]["widespread"].is_null()
         || finding["suppression"].is_number()
         || !page.may("POST", "/exceptions")
@@ -108,7 +108,7 @@ pub(super) fn harmless(page: &Page, finding: &Value) -> Markup {
 }
 
 /// The offer to give a finding's source the role that would explain it.
-pub(super) fn offer(page: &Page, finding: &Value) -> Markup {
+pub(super) fn offer(page: &Page, finding: &Value) -> Html {
     let role = finding["offered_role"].text();
     if role.is_empty() || !page.may("POST", "/detection/hosts") {
         return html! {};

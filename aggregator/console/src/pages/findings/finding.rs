@@ -27,7 +27,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
             let incident = Incident::read(&page, &finding).await;
             html! { div.incident { (incident.picture()) (incident.responses(&std::mem::take(&mut work), &contacts)) } }
         }
-        _ => Markup::default(),
+        _ => Html::default(),
     };
     let choices = Owners::read(&page).await?;
     let tickets = crate::pages::work::tickets::card(&page, &id).await?;
@@ -72,7 +72,7 @@ fn short_title(page: &Page, finding: &Value) -> String {
 }
 
 /// The finding that the queue's `open` names, for the space beside the list.
-pub(super) async fn panel(page: &Page) -> Result<Markup, Failure> {
+pub(super) async fn panel(page: &Page) -> Result<Html, Failure> {
     let id = page.query("open");
     let finding = if id.is_empty() {
         Value::Null
@@ -80,7 +80,7 @@ pub(super) async fn panel(page: &Page) -> Result<Markup, Failure> {
         page.optional(Link::api("/findings").join(id)).await?
     };
     if finding.is_null() {
-        return Ok(Markup::default());
+        return Ok(Html::default());
     }
     let guide = page.optional(Link::api("/guides").join(finding["rule"].text())).await?;
     let choices = Owners::read(page).await?;
@@ -108,7 +108,7 @@ pub(super) async fn stix(page: Page, Path(id): Path<String>) -> Reply {
 }
 
 /// A host's name, followed by the addresses that the name does not repeat.
-pub(in crate::pages) fn host(host: &Value) -> Markup {
+pub(in crate::pages) fn host(host: &Value) -> Html {
     let addresses = [host["ip"].text(), host["mac"].text()].into_iter();
     let addresses: Vec<_> =
         addresses.filter(|one| !one.is_empty() && *one != ui::device_name(host)).collect();
@@ -116,7 +116,7 @@ pub(in crate::pages) fn host(host: &Value) -> Markup {
 }
 
 /// Who, where and when.
-pub(super) fn main_facts(page: &Page, finding: &Value) -> Markup {
+pub(super) fn main_facts(page: &Page, finding: &Value) -> Html {
     let service = ["protocol", "transport", "ports"]
         .map(|name| finding[name].plain().to_uppercase())
         .join(" ");
@@ -136,7 +136,7 @@ pub(super) fn main_facts(page: &Page, finding: &Value) -> Markup {
     }
 }
 
-fn facts(page: &Page, finding: &Value) -> Markup {
+fn facts(page: &Page, finding: &Value) -> Html {
     let rule = finding["rule"].text();
     html! {
         dl.facts {
@@ -162,7 +162,7 @@ fn facts(page: &Page, finding: &Value) -> Markup {
 }
 
 /// The parts of a campaign or an incident, in the order of time.
-fn timeline(page: &Page, whole: &Value) -> Markup {
+fn timeline(page: &Page, whole: &Value) -> Html {
     let steps = steps(whole);
     let total = whole["linked"].items().len();
     html! {
@@ -195,7 +195,7 @@ pub(super) fn steps(whole: &Value) -> Vec<Step<'_>> {
     parts.map(|part| Step { id: part[id].text(), words: part[words].text(), part }).collect()
 }
 
-fn connections(finding: &Value) -> Markup {
+fn connections(finding: &Value) -> Html {
     let table = Table::new("Connections").columns(&["Began", "Client", "Server", "Community ID"]).rows(finding["connections"].items(), |one| html! {
         td { (ui::time(&one["start"])) }
         td { (one["client"].text()) }
@@ -211,7 +211,7 @@ fn connections(finding: &Value) -> Markup {
 }
 
 /// A rule's own fact. `at.SITE` holds a time or an interval.
-fn detail(page: &Page, name: &str, value: &str) -> Markup {
+fn detail(page: &Page, name: &str, value: &str) -> Html {
     let Some(site) = name.strip_prefix("at.") else {
         return ui::fact(&ui::label(&name.replace('.', "_")), ui::advice(page, &page.prose(value)));
     };
@@ -226,7 +226,7 @@ fn detail(page: &Page, name: &str, value: &str) -> Markup {
     )
 }
 
-async fn devices(page: &Page, finding: &Value, source: Link) -> Result<Markup, Failure> {
+async fn devices(page: &Page, finding: &Value, source: Link) -> Result<Html, Failure> {
     let list = page.take(page.forward(source.clone(), &["cursor"]), DEVICES_PER_PAGE).await?;
     if list.items().is_empty() {
         return Ok(html! {});
@@ -254,7 +254,7 @@ fn further_targets(finding: &Value, list: &Value) -> Vec<Value> {
     further
 }
 
-pub(super) fn device_rows(page: &Page, finding: &Value, table: Table, list: &Value) -> Markup {
+pub(super) fn device_rows(page: &Page, finding: &Value, table: Table, list: &Value) -> Html {
     let further = if page.shows_all(list) { further_targets(finding, list) } else { Vec::new() };
     table.columns(&["Device", "Class", "Involvement", "Last seen"]).rows(list.items().iter().chain(&further), |device| html! {
         td.name { (host(device)) }

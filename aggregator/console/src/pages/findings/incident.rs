@@ -71,7 +71,7 @@ impl<'a> Incident<'a> {
         Some((first.number, 1 + self.origin(*first).map_or(0, |(_, hops)| hops)))
     }
 
-    pub(super) fn picture(&self) -> Markup {
+    pub(super) fn picture(&self) -> Html {
         let gravest =
             self.rows.iter().position(|row| row.step["gravest"].flag()).unwrap_or_default();
         let leading = ROWS_MAX - usize::from(gravest >= ROWS_MAX);
@@ -100,7 +100,7 @@ impl<'a> Incident<'a> {
     }
 
     /// One band for each run of steps by the same host.
-    fn bands(&self, rows: &[Row<'_>]) -> Markup {
+    fn bands(&self, rows: &[Row<'_>]) -> Html {
         let runs = rows
             .chunk_by(|one, next| identity(&one.step["source"]) == identity(&next.step["source"]));
         html! { @for run in runs {
@@ -119,7 +119,7 @@ impl<'a> Incident<'a> {
         } }
     }
 
-    fn step(&self, row: Row<'_>) -> Markup {
+    fn step(&self, row: Row<'_>) -> Html {
         let step = row.step;
         let is_gravest = step["gravest"].flag();
         let evidence = step["evidence"]
@@ -151,7 +151,7 @@ impl<'a> Incident<'a> {
         }
     }
 
-    pub(super) fn responses(&self, work: &Markup, contacts: &Value) -> Markup {
+    pub(super) fn responses(&self, work: &Html, contacts: &Value) -> Html {
         let warning = ui::badge(
             Tone::Medium,
             "Do not switch off, restart or unplug a medical device. It may be treating a patient.",
@@ -169,7 +169,7 @@ impl<'a> Incident<'a> {
         )
     }
 
-    fn disconnect(&self) -> Markup {
+    fn disconnect(&self) -> Html {
         let advice = self.finding["advice"].items();
         let actors = Vec::from_iter(advice.iter().filter(|one| one["host"].is_object()));
         let may_disconnect =
@@ -191,7 +191,7 @@ impl<'a> Incident<'a> {
         (!numbers.is_empty()).then(|| format!("{noun} {}", list(&numbers)))
     }
 
-    fn block(&self) -> Markup {
+    fn block(&self) -> Html {
         let consequences = &self.consequences;
         let cut = self.steps(|row| self.is_in("cut", row));
         let partly = self.steps(|row| self.is_in("partly_cut", row));
@@ -224,7 +224,7 @@ impl<'a> Incident<'a> {
         }
     }
 
-    fn warn(&self, contacts: &Value) -> Markup {
+    fn warn(&self, contacts: &Value) -> Html {
         let areas = texts(&self.consequences["care_areas"]);
         let site = &self.consequences["site"];
         let cards = Link::console("/guides").join("incident").with("site", site.text());
@@ -245,7 +245,7 @@ impl<'a> Incident<'a> {
     }
 }
 
-fn node(host: &Value) -> Markup {
+fn node(host: &Value) -> Html {
     let class = ui::label(host["class"].text());
     let address =
         Some(host["ip"].text()).filter(|ip| *ip != ui::device_name(host)).unwrap_or_default();

@@ -4,7 +4,7 @@ use super::finding::{self, Step};
 use crate::prelude::*;
 
 /// The notes of a finding and its parts, and the decisions about them, oldest first.
-async fn history(page: &Page, findings: &[&Value]) -> Result<Markup, Failure> {
+async fn history(page: &Page, findings: &[&Value]) -> Result<Html, Failure> {
     let mut rows = Vec::new();
     for one in findings {
         let (title, id) = (super::title(one), one["id"].text());

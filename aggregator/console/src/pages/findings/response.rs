@@ -5,7 +5,7 @@ use crate::pages::owners::Owners;
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) fn guide(page: &Page, finding: &Value, guide: &Value) -> Markup {
+pub(super) fn guide(page: &Page, finding: &Value, guide: &Value) -> Html {
     if guide.is_null() {
         return html! {};
     }
@@ -30,7 +30,7 @@ pub(super) fn guide(page: &Page, finding: &Value, guide: &Value) -> Markup {
 }
 
 /// A guide's first steps, under the warning against those that could harm a patient.
-pub(super) fn first_steps(page: &Page, guide: &Value) -> Markup {
+pub(super) fn first_steps(page: &Page, guide: &Value) -> Html {
     html! {
         (parts::patient_safety(html! { p { (guide["patient_safety"].text()) } (parts::bullets(page, &guide["do_not"])) }))
         ol.priorities { @for step in guide["first"].items() { li { span { (ui::advice(page, step.text())) } } } }
@@ -47,7 +47,7 @@ pub(super) async fn contacts(page: &Page, finding: &Value) -> Result<Value, Fail
 }
 
 /// An incident's triage form is far down its page.
-pub(super) fn shortcuts(page: &Page, finding: &Value) -> Markup {
+pub(super) fn shortcuts(page: &Page, finding: &Value) -> Html {
     let is_offered = finding["rule"] == "incident"
         && finding["status"] != "resolved"
         && !finding["read_only"].flag()
@@ -64,7 +64,7 @@ pub(super) fn shortcuts(page: &Page, finding: &Value) -> Markup {
 }
 
 /// A button that proposes the usual block.
-pub(super) fn quick_block(page: &Page, finding: &Value) -> Markup {
+pub(super) fn quick_block(page: &Page, finding: &Value) -> Html {
     let action = Link::console("/findings").join(finding["id"].text()).join("block");
     html! { @if page.may("POST", "/findings/{id}/block") {
         (page.form(action, html! { div.row {
@@ -74,7 +74,7 @@ pub(super) fn quick_block(page: &Page, finding: &Value) -> Markup {
     } }
 }
 
-pub(super) fn triage(page: &Page, finding: &Value, choices: &Owners) -> Markup {
+pub(super) fn triage(page: &Page, finding: &Value, choices: &Owners) -> Html {
     ui::card(
         "Triage",
         html! {
@@ -101,7 +101,7 @@ pub(super) fn triage(page: &Page, finding: &Value, choices: &Owners) -> Markup {
     )
 }
 
-pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup {
+pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Html {
     let here = Link::console("/findings").join(finding["id"].text());
     let has_peer = finding["source"].is_object()
         || finding["peer"].is_object()
@@ -149,7 +149,7 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Markup 
     }
 }
 
-fn triage_fields(finding: &Value, choices: &Owners) -> Markup {
+fn triage_fields(finding: &Value, choices: &Owners) -> Html {
     let assignee = finding["assignee_name"].as_str().or(finding["assignee"].as_str());
     let offered = TRANSITIONS.iter().filter(|(status, _)| finding["status"] != *status);
     html! {

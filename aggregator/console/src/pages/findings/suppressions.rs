@@ -20,7 +20,7 @@ pub(super) async fn show(page: Page) -> Reply {
     }
 }
 
-pub(super) fn warning() -> Markup {
+pub(super) fn warning() -> Html {
     parts::patient_safety(
         "A suppression also hides a real attack that matches it. Keep it narrow and short.",
     )

@@ -1,6 +1,6 @@
 //! The controls above a list: the filter's chips, the count, and the choice of groups and columns.
 
-use maud::Render;
+use maud::ToHtml;
 
 use super::{List, asks_for};
 use crate::pages::devices::RETIREMENT;
@@ -36,12 +36,12 @@ struct FieldSet<'a> {
 }
 
 /// A form that leads to an address, with the parameters that its controls add.
-fn form(to: &Link, class: &str, body: Markup) -> Markup {
+fn form(to: &Link, class: &str, body: Html) -> Html {
     html! { form.(class) method="get" action=(to.path()) { @for (name, value) in to.pairs() { (ui::hidden(name, value)) } (body) } }
 }
 
 impl List<'_> {
-    pub(in crate::pages) fn bar(&self) -> Markup {
+    pub(in crate::pages) fn bar(&self) -> Html {
         let here = if self.mistake.is_some() { self.asked.clone() } else { self.here() };
         let is_text = self.mistake.is_some() || !self.page.query("edit").is_empty();
         let base = if is_text { here.clone().with("filter", "*") } else { here.clone() };
@@ -70,13 +70,13 @@ impl List<'_> {
     }
 
     /// `extra` stands beside the count.
-    pub(in crate::pages) fn tools(&self, extra: impl Render) -> Markup {
-        self.tools_with(&extra.render())
+    pub(in crate::pages) fn tools(&self, extra: impl ToHtml) -> Html {
+        self.tools_with(&extra.to_html())
     }
 
-    fn tools_with(&self, extra: &Markup) -> Markup {
+    fn tools_with(&self, extra: &Html) -> Html {
         if self.mistake.is_some() {
-            return Markup::default();
+            return Html::default();
         }
         let here = self.here();
         let sets = self.field_sets();
@@ -102,7 +102,7 @@ impl List<'_> {
     }
 
     /// A notice if the rows are those of a corrected filter.
-    pub(in crate::pages) fn correction(&self) -> Markup {
+    pub(in crate::pages) fn correction(&self) -> Html {
         html! { @if let Some(typed) = &self.typed { p role="status" {
             "Nothing matches " code { (typed) } ", so this list has the nearest words." @if !self.kind.is_part { " A view or a watch keeps yours." }
         } } }
@@ -147,7 +147,7 @@ impl List<'_> {
         sets.into_iter().chain(related).collect()
     }
 
-    fn group_menu(&self, sets: &[FieldSet<'_>]) -> Markup {
+    fn group_menu(&self, sets: &[FieldSet<'_>]) -> Html {
         let chosen = self.summary()["group"].items();
         let selects = html! {
             @for (at, label) in ["Group by", "Then by"].into_iter().enumerate() {
@@ -166,7 +166,7 @@ impl List<'_> {
         } }
     }
 
-    fn column_menu(&self, sets: &[FieldSet<'_>]) -> Markup {
+    fn column_menu(&self, sets: &[FieldSet<'_>]) -> Html {
         let shown = self.summary()["columns"].items();
         let others = |set: &FieldSet<'_>| {
             html! {

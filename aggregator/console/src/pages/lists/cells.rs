@@ -8,7 +8,7 @@ use crate::prelude::*;
 const VALUES_MAX: usize = 3;
 
 impl List<'_> {
-    pub(super) fn cell(&self, row: &Value, column: &Value) -> Markup {
+    pub(super) fn cell(&self, row: &Value, column: &Value) -> Html {
         let page = self.page;
         let name = column["name"].text();
         let value = |field: &str| &row["values"][field][0];
@@ -53,7 +53,7 @@ impl List<'_> {
         }
     }
 
-    fn typed(&self, row: &Value, column: &Value) -> Markup {
+    fn typed(&self, row: &Value, column: &Value) -> Html {
         let page = self.page;
         let name = column["name"].text();
         let kind = column["type"].text();

@@ -15,7 +15,7 @@ pub(crate) struct Csv {
 }
 
 impl List<'_> {
-    pub(in crate::pages) fn export_menu(&self) -> Markup {
+    pub(in crate::pages) fn export_menu(&self) -> Html {
         let address = self.part.query(&self.here().with("tz", self.summary()["tz"].text()));
         let (file, records) = match self.kind.name {
             "devices" => (

@@ -5,7 +5,7 @@ use crate::pages::{findings, segmentation, vulnerabilities, work};
 use crate::prelude::*;
 
 /// Draws the page around a list and its menus.
-type Frame = fn(&Page, &List<'_>, Markup) -> Reply;
+type Frame = fn(&Page, &List<'_>, Html) -> Reply;
 
 pub(crate) struct Kind {
     /// As the API has it.

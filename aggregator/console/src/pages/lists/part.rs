@@ -25,7 +25,7 @@ pub(in crate::pages) struct Part {
 pub(in crate::pages) struct Supplement {
     pub(in crate::pages) label: &'static str,
     /// By the ID of a row.
-    pub(in crate::pages) cells: BTreeMap<String, Markup>,
+    pub(in crate::pages) cells: BTreeMap<String, Html>,
 }
 
 impl Part {

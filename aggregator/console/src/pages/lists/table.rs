@@ -9,7 +9,7 @@ fn is_number(column: &Value) -> bool {
 
 impl List<'_> {
     /// With `checkbox`, each row has one of that name.
-    pub(in crate::pages) fn table(&self, checkbox: Option<&str>) -> Markup {
+    pub(in crate::pages) fn table(&self, checkbox: Option<&str>) -> Html {
         let rows = self.answer.items();
         let columns = self.summary()["columns"].items();
         let next = self.answer["page"]["next"].as_str();
@@ -49,7 +49,7 @@ impl List<'_> {
         self.shows_column("risk") && self.answer.items().iter().any(is_unchecked)
     }
 
-    fn empty(&self) -> Markup {
+    fn empty(&self) -> Html {
         let advice = html! {
             (self.kind.origin) " "
             @if !self.terms().is_empty() { a href=(self.refined(|_| true, "")) { "Clear the filters" } }
@@ -74,7 +74,7 @@ impl List<'_> {
         )
     }
 
-    fn heading(&self, column: &Value) -> Markup {
+    fn heading(&self, column: &Value) -> Html {
         let name = column["name"].text();
         let current = self.summary()["sort"].text().split(',').next().unwrap_or_default();
         let descends_first =
@@ -88,7 +88,7 @@ impl List<'_> {
         html! { th.num[is_number(column)] scope="col" aria-sort=[order] { a.sort href=(link) { (column["label"].text()) } } }
     }
 
-    fn row(&self, row: &Value, checkbox: Option<&str>) -> Markup {
+    fn row(&self, row: &Value, checkbox: Option<&str>) -> Html {
         let columns = self.summary()["columns"].items();
         let words = |column: &Value| row["cells"][column["name"].text()].plain();
         html! { tr {
@@ -117,11 +117,11 @@ impl List<'_> {
         self.refined(|_| false, group["filter"].text()).without("group")
     }
 
-    fn group_row(&self, first: &Value, is_selectable: bool) -> Markup {
+    fn group_row(&self, first: &Value, is_selectable: bool) -> Html {
         let Some(group) =
             self.summary()["groups"].items().iter().find(|one| one["filter"] == first["group"])
         else {
-            return Markup::default();
+            return Html::default();
         };
         let name = self.group_name(group);
         html! { tr.group {
@@ -134,7 +134,7 @@ impl List<'_> {
     }
 
     /// The groups at a glance, if their rows take several pages.
-    fn largest_groups(&self) -> Markup {
+    fn largest_groups(&self) -> Html {
         let groups = self.summary()["groups"].items();
         let others = self.summary()["group_count"].number().saturating_sub(groups.len() as u64);
         html! { @if !groups.is_empty() { nav.groups aria-label="Largest groups" {

@@ -11,7 +11,7 @@ pub(in crate::pages) fn link(page: &Page, one: &Value) -> Link {
         .with("model", one["model"].text())
 }
 
-fn opens(page: &Page, product: &Value) -> Markup {
+fn opens(page: &Page, product: &Value) -> Html {
     let further =
         product["opens_count"].number().saturating_sub(product["opens"].items().len() as u64);
     html! {
@@ -24,7 +24,7 @@ fn opens(page: &Page, product: &Value) -> Markup {
     }
 }
 
-fn table(page: &Page, model: &Value, may_decide: bool) -> Markup {
+fn table(page: &Page, model: &Value, may_decide: bool) -> Html {
     let table = Table::new("Products").columns(&["Product", "A link would open"]);
     let table = table
         .empty("No further product resembles it", "Search for another name, or import more feeds.");
@@ -45,7 +45,7 @@ fn table(page: &Page, model: &Value, may_decide: bool) -> Markup {
     })
 }
 
-fn names(list: &Value) -> Markup {
+fn names(list: &Value) -> Html {
     ui::or_dash(
         html! { @for name in list.items() { div { (name.text().replacen(':', ": ", 1)) } } },
     )

@@ -8,16 +8,16 @@ use crate::prelude::*;
 const PROTECTIONS: [&str; 2] = ["segmented", "contained"];
 const NEUTRAL: [&str; 2] = ["devices", "medical_devices"];
 
-fn judgement(key: &str, difference: i64) -> Markup {
+fn judgement(key: &str, difference: i64) -> Html {
     match difference {
-        _ if difference == 0 || NEUTRAL.contains(&key) => Markup::default(),
+        _ if difference == 0 || NEUTRAL.contains(&key) => Html::default(),
         _ if (difference > 0) == PROTECTIONS.contains(&key) => ui::badge(Tone::Good, "Better"),
         _ => ui::badge(Tone::High, "Worse"),
     }
 }
 
 /// Every figure that was measured a week ago, the changed ones first.
-fn comparison(page: &Page, figures: &Figures) -> Markup {
+fn comparison(page: &Page, figures: &Figures) -> Html {
     let measured = figures.keys().filter_map(|key| Some((key, figures.difference(key, WEEK_AGO)?)));
     let mut measured: Vec<_> = measured.collect();
     measured.sort_by_key(|(_, difference)| *difference == 0);
@@ -35,7 +35,7 @@ fn comparison(page: &Page, figures: &Figures) -> Markup {
     }
 }
 
-fn device_row(page: &Page, change: &Value) -> Markup {
+fn device_row(page: &Page, change: &Value) -> Html {
     let device = &change["device"];
     let reason =
         device["risk"]["reasons"].items().iter().find(|one| one["factor"] != "criticality");
@@ -61,7 +61,7 @@ fn device_row(page: &Page, change: &Value) -> Markup {
     }
 }
 
-async fn devices(page: &Page, key: &str) -> Result<Markup, Failure> {
+async fn devices(page: &Page, key: &str) -> Result<Html, Failure> {
     let source = Link::api("/figures/changes").with("figure", key).with("site", page.site());
     let changes = page.list(source).await?;
     if let Some(reason) = changes.pointer("/meta/not_recorded") {
@@ -78,13 +78,13 @@ async fn devices(page: &Page, key: &str) -> Result<Markup, Failure> {
 }
 
 /// The devices are those of the figure `key`, if it counts any.
-pub(super) async fn cards(page: &Page, figures: &Figures, key: &str) -> Result<Markup, Failure> {
+pub(super) async fn cards(page: &Page, figures: &Figures, key: &str) -> Result<Html, Failure> {
     let behind = match figures.get(key)["counts_devices"].flag() {
         true => ui::card(
             &format!("{}: added and removed", figures.title(key)),
             devices(page, key).await?,
         ),
-        false => Markup::default(),
+        false => Html::default(),
     };
     let back = html! { a href=(page.link("")) { "Back to today" } };
     Ok(

@@ -48,7 +48,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
     policy::frame(&page, &policy, "approve", body)
 }
 
-fn choice(page: &Page, policy: &Value, simulated: &[&Value]) -> Markup {
+fn choice(page: &Page, policy: &Value, simulated: &[&Value]) -> Html {
     let sites = Table::new("Sites")
         .columns(&["Site", "Status", "Recorded connections blocked", "Approved by", "Approval"])
         .empty("Not simulated yet", "Simulate this revision first.")
@@ -67,7 +67,7 @@ fn choice(page: &Page, policy: &Value, simulated: &[&Value]) -> Markup {
     )
 }
 
-fn question(question: &Value, recorded: &str, may_revise: bool) -> Markup {
+fn question(question: &Value, recorded: &str, may_revise: bool) -> Html {
     let id = question["id"].text();
     let is_need = question["kind"] == "need";
     let name = format!("{ANSWER}{id}");
@@ -91,7 +91,7 @@ fn question(question: &Value, recorded: &str, may_revise: bool) -> Markup {
 }
 
 /// The questions, and the button that approves or revises.
-fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Markup {
+fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Html {
     let questions = review["questions"].items();
     let recorded = |one: &Value| {
         let answer = review["answers"].members().find(|(id, _)| one["id"] == id.as_str());

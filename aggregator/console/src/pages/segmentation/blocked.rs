@@ -5,7 +5,7 @@ use crate::pages::parts;
 use crate::prelude::*;
 
 /// Nothing for a policy that is not deployed at a site in view.
-pub(super) async fn card(page: &Page, policy: &Value) -> Result<Markup, Failure> {
+pub(super) async fn card(page: &Page, policy: &Value) -> Result<Html, Failure> {
     let mut sites = policy["sites"].items().iter().filter(|one| parts::in_view(page, &one["site"]));
     if !sites.any(|one| one["deployed_revision"].is_number()) {
         return Ok(html! {});

@@ -64,7 +64,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
     )
 }
 
-async fn preview(page: &Page, policy: &Value) -> Result<Markup, Failure> {
+async fn preview(page: &Page, policy: &Value) -> Result<Html, Failure> {
     let latest = policy["revision"].number();
     let approved = policy::exportable(page, policy).filter(|_| page.query("enforce") == "true");
     let revision = approved.unwrap_or(latest).to_string();

@@ -5,7 +5,7 @@ use crate::pages::lists::{CONNECTIONS, List};
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Markup {
+pub(in crate::pages) fn table(page: &Page, table: Table, pairs: &Value) -> Html {
     table.columns(&["From", "To", "Services", "Last seen"]).numbers(&["Flows", "Volume"]).rows(pairs.items(), |pair| html! {
         @for host in [&pair["client"], &pair["server"]] {
             td.name {

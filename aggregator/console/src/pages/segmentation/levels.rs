@@ -34,7 +34,7 @@ fn rows<'a>(result: &'a Value, list: &'a str) -> impl Iterator<Item = (&'a Value
         .flat_map(move |site| site[list].items().iter().map(move |row| (site, row)))
 }
 
-pub(super) fn comparison(page: &Page, policy: &Value, result: &Value) -> Markup {
+pub(super) fn comparison(page: &Page, policy: &Value, result: &Value) -> Html {
     let mut compared: Vec<_> = rows(result, "levels").collect();
     compared.sort_by_key(|(site, one)| (site["site"].text(), one["level"] != "contain"));
     let levels = Table::new("Levels").columns(&["Site", "Level", "Blocks"]).numbers(&[
@@ -69,7 +69,7 @@ pub(super) fn count_open(site: &Value) -> u64 {
 }
 
 /// A badge if any of some sites has an open question.
-pub(super) fn open_questions<'a>(sites: impl Iterator<Item = &'a Value>) -> Markup {
+pub(super) fn open_questions<'a>(sites: impl Iterator<Item = &'a Value>) -> Html {
     let most = sites.map(count_open).max().unwrap_or(0);
     html! { @if most > 0 { (ui::badge(Tone::Medium, ui::plural(most, "open question"))) } }
 }

@@ -57,7 +57,7 @@ impl Concern {
     }
 
     /// A badge for each concern of a pair.
-    pub(super) fn badges(pair: &Value) -> Markup {
+    pub(super) fn badges(pair: &Value) -> Html {
         let own = Self::ALL
             .into_iter()
             .filter(|concern| *concern != Self::Other && concern.applies_to(pair));
@@ -80,7 +80,7 @@ fn axis<'a>(pairs: &[&'a Value], end: &str) -> Vec<&'a str> {
 }
 
 /// `pairs` has the gravest first. `link` leads to a pair's hosts, or nowhere on paper.
-pub(super) fn draw(page: &Page, pairs: &[&Value], link: impl Fn(&Value) -> Option<Link>) -> Markup {
+pub(super) fn draw(page: &Page, pairs: &[&Value], link: impl Fn(&Value) -> Option<Link>) -> Html {
     let (clients, servers) = (axis(pairs, "from"), axis(pairs, "to"));
     let largest = pairs.iter().map(|pair| pair["bytes"].number()).max().unwrap_or_default();
     let dot = |pair: &Value| {

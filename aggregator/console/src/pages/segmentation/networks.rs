@@ -19,7 +19,7 @@ fn covered_at<'a>(policy: &'a Value, site: &str) -> Option<&'a Value> {
 }
 
 impl Choice<'_> {
-    fn form(&self, page: &Page) -> Markup {
+    fn form(&self, page: &Page) -> Html {
         let covered = self.policy.and_then(|one| covered_at(one, self.site));
         let prefixes = covered.map_or(&[][..], |one| one["prefixes"].items());
         let is_listed = |prefix: &&Value| self.networks.iter().any(|one| one["prefix"] == **prefix);
@@ -50,7 +50,7 @@ impl Choice<'_> {
     }
 }
 
-pub(super) async fn card(page: &Page) -> Result<Markup, Failure> {
+pub(super) async fn card(page: &Page) -> Result<Html, Failure> {
     let (networks, policies) = futures::try_join!(
         page.all(Link::api("/networks").with("site", page.site())),
         page.all(Link::api("/policies")),

@@ -6,7 +6,7 @@ use crate::prelude::*;
 /// The names that an opened group lists.
 const MEMBERS_MAX: usize = 500;
 
-pub(super) fn figures(review: &Value) -> Markup {
+pub(super) fn figures(review: &Value) -> Html {
     let change = |before: &str, after: &str| html! { span.muted { (before) " → " } (after) };
     let answered = review["blocked_answered"].number();
     let (blocked_note, blocked_tone) = match (review["blocked"].number(), answered) {
@@ -33,7 +33,7 @@ pub(super) fn figures(review: &Value) -> Markup {
     } }
 }
 
-fn groups(review: &Value, side: &str, title: &str) -> Markup {
+fn groups(review: &Value, side: &str, title: &str) -> Html {
     let own: Vec<_> = review["groups"].items().iter().filter(|one| one["side"] == side).collect();
     html! { div.(side) {
         h3 { (title) }
@@ -56,7 +56,7 @@ fn groups(review: &Value, side: &str, title: &str) -> Markup {
 }
 
 /// Each warning as a line that opens. Like ones share a line.
-fn cautions(page: &Page, review: &Value) -> Markup {
+fn cautions(page: &Page, review: &Value) -> Html {
     let kinds = review["cautions"].items().chunk_by(|one, next| one["kind"] == next["kind"]);
     let limits = review["limits"].items().len() as u64;
     html! { div.cautions {
@@ -75,7 +75,7 @@ fn cautions(page: &Page, review: &Value) -> Markup {
     } }
 }
 
-pub(super) fn card(page: &Page, policy: &Value, review: &Value) -> Markup {
+pub(super) fn card(page: &Page, policy: &Value, review: &Value) -> Html {
     let title = format!("With these rules at {}", page.site_title(review["site"].text()));
     let count = policy["definition"]["entries"].items().len() as u64;
     let rules = html! { a href=(super::policy::link(page, policy, "review")) { (ui::plural(count, "rule")) } };

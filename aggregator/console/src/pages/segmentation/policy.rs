@@ -22,7 +22,7 @@ pub(super) fn link(page: &Page, policy: &Value, step: &str) -> Link {
 }
 
 /// A form about the revision on the screen, even if a newer one is saved before it is sent.
-pub(super) fn form(page: &Page, policy: &Value, action: Link, body: Markup) -> Markup {
+pub(super) fn form(page: &Page, policy: &Value, action: Link, body: Html) -> Html {
     page.form(action, html! { (ui::hidden("revision", policy["revision"].number())) (body) })
 }
 
@@ -83,7 +83,7 @@ pub(super) fn peer(peer: &str) -> String {
 }
 
 /// The date of a policy's next review, marked once it has passed.
-pub(super) fn review_due(page: &Page, policy: &Value) -> Markup {
+pub(super) fn review_due(page: &Page, policy: &Value) -> Html {
     let is_overdue = ui::timestamp(&policy["review_due"])
         .is_some_and(|due| Some(due) < ui::timestamp(&page.sites["meta"]["as_of"]));
     html! { (ui::date(&policy["review_due"])) @if is_overdue { " " (ui::status("overdue")) } }
@@ -105,7 +105,7 @@ fn is_done(page: &Page, policy: &Value, step: &str) -> bool {
         })
 }
 
-pub(super) fn next_step(page: &Page, policy: &Value, step: &str) -> Markup {
+pub(super) fn next_step(page: &Page, policy: &Value, step: &str) -> Html {
     let next = STEPS.iter().skip_while(|one| **one != step).nth(1);
     let to = next.map(|next| {
         page.forward(link(page, policy, next), if step == "export" { &["format"] } else { &[] })
@@ -121,16 +121,16 @@ pub(super) fn exportable(page: &Page, policy: &Value) -> Option<u64> {
 }
 
 /// A refusal within a page.
-pub(super) fn failure(title: &str, failure: &Failure) -> Markup {
+pub(super) fn failure(title: &str, failure: &Failure) -> Html {
     html! { div role="alert" { (ui::notice(Tone::Critical, title, ui::sentence(&failure.detail))) } }
 }
 
-pub(super) fn render(page: &Page, policy: &Value, step: &str, body: Markup) -> Reply {
+pub(super) fn render(page: &Page, policy: &Value, step: &str, body: Html) -> Reply {
     frame(page, policy, step, html! { (body) (next_step(page, policy, step)) })
 }
 
 /// The heading and the steps, around a body that leads on by itself.
-pub(super) fn frame(page: &Page, policy: &Value, step: &str, body: Markup) -> Reply {
+pub(super) fn frame(page: &Page, policy: &Value, step: &str, body: Html) -> Reply {
     let deployed =
         policy["sites"].items().iter().filter(|one| one["deployed_revision"].is_number());
     let deployed: Value = deployed.map(|one| one["site"].clone()).collect();

@@ -22,7 +22,7 @@ pub(super) fn routes() -> Router {
         .route("/console/segmentation/remote-access/vendors/{name}/remove", post(remove))
 }
 
-fn render(page: &Page, view: &str, body: Markup) -> Reply {
+fn render(page: &Page, view: &str, body: Html) -> Reply {
     let tabs = parts::tabs(page, view, &super::TRAFFIC_VIEWS);
     page.render(
         Heading::new(view).lead(
@@ -99,7 +99,7 @@ async fn vendors(page: Page) -> Reply {
     )
 }
 
-fn vendor_row(page: &Page, vendor: &Value) -> Markup {
+fn vendor_row(page: &Page, vendor: &Value) -> Html {
     let (name, link) =
         (vendor["name"].text(), Link::console(VENDORS).with("site", vendor["site"].text()));
     let each = |member: &str, none: &str, label: fn(&Value) -> String| {
@@ -124,7 +124,7 @@ fn vendor_row(page: &Page, vendor: &Value) -> Markup {
     }
 }
 
-fn terms(page: &Page, vendor: &Value, classes: Vec<(String, String)>) -> Markup {
+fn terms(page: &Page, vendor: &Value, classes: Vec<(String, String)>) -> Html {
     let lines =
         |name: &str| vendor[name].items().iter().map(Json::text).collect::<Vec<_>>().join("\n");
     let tick = |name: &str, value: &str, label: &str| {

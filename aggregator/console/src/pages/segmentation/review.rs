@@ -91,7 +91,7 @@ fn rules_table(
     rules: &[(usize, &Value)],
     uses: &[Value],
     may_edit: bool,
-) -> Markup {
+) -> Html {
     Table::new(name)
         .columns(&["Order", "Action", "Direction", "Peer", "Service", "Learned from", "Last used"])
         .columns(if may_edit { &["Edit"] } else { &[] })
@@ -121,7 +121,7 @@ fn rules_table(
         })
 }
 
-fn bindings(page: &Page, definition: &Value) -> Markup {
+fn bindings(page: &Page, definition: &Value) -> Html {
     let sites = definition["bindings"]
         .members()
         .filter(|(site, _)| page.site().is_empty() || *site == page.site());
@@ -133,7 +133,7 @@ fn bindings(page: &Page, definition: &Value) -> Markup {
         })
 }
 
-fn rule_fields() -> Markup {
+fn rule_fields() -> Html {
     html! {
         div.fields {
             (Field::new("verdict", "Action").keywords(&["allow", "deny"]))
@@ -147,7 +147,7 @@ fn rule_fields() -> Markup {
     }
 }
 
-fn binding_fields(page: &Page, policy: &Value) -> Markup {
+fn binding_fields(page: &Page, policy: &Value) -> Html {
     let is_by_network = !policy["networks"].items().is_empty();
     let peers = policy["definition"]["entries"].items().iter().map(|rule| rule["peer"].text());
     let roles: BTreeSet<_> = peers

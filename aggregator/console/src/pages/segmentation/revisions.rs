@@ -39,7 +39,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
 /// Devices that one page looks up by name.
 const NAMED_MAX: usize = 100;
 
-async fn changes(page: &Page, diff: &Value) -> Result<Markup, Failure> {
+async fn changes(page: &Page, diff: &Value) -> Result<Html, Failure> {
     if diff.is_null() {
         return Ok(ui::empty(
             "Nothing to compare with",

@@ -4,7 +4,7 @@ use super::{blocked, export, levels, policy};
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
+pub(super) fn sites(page: &Page, policy: &Value) -> Html {
     Table::new("Status by site")
         .columns(&["Site", "Status", "Simulated", "Approved", "Deployed"])
         .empty("Not simulated yet", "Each site needs a simulation on its own traffic before approval.")
@@ -35,7 +35,7 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Markup {
 }
 
 /// `212 covered, 1 outside; rules checked 2 hours ago`.
-pub(super) fn coverage(page: &Page, site: &Value) -> Markup {
+pub(super) fn coverage(page: &Page, site: &Value) -> Html {
     html! {
         (site["coverage"].text()) "; rules "
         @if site["checked_at"].is_null() { "never checked" }
@@ -44,13 +44,13 @@ pub(super) fn coverage(page: &Page, site: &Value) -> Markup {
 }
 
 /// The names of a site's approvers, and the origin of their credentials.
-pub(super) fn approvers(site: &Value) -> Markup {
+pub(super) fn approvers(site: &Value) -> Html {
     let all = site["approvals"].items();
     html! { (names(all)) @for one in all { (credential(one)) } }
 }
 
 /// The same on one line.
-pub(super) fn approver_names(site: &Value) -> Markup {
+pub(super) fn approver_names(site: &Value) -> Html {
     let all = site["approvals"].items();
     html! { (names(all)) @if all.iter().any(|one| one["warning"].is_string()) { " " (ui::badge(Tone::Medium, "May be one person")) } }
 }
@@ -64,7 +64,7 @@ fn approver_name(approval: &Value) -> &str {
 }
 
 /// An approver's credential. One that another approver issued may be in that approver's hands.
-fn credential(approval: &Value) -> Markup {
+fn credential(approval: &Value) -> Html {
     html! {
         @if let Some(warning) = approval["warning"].as_str() {
             small title=(approval["credential"].text()) { (ui::badge(Tone::Medium, "May be one person")) " " (ui::sentence(warning)) }
@@ -74,13 +74,13 @@ fn credential(approval: &Value) -> Markup {
     }
 }
 
-fn warnings(page: &Page, texts: &Value) -> Markup {
+fn warnings(page: &Page, texts: &Value) -> Html {
     let count = texts.items().len() as u64;
     html! { @if count > 0 { details { summary { (ui::plural(count, "warning")) } (parts::bullets(page, texts)) } } }
 }
 
 /// A choice among the sites that are ready for a step, if there are any.
-fn ready_sites(page: &Page, policy: &Value, is_ready: impl Fn(&Value) -> bool) -> Option<Markup> {
+fn ready_sites(page: &Page, policy: &Value, is_ready: impl Fn(&Value) -> bool) -> Option<Html> {
     let ids: Vec<_> = policy["sites"]
         .items()
         .iter()

@@ -67,7 +67,7 @@ pub(super) fn split(warnings: &Value) -> (Value, Value) {
     )
 }
 
-fn verdict(page: &Page, result: &Value, forecast: &Value) -> Markup {
+fn verdict(page: &Page, result: &Value, forecast: &Value) -> Html {
     let notice = |tone, title: &str, text: &str| {
         let tone = if matches!(tone, Tone::Good | Tone::Info) && !forecast.items().is_empty() {
             Tone::Medium
@@ -122,7 +122,7 @@ fn verdict(page: &Page, result: &Value, forecast: &Value) -> Markup {
     }
 }
 
-fn totals(page: &Page, result: &Value) -> Markup {
+fn totals(page: &Page, result: &Value) -> Html {
     let table = Table::new("Result by site").columns(&["Site", "Other hosts"]).numbers(&[
         "Devices",
         "Connections",
@@ -138,7 +138,7 @@ fn totals(page: &Page, result: &Value) -> Markup {
     })
 }
 
-fn blocked(page: &Page, result: &Value) -> Markup {
+fn blocked(page: &Page, result: &Value) -> Html {
     let mut flows: Vec<_> = result["blocked"].items().iter().collect();
     flows.sort_by_key(|flow| !flow["answered"].flag());
     let table = Table::new("Blocked connections")

@@ -105,7 +105,7 @@ fn rows(
     table: Table,
     pairs: &[&Value],
     link: impl Fn(&Value) -> Option<Link>,
-) -> Markup {
+) -> Html {
     table.columns(&["From and to", "Concern", "Services"]).numbers(&["Flows", "Volume"]).rows(pairs, |pair| html! {
         @let name = format!("{} to {}", group(page, pair["from"].text()), group(page, pair["to"].text()));
         @let unlisted = pair["service_count"].number().saturating_sub(pair["services"].items().len() as u64);

@@ -6,7 +6,7 @@ use crate::prelude::*;
 
 const FIELDS: [&str; 4] = ["from", "to", "port", "protocol"];
 
-fn enforcement(verdict: &Value) -> Markup {
+fn enforcement(verdict: &Value) -> Html {
     let reason = match verdict["state"].text() {
         "in-force" => return html! { "Enforced" small { "Confirmed as loaded" } },
         "bypassed" => "The router does not filter within one subnet",
@@ -17,7 +17,7 @@ fn enforcement(verdict: &Value) -> Markup {
 }
 
 /// The deciding rule in words, with its origin. `policy` is the revision of the verdict.
-fn decider(verdict: &Value, policy: &Value) -> Markup {
+fn decider(verdict: &Value, policy: &Value) -> Html {
     let Some(number) = verdict["rule"].as_u64() else {
         return html! {
             @if !verdict["passes"].flag() { "No rule allows it, and the policy blocks the rest" }
@@ -38,7 +38,7 @@ fn decider(verdict: &Value, policy: &Value) -> Markup {
     }
 }
 
-async fn answer(page: &Page) -> Result<Markup, Failure> {
+async fn answer(page: &Page) -> Result<Html, Failure> {
     let source = Link::api("/sites").join(page.site()).join("reach");
     let reach = page.get(page.forward(source, &FIELDS)).await?;
     let verdicts = reach["verdicts"].items();
@@ -62,7 +62,7 @@ async fn answer(page: &Page) -> Result<Markup, Failure> {
     })
 }
 
-pub(super) async fn card(page: &Page) -> Markup {
+pub(super) async fn card(page: &Page) -> Html {
     let result = match page.query("port").is_empty() || page.site().is_empty() {
         true => html! {},
         false => answer(page)

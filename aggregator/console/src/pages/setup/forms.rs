@@ -7,12 +7,12 @@ use crate::prelude::*;
 const MAIL: &str = "mail";
 const MAIL_PASSWORD: &str = "mail-password";
 
-pub(super) fn form(page: &Page, step: &str, body: Markup) -> Markup {
+pub(super) fn form(page: &Page, step: &str, body: Html) -> Html {
     page.form(Link::console("/setup").join(step), body)
 }
 
 /// A form about the machine, unless a flag of `serve` has settled its choice.
-pub(super) fn unless_flag(machine: &Value, flag: &str, form: Markup) -> Markup {
+pub(super) fn unless_flag(machine: &Value, flag: &str, form: Html) -> Html {
     match machine["flags"].items().iter().any(|one| one == flag) {
         true => {
             html! { p.muted { "The server was started with " code { (flag) } ", which sets this." } }
@@ -21,7 +21,7 @@ pub(super) fn unless_flag(machine: &Value, flag: &str, form: Markup) -> Markup {
     }
 }
 
-pub(super) fn skip(page: &Page, step: &str, is_skipped: bool) -> Markup {
+pub(super) fn skip(page: &Page, step: &str, is_skipped: bool) -> Html {
     form(
         page,
         "skip",
@@ -29,7 +29,7 @@ pub(super) fn skip(page: &Page, step: &str, is_skipped: bool) -> Markup {
     )
 }
 
-pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Markup {
+pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Html {
     let link = |path, label: &str| html! { p { a.button href=(Link::console(path)) { (label) } } };
     let is_serve = machine.is_object();
     html! {
@@ -60,7 +60,7 @@ pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Markup {
     }
 }
 
-fn capture(page: &Page, machine: &Value) -> Markup {
+fn capture(page: &Page, machine: &Value) -> Html {
     form(
         page,
         "traffic",
@@ -77,7 +77,7 @@ fn capture(page: &Page, machine: &Value) -> Markup {
     )
 }
 
-fn feeds(page: &Page, machine: &Value) -> Markup {
+fn feeds(page: &Page, machine: &Value) -> Html {
     form(
         page,
         "feeds",
@@ -89,7 +89,7 @@ fn feeds(page: &Page, machine: &Value) -> Markup {
     )
 }
 
-fn mail(page: &Page, is_serve: bool) -> Markup {
+fn mail(page: &Page, is_serve: bool) -> Html {
     form(
         page,
         "mail",
@@ -108,7 +108,7 @@ fn mail(page: &Page, is_serve: bool) -> Markup {
     )
 }
 
-fn backup_faults(page: &Page) -> Markup {
+fn backup_faults(page: &Page) -> Html {
     html! {
         @for fault in page.faults["faults"].items().iter().filter(|one| one["check"] == "backup") {
             p { strong { (ui::sentence(fault["message"].text())) ". " } (ui::advice(page, &ui::sentence(fault["remedy"].text()))) "." }
@@ -116,7 +116,7 @@ fn backup_faults(page: &Page) -> Markup {
     }
 }
 
-fn backups(page: &Page, machine: &Value) -> Markup {
+fn backups(page: &Page, machine: &Value) -> Html {
     form(
         page,
         "backups",

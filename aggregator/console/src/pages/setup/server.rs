@@ -66,7 +66,7 @@ pub(super) fn check(page: &Page, step: &str, machine: &Value) -> Option<Check> {
 }
 
 /// `None` for another step, and unless `serve` runs the node.
-pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> Option<Markup> {
+pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> Option<Html> {
     machine.as_object()?;
     let form = |body| forms::form(page, step, body);
     Some(match step {
@@ -91,7 +91,7 @@ pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> 
     })
 }
 
-fn network(machine: &Value) -> Markup {
+fn network(machine: &Value) -> Html {
     let is_open = machine["open_to_network"].flag();
     let url = url::Url::parse(machine["url"].text()).ok().filter(|_| is_open);
     let host = url.as_ref().and_then(url::Url::host_str).unwrap_or(machine["host_name"].text());
@@ -104,7 +104,7 @@ fn network(machine: &Value) -> Markup {
     }
 }
 
-fn certificate(machine: &Value) -> Markup {
+fn certificate(machine: &Value) -> Html {
     html! {
         (Field::new("chain", "Certificate, followed by its chain (PEM)").required().textarea(4))
         (Field::new("secret_key", "Private key (PEM)").hint("Kept in a file on this machine.").required().textarea(4))
@@ -115,7 +115,7 @@ fn certificate(machine: &Value) -> Markup {
     }
 }
 
-fn recovery(machine: &Value) -> Markup {
+fn recovery(machine: &Value) -> Html {
     let key = machine["recovery_recipients"][0].or(machine["backup_recipients"][0].text());
     html! {
         (Field::new("recipient", "Encrypt it to this age public key").value(key).placeholder("age1…")
@@ -125,7 +125,7 @@ fn recovery(machine: &Value) -> Markup {
 }
 
 /// The present access settings, with the recommended ones filled in.
-fn limits(machine: &Value, access: &Value) -> Markup {
+fn limits(machine: &Value, access: &Value) -> Html {
     let listed = |members: &[&str]| {
         let all: BTreeSet<_> =
             members.iter().flat_map(|name| access[name].items()).map(Value::text).collect();

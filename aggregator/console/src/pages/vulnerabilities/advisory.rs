@@ -33,7 +33,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         .actions(if is_matched {
             crate::pages::work::offer(&page, "advisory", id).await?
         } else {
-            Markup::default()
+            Html::default()
         })
         .lead(html! { span { (id) } " " (cvss(&advisory)) " " (exploited(&advisory)) });
     list.reply(page.render(heading, html! {
@@ -74,7 +74,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     }))
 }
 
-fn impact(advisory: &Value) -> Markup {
+fn impact(advisory: &Value) -> Html {
     let worst = advisory["vulnerabilities"][0]["description"]
         .or("The publisher does not describe the impact.");
     html! {
@@ -83,7 +83,7 @@ fn impact(advisory: &Value) -> Markup {
     }
 }
 
-fn vulnerabilities(advisory: &Value) -> Markup {
+fn vulnerabilities(advisory: &Value) -> Html {
     let table = Table::new("Vulnerabilities").columns(&["CVE", "Attack vector"]).numbers(&["CVSS"]);
     table.rows(advisory["vulnerabilities"].items(), |one| html! {
         td.wide {
@@ -96,7 +96,7 @@ fn vulnerabilities(advisory: &Value) -> Markup {
     })
 }
 
-fn remedies(page: &Page, advisory: &Value, exposures: &Value) -> Markup {
+fn remedies(page: &Page, advisory: &Value, exposures: &Value) -> Html {
     let fixes = exposures
         .items()
         .iter()
@@ -122,7 +122,7 @@ fn remedies(page: &Page, advisory: &Value, exposures: &Value) -> Markup {
     }
 }
 
-fn installed(advisory: &Value) -> Markup {
+fn installed(advisory: &Value) -> Html {
     let table = Table::new("Installed versions")
         .columns(&["Product", "Version", "Status"])
         .numbers(&["Devices"]);
@@ -136,7 +136,7 @@ fn installed(advisory: &Value) -> Markup {
     })
 }
 
-fn products(advisory: &Value) -> Markup {
+fn products(advisory: &Value) -> Html {
     let all = advisory["affected"].items().iter().chain(advisory["unaffected"].items());
     Table::new("Products").columns(&["Product", "Versions", "Status"]).rows(all, |product| html! {
         td { (product["name"].text()) small { (product["vendor"].text()) @if let Some(whole) = product["part_of"].as_str() { " · part of " (whole) } } }
@@ -145,7 +145,7 @@ fn products(advisory: &Value) -> Markup {
     })
 }
 
-fn publication(page: &Page, advisory: &Value) -> Markup {
+fn publication(page: &Page, advisory: &Value) -> Html {
     html! {
         dl.facts {
             (ui::fact("Publisher", advisory["publisher"].text()))
@@ -179,7 +179,7 @@ async fn explain(page: &Page, advisory: &str, list: &mut List<'_>) -> Result<Val
         }
     }
     let exposures = page.all(source).await?;
-    let column = |label, cell: fn(&Value) -> Markup| Supplement {
+    let column = |label, cell: fn(&Value) -> Html| Supplement {
         label,
         cells: exposures.items().iter().map(|one| (one["id"].plain(), cell(one))).collect(),
     };
@@ -187,11 +187,11 @@ async fn explain(page: &Page, advisory: &str, list: &mut List<'_>) -> Result<Val
     Ok(exposures)
 }
 
-fn product(exposure: &Value) -> Markup {
+fn product(exposure: &Value) -> Html {
     html! { (exposure["installed"]["name"].text()) small { (version(&exposure["installed"], "Version not observed")) } }
 }
 
-fn basis(exposure: &Value) -> Markup {
+fn basis(exposure: &Value) -> Html {
     html! {
         (exposure["reason"].text())
         small { @if !exposure["seen"].flag() { "Not seen on the network. " } (ui::sentence(exposure["priority"]["exploitation"]["because"].text())) }
@@ -199,7 +199,7 @@ fn basis(exposure: &Value) -> Markup {
     }
 }
 
-fn devices(page: &Page, list: &List<'_>) -> Markup {
+fn devices(page: &Page, list: &List<'_>) -> Html {
     let may_decide = page.may("PATCH", "/exposures/{id}") && list.total() > 0;
     html! {
         (list.table(may_decide.then_some("exposure")))

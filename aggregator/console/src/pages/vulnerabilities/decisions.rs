@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::pages::parts;
 use crate::prelude::*;
 
-fn fields() -> Markup {
+fn fields() -> Html {
     let states = [
         ("accepted", "Accept the risk"),
         ("mitigated", "Mitigated"),
@@ -20,12 +20,12 @@ fn fields() -> Markup {
     }
 }
 
-pub(super) fn bar() -> Markup {
+pub(super) fn bar() -> Html {
     let form = html! { div.fields { (fields()) } button.primary { "Record decision" } };
-    ui::selection_bar(&Markup::default(), &ui::selection_menu("Decide", &form))
+    ui::selection_bar(&Html::default(), &ui::selection_menu("Decide", &form))
 }
 
-pub(super) fn summary(treatment: &Value) -> Markup {
+pub(super) fn summary(treatment: &Value) -> Html {
     html! {
         @if let Some(state) = treatment["state"].as_str() {
             small {
@@ -38,7 +38,7 @@ pub(super) fn summary(treatment: &Value) -> Markup {
     }
 }
 
-pub(super) fn model_form(page: &Page, advisory: &Value) -> Markup {
+pub(super) fn model_form(page: &Page, advisory: &Value) -> Html {
     let models: BTreeSet<_> =
         advisory["installed"].items().iter().map(|product| product["name"].text()).collect();
     let action = Link::console("/vulnerabilities").join(advisory["id"].text()).join("model");

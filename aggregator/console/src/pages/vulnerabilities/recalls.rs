@@ -5,7 +5,7 @@ use crate::prelude::*;
 
 const NO_ACTION: &str = "The record names none. Follow the vendor's letter about this recall.";
 
-fn badges(recall: &Value) -> Markup {
+fn badges(recall: &Value) -> Html {
     html! {
         (ui::badge(if recall["open"].flag() { Tone::Info } else { Tone::Neutral }, recall["status"].or("Unknown"))) " "
         @match recall["class"].number() {
@@ -49,7 +49,7 @@ pub(super) async fn list(page: Page) -> Reply {
 }
 
 /// The number of devices at each site, if one page has them all.
-fn by_site(page: &Page, devices: &Value) -> Markup {
+fn by_site(page: &Page, devices: &Value) -> Html {
     let mut counts = std::collections::BTreeMap::<_, u64>::new();
     for device in devices.items().iter().filter(|_| page.shows_all(devices)) {
         *counts.entry(page.site_title(device["sites"][0].or("No site"))).or_default() += 1;

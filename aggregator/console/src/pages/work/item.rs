@@ -13,7 +13,7 @@ pub(in crate::pages) async fn offer(
     page: &Page,
     kind: &str,
     subject: &str,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let open = page
         .optional(Link::api("/work-items").with("subject", subject).with("status", "open"))
         .await?;
@@ -25,7 +25,7 @@ pub(in crate::pages) async fn offer(
     })
 }
 
-fn fields(item: &Value, choices: &Owners) -> Markup {
+fn fields(item: &Value, choices: &Owners) -> Html {
     let due = format!("{:.10}", item["due"].text());
     let fields = [
         ("due", "Due", due.as_str(), "date"),
@@ -130,7 +130,7 @@ pub(super) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Re
     )
 }
 
-fn subject(page: &Page, item: &Value) -> Markup {
+fn subject(page: &Page, item: &Value) -> Html {
     let id = item["subject"].text();
     html! {
         @match item["kind"].text() {

@@ -8,7 +8,7 @@ fn is_on_its_way(ticket: &Value) -> bool {
 }
 
 /// Empty without a ticket connector.
-pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Markup, Failure> {
+pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Html, Failure> {
     let answer = page.optional(Link::api("/tickets").join(subject)).await?;
     let offered =
         answer["connectors"].items().iter().filter(|_| page.may("POST", "/tickets/{subject}"));
@@ -33,7 +33,7 @@ pub(in crate::pages) async fn card(page: &Page, subject: &str) -> Result<Markup,
             }))
         }
     };
-    Ok(html! { @if !body.0.is_empty() { (ui::card("Ticket", body)) } })
+    Ok(html! { @if let Some(body) = ui::non_empty(body) { (ui::card("Ticket", body)) } })
 }
 
 pub(super) async fn create(page: Page, Path(subject): Path<String>, form: Form) -> Reply {

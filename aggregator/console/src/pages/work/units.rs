@@ -9,7 +9,7 @@ use crate::prelude::*;
 /// The devices that a note names.
 const NAMED_MAX: usize = 5;
 
-pub(in crate::pages) fn frame(page: &Page, list: &List<'_>, actions: Markup) -> Reply {
+pub(in crate::pages) fn frame(page: &Page, list: &List<'_>, actions: Html) -> Reply {
     page.render(
         Heading::new("Work").actions(actions),
         html! { (parts::tabs(page, "By device", &super::VIEWS)) (markable(page, list, Link::console("/work-items/units"))) },
@@ -42,7 +42,7 @@ pub(super) async fn supplements(
     let units = page
         .get_zoned(devices.fold(source, |link, (_, device)| link.and("device", device)))
         .await?;
-    let column = |label, cell: fn(&Page, &Value) -> Markup| Supplement {
+    let column = |label, cell: fn(&Page, &Value) -> Html| Supplement {
         label,
         cells: units
             .items()
@@ -53,14 +53,14 @@ pub(super) async fn supplements(
     Ok(vec![column("Network", network), column("Notes", notes)])
 }
 
-fn network(page: &Page, unit: &Value) -> Markup {
+fn network(page: &Page, unit: &Value) -> Html {
     html! {
         @if unit["last_seen"].is_string() { "Seen " (ui::ago(page, &unit["last_seen"])) } @else { "Not seen on the network" }
         small { (page.prose(unit["attachment"].text())) }
     }
 }
 
-fn notes(_: &Page, unit: &Value) -> Markup {
+fn notes(_: &Page, unit: &Value) -> Html {
     html! {
         @if unit["state"] == "open" {
             @if unit["idle"].items().is_empty() { span.muted { "No idle time known" } } @else { "Usually idle " (unit["idle"].plain()) }
@@ -71,7 +71,7 @@ fn notes(_: &Page, unit: &Value) -> Markup {
 }
 
 /// The filter bar and the rows, which the visitor may be allowed to mark.
-pub(super) fn markable(page: &Page, list: &List<'_>, action: Link) -> Markup {
+pub(super) fn markable(page: &Page, list: &List<'_>, action: Link) -> Html {
     let may_mark = page.may("PATCH", "/work-items/{id}");
     html! {
         (list.bar()) (list.tools(""))
@@ -79,7 +79,7 @@ pub(super) fn markable(page: &Page, list: &List<'_>, action: Link) -> Markup {
     }
 }
 
-fn marks() -> Markup {
+fn marks() -> Html {
     let note = html! {
         (Field::new("note", "What was done").hint("Added to the work item. Do not name patients.").text())
         button.primary name="mark" value="done" { "Save as done" }
@@ -89,7 +89,7 @@ fn marks() -> Markup {
         button name="mark" value="reopen" { "Mark open" }
         (ui::selection_menu("With a note", &note))
     };
-    ui::selection_bar(&Markup::default(), &buttons)
+    ui::selection_bar(&Html::default(), &buttons)
 }
 
 /// A note that begins with the names of the first few of its devices.

@@ -35,7 +35,8 @@ fn each_registrant_of_a_catalogued_vendor_gives_its_name_and_category() {
         .chain(expected.iter().map(|row| &row.vendor))
         .map(String::as_str)
         .collect();
-    let registry: BTreeSet<_> = crate::state::oui::registrants().map(str::trim).collect();
+    let registry: BTreeSet<_> =
+        crate::state::inventory::oui::registrants().map(str::trim).collect();
     let row = |registrant: &str| {
         let result = built_in(&format!("oui={registrant}"));
         Some(Row {

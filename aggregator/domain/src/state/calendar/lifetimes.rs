@@ -9,8 +9,8 @@ use std::time::Duration;
 use wardmesh_common::time::Timestamp;
 
 use crate::state::State;
-use crate::state::documents::{Document, Usage};
-use crate::state::sessions::Session;
+use crate::state::resources::documents::{Document, Usage};
+use crate::state::resources::sessions::Session;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 
@@ -135,13 +135,11 @@ impl State {
     }
 
     /// How far the calendar has gone back since a session began.
-    #[doc(hidden)]
     pub fn setback_of_session(&self, session: &Session) -> Duration {
         self.setback(&session.id())
     }
 
     /// How far the calendar has gone back since an expiring document was written.
-    #[doc(hidden)]
     pub fn setback_of_document(&self, row: &Document) -> Duration {
         self.setback(&document_name(row))
     }

@@ -160,7 +160,6 @@ impl Command {
     }
 
     /// Appends the bytes of [`encode`](Self::encode).
-    #[doc(hidden)]
     pub fn encode_into(&self, bytes: &mut Vec<u8>) -> Result<(), rancor::Error> {
         let envelope = rkyv::to_bytes::<rancor::Error>(&Envelope {
             apply_version: self.apply_version,

@@ -18,12 +18,10 @@ use crate::state::storage::record::record;
 pub(super) const KEY_SEPARATOR: &str = ": ";
 
 /// The member of `detail` that is also kept for each device.
-#[doc(hidden)]
 pub const LATEST: &str = "latest";
 
 /// The identity of a finding within a tenant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct AlertKey {
     /// The rule's name.
     pub rule: String,
@@ -70,7 +68,6 @@ record!(Endpoint { device, ip, mac });
 
 impl Endpoint {
     /// The IP address, or else the MAC address.
-    #[doc(hidden)]
     pub fn address(&self) -> Option<String> {
         self.ip.map(|ip| ip.to_string()).or_else(|| self.mac.map(|mac| mac.to_string()))
     }
@@ -95,7 +92,6 @@ record!(Facts { source, peer, transport, ports, protocol });
 
 /// One occurrence of a finding's cause.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Alert {
     /// The finding to raise or update.
     pub key: AlertKey,

@@ -17,7 +17,6 @@ const SHARDS: u64 = 4;
 
 /// Units of one product at one site that an advisory newly matches.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct NewExposure {
     pub advisory: String,
     pub product: String,
@@ -45,7 +44,6 @@ record!(NewExposure {
 });
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[doc(hidden)]
 pub enum Unit {
     Seen(DeviceId),
     /// Equipment that only a CMMS inventory knows, by its key there.
@@ -58,17 +56,14 @@ variants!(Unit { 1 => Seen, 2 => Listed });
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExposureDelta {
     /// By the hash of their group.
-    #[doc(hidden)]
     pub began: Vec<(u64, NewExposure)>,
     /// Hashes of a group and of its units that are no longer exposed.
-    #[doc(hidden)]
     pub ended: Vec<(u64, Vec<u64>)>,
 }
 
 record!(ExposureDelta { began, ended });
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Announced {
     pub tenant: TenantId,
     pub group: u64,

@@ -165,7 +165,6 @@ impl State {
     }
 
     /// The findings behind a campaign or an incident, limited to its sites. Empty for any other finding.
-    #[doc(hidden)]
     pub fn campaign_parts(&self, campaign: &Finding) -> Vec<Cow<'_, Finding>> {
         if !has_parts(&campaign.rule) {
             return Vec::new();

@@ -15,14 +15,12 @@ use crate::state::storage::record::{record, variants, words};
 use crate::state::storage::table::{Entity, Removable};
 
 /// The retained changes of all tenants, about 200 bytes each.
-#[doc(hidden)]
 pub const CHANGES_MAX: usize = 65_536;
 
 /// A removal walks the unhashed rows, so the oldest changes go in batches.
 const EVICTED_AT_ONCE: usize = 64;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Change {
     /// Counts from 1, without holes.
     pub number: u64,
@@ -45,7 +43,6 @@ impl Entity for Change {
 impl Removable for Change {}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Changed {
     Finding(FindingChange),
     Exposure(Box<NewExposure>),
@@ -59,7 +56,6 @@ variants!(Changed { 1 => Finding, 2 => Exposure, 3 => Audit, 4 => Notice });
 
 /// A finding at the time of a change. It is enough for a message after the finding was evicted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct FindingChange {
     pub id: FindingId,
     pub transition: Transition,
@@ -90,7 +86,6 @@ impl FindingChange {
 
 /// The kind of a finding's change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Transition {
     /// It was raised.
     Created,
@@ -177,19 +172,16 @@ impl State {
     }
 
     /// The retained changes of all tenants after a number, in order.
-    #[doc(hidden)]
     pub fn changes_after(&self, number: u64) -> impl Iterator<Item = &Change> {
         self.tables.changes.range((Excluded(number), Unbounded))
     }
 
     /// The number of the latest change; 0 before the first.
-    #[doc(hidden)]
     pub fn last_change(&self) -> u64 {
         self.tables.changes.keys().next_back().copied().unwrap_or(0)
     }
 
     /// The number of the latest change that is no longer retained; 0 if all are.
-    #[doc(hidden)]
     pub fn last_evicted_change(&self) -> u64 {
         self.tables.changes.keys().next().map_or(0, |first| first - 1)
     }

@@ -63,7 +63,6 @@ impl Entity for Context {
 }
 
 impl State {
-    #[doc(hidden)]
     pub fn context_of(&self, finding: &Finding) -> Option<&Context> {
         self.tables.finding_contexts.get(&finding.cause)
     }

@@ -46,7 +46,6 @@ pub struct Applied {
 record!(Applied { id, at });
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ExceptionCount {
     tenant: TenantId,
     id: String,
@@ -77,13 +76,11 @@ pub(in crate::state) const COUNT: Handler<Vec<Applied>> = Handler {
 };
 
 impl State {
-    #[doc(hidden)]
     pub fn exception_count(&self, tenant: &TenantId, id: &str) -> Option<&ExceptionCount> {
         self.tables.exception_counts.get(&(tenant.clone(), id.to_owned()))
     }
 
     /// Whether an occasion would raise its exception's count.
-    #[doc(hidden)]
     pub fn is_new_occasion(&self, tenant: &TenantId, applied: &Applied) -> bool {
         let known = self.exception_count(tenant, &applied.id);
         self.is_v4_or_later() && known.is_none_or(|known| applied.at.since(known.last) >= OCCASION)

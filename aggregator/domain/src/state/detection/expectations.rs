@@ -168,7 +168,6 @@ impl State {
 
     /// The ID of the exception by which a source may do what a rule reports to a target.
     /// A merged device has the expectations of its members.
-    #[doc(hidden)]
     pub fn expectation(
         &self,
         (tenant, site): (&TenantId, &SiteId),

@@ -31,7 +31,6 @@ words!(Role { Affected => "affected", Reached => "reached" });
 
 /// One device of a finding, at one site.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Member {
     pub(super) tenant: TenantId,
     pub(super) finding: FindingId,
@@ -123,7 +122,6 @@ impl State {
     }
 
     /// Whether a finding, or a site's part of one, has a device in a role.
-    #[doc(hidden)]
     pub fn involves(&self, finding: &Finding, role: Role, device: DeviceId) -> bool {
         if role == Role::Reached || has_parts(&finding.rule) {
             return self.members_of(finding, role).contains_key(&self.whole_of(device));
@@ -143,7 +141,6 @@ impl State {
     }
 
     /// The devices of a finding, or of a site's part of one, by the id that they are shown under.
-    #[doc(hidden)]
     pub fn members_of(&self, finding: &Finding, role: Role) -> BTreeMap<DeviceId, Cow<'_, Member>> {
         let rows = self.member_rows(finding, role, DeviceId::default());
         let mut rows: Vec<_> =
@@ -218,7 +215,6 @@ impl State {
 
     /// The sorted devices for which a finding is open, as a caller limited to some sites sees it.
     /// An incident is also open for the hosts that the intruder has entered.
-    #[doc(hidden)]
     pub fn open_devices(&self, finding: &Finding, sites: Option<&[SiteId]>) -> Vec<DeviceId> {
         if !finding.status.is_pending() || finding.severity == Severity::Informational {
             return Vec::new();

@@ -43,7 +43,6 @@ impl Entity for Handling {
 impl Removable for Handling {}
 
 impl State {
-    #[doc(hidden)]
     pub fn handling(&self, finding: &Finding) -> Option<&Handling> {
         self.tables.handlings.get(&(finding.cause.tenant.clone(), finding.id))
     }
@@ -103,7 +102,7 @@ pub(in crate::state) const CONCLUDE: Handler<(Triage, Verdict)> = Handler {
             if let Some(row) = state.tables.handlings.get_mut(&(tenant.clone(), *id)) {
                 row.verdict = Some(*verdict);
             }
-            state.note_deed(
+            state.append_audit(
                 call.entry.at,
                 (tenant, by, ""),
                 ("finding", id.to_string(), format!("verdict={verdict}")),

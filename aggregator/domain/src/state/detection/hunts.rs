@@ -19,14 +19,12 @@ use crate::state::{Feature, State};
 mod revision;
 
 pub(in crate::state) use revision::REVISE;
-#[doc(hidden)]
 pub use revision::{ListRevision, indicator_of};
 
 /// Indicators of one hunt.
 pub const LIST_ENTRIES_MAX: usize = 100_000;
 
 /// Bytes of one hunt's indicators, which travel in one command.
-#[doc(hidden)]
 pub const LIST_BYTES_MAX: usize = 7 << 20;
 
 /// Hits listed for one hunt. Further ones still raise findings.
@@ -46,7 +44,6 @@ const SILENT_AFTER: Duration = Duration::from_secs(60);
 
 /// The options of a hunt.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Options {
     /// Empty for every site.
     pub sites: Vec<SiteId>,
@@ -61,10 +58,8 @@ record!(Options { sites, since, is_lookup, watch_until });
 /// A request to start a hunt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewSearch {
-    #[doc(hidden)]
     pub options: Options,
     /// Canonical indicators, one a line. From apply version 5, [terms](super::indicator_terms) may follow each.
-    #[doc(hidden)]
     pub list: String,
 }
 
@@ -86,7 +81,6 @@ impl NewSearch {
 
 /// A period whose events were not available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Gap {
     pub from: Option<Timestamp>,
     pub until: Timestamp,
@@ -97,25 +91,17 @@ record!(Gap { from, until });
 /// The results of one stretch of events.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchReport {
-    #[doc(hidden)]
     pub hunt: u64,
     /// It is about events after the hunt's start.
-    #[doc(hidden)]
     pub is_live: bool,
     /// Must equal the stored cursor, so that no stretch counts twice.
-    #[doc(hidden)]
     pub after: EventRef,
     /// The new cursor; `None` at the end.
-    #[doc(hidden)]
     pub through: Option<EventRef>,
-    #[doc(hidden)]
     pub events: u64,
-    #[doc(hidden)]
     pub hits: Vec<IndicatorHit>,
-    #[doc(hidden)]
     pub gaps: Vec<Gap>,
     /// ClickHouse failed to return events that it should hold.
-    #[doc(hidden)]
     pub has_failed_read: bool,
 }
 
@@ -123,7 +109,6 @@ record!(SearchReport { hunt, is_live, after, through, events, hits, gaps, has_fa
 
 /// A hunt, without its indicators and hits.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Search {
     pub tenant: TenantId,
     /// The log index of its start.
@@ -399,7 +384,6 @@ impl State {
     }
 
     /// A tenant's hunts of every apply version, newest first.
-    #[doc(hidden)]
     pub fn searches(&self, tenant: &TenantId) -> Vec<Search> {
         let mut all: Vec<_> = self
             .hunts(tenant)
@@ -410,7 +394,6 @@ impl State {
         all
     }
 
-    #[doc(hidden)]
     pub fn search(&self, tenant: &TenantId, id: u64) -> Option<Search> {
         let key = (tenant.clone(), id);
         self.tables
@@ -421,7 +404,6 @@ impl State {
     }
 
     /// A hunt's indicators, one a line.
-    #[doc(hidden)]
     pub fn indicators_of(&self, search: &Search) -> std::borrow::Cow<'_, str> {
         if let Some(row) = self.tables.search_lists.get(&search.key()) {
             return row.list.as_str().into();
@@ -435,7 +417,6 @@ impl State {
         released.map(|indicator| format!("{indicator}\n")).collect()
     }
 
-    #[doc(hidden)]
     pub fn hits_of(&self, search: &Search) -> Vec<IndicatorHit> {
         let released =
             self.tables.hunts.get(&search.key()).into_iter().flat_map(|hunt| &hunt.progress.hits);

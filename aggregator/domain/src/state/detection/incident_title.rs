@@ -35,7 +35,6 @@ fn sequence(steps: &[&str]) -> String {
 
 impl State {
     /// The target of a step as its title names it: an internet domain, or else an address.
-    #[doc(hidden)]
     pub fn step_target(&self, step: &Finding) -> Option<String> {
         let is_outbound = catalogue::find(&step.rule)?.is_outbound;
         let named = step.detail.get(TARGET).filter(|_| is_outbound).cloned();

@@ -82,7 +82,6 @@ impl State {
     }
 
     /// The incident that a finding is a part of.
-    #[doc(hidden)]
     pub fn incident_of(&self, finding: &Finding) -> Option<&Finding> {
         self.finding(
             &finding.cause.tenant,

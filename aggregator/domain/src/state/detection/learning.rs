@@ -86,7 +86,6 @@ impl State {
     }
 
     /// The event time up to which a site's traffic is its baseline; `None` while it is learning.
-    #[doc(hidden)]
     pub fn baseline_end(&self, tenant: &TenantId, site: &SiteId) -> Option<Timestamp> {
         let recorded = self.tables.baseline_ends.get(&(tenant.clone(), site.clone()))?;
         self.has_learned(tenant, site, self.core.at).then_some(recorded.at)

@@ -15,32 +15,23 @@ pub(super) mod classified;
 pub(super) mod context;
 pub mod deviations;
 pub(super) mod disk_space;
-#[allow(missing_docs)]
 pub mod exceptions;
-#[allow(missing_docs)]
 pub mod expectations;
 pub mod finding_devices;
 pub mod findings;
 pub mod first_seen;
-#[allow(missing_docs)]
 pub mod handling;
 pub mod hunts;
 pub mod incident_title;
 mod independence;
-#[allow(missing_docs)]
 pub mod indicator_hits;
-#[doc(hidden)]
-#[allow(missing_docs)]
 pub mod indicator_terms;
 pub(super) mod intrusions;
 pub mod learning;
-#[allow(missing_docs)]
 pub mod notes;
-#[allow(missing_docs)]
 pub mod notices;
 mod outage_findings;
 pub mod outages;
-#[allow(missing_docs)]
 pub mod packet_links;
 pub mod peer_groups;
 pub(super) mod raise;
@@ -50,19 +41,13 @@ pub mod settings;
 pub mod sinks;
 mod site_part;
 mod spells;
-#[allow(missing_docs)]
 pub mod steps;
 pub(super) mod store;
-#[allow(missing_docs)]
 pub mod suppression_terms;
 pub mod suppressions;
-#[allow(missing_docs)]
 pub mod undo;
 pub(super) mod update;
-#[allow(missing_docs)]
 pub mod usage;
-pub(super) mod v1;
-#[allow(missing_docs)]
+pub mod v1;
 pub mod views;
-#[allow(missing_docs)]
 pub mod work;

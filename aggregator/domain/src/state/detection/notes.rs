@@ -53,7 +53,6 @@ impl Entity for Thread {
 
 impl State {
     /// A finding's notes, oldest first. A note from apply version 1 is the first.
-    #[doc(hidden)]
     pub fn notes_of(&self, finding: &Finding) -> Cow<'_, [Note]> {
         match self.tables.finding_threads.get(&finding.key()) {
             Some(thread) => Cow::Borrowed(&thread.notes),

@@ -73,7 +73,6 @@ impl Entity for Reminder {
 impl Removable for Reminder {}
 
 impl State {
-    #[doc(hidden)]
     pub fn has_reminded(&self, tenant: &TenantId, key: &str) -> bool {
         let row = self.tables.reminders.get(&(tenant.clone(), key.to_owned()));
         row.is_some_and(|row| row.until > self.core.at)

@@ -16,7 +16,7 @@ use wardmesh_common::time::Timestamp;
 use super::findings::{Cause, Finding, Status};
 use super::raise::{succeeded, watch};
 use crate::correlate::{Blindness, Outage, Subject, Verdict};
-use crate::state::fleet::sensors::Sensor;
+use crate::state::sensing::sensors::Sensor;
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped_to};
 use crate::state::{Entry, State};
 

@@ -11,7 +11,7 @@ use wardmesh_common::tls::authority::LIFE;
 
 use super::findings::Cause;
 use crate::correlate::{Blindness, Outage, Subject};
-use crate::state::fleet::sensors::Sensor;
+use crate::state::sensing::sensors::Sensor;
 use crate::state::{Entry, Feature, State};
 
 /// A sensor reports at least its health every minute; after five it is silent.

@@ -10,10 +10,10 @@ use crate::correlate::{
     CAMPAIGN, DEVICES_MAX, Named, NodeClock, Outage, RULES, Stay, Stays, Subject, Verdict, Watch,
     is_about_each, is_noticed, titles,
 };
-use crate::state::fleet::sensors::{ClockFault, Sensor};
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::identity::{self, Identity};
 use crate::state::receipt::Receipt;
+use crate::state::sensing::sensors::{ClockFault, Sensor};
 use crate::state::storage::text::clipped;
 use crate::state::{Entry, Feature, State};
 

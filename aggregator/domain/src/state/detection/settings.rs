@@ -20,7 +20,6 @@ const HOSTS_MAX: usize = 256;
 
 /// The job that a host is authorised to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum HostRole {
     /// A vulnerability or discovery scanner.
     Scanner,
@@ -52,11 +51,8 @@ words!(HostRole {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Authorisation {
     /// `None` means every site.
-    #[doc(hidden)]
     pub site: Option<SiteId>,
-    #[doc(hidden)]
     pub role: HostRole,
-    #[doc(hidden)]
     pub prefix: IpNet,
 }
 
@@ -72,17 +68,14 @@ impl Authorisation {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LearningPeriod {
     /// `None` means every site without a period of its own.
-    #[doc(hidden)]
     pub site: Option<SiteId>,
     /// `None` restores the default.
-    #[doc(hidden)]
     pub seconds: Option<u64>,
 }
 
 record!(LearningPeriod { site, seconds });
 
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct AuthorisedHost {
     pub role: HostRole,
     pub prefix: IpNet,
@@ -94,7 +87,6 @@ record!(AuthorisedHost { role, prefix, by, reason });
 
 /// The settings of one site, or of all.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct DetectionSettings {
     tenant: TenantId,
     pub site: Option<SiteId>,
@@ -220,14 +212,12 @@ impl State {
     }
 
     /// The time for which a site, and each device at it, is observed before deviations are reported.
-    #[doc(hidden)]
     pub fn learning_period(&self, tenant: &TenantId, site: &SiteId) -> Duration {
         let seconds = self.settings_at(tenant, site).find_map(|settings| settings.learning_seconds);
         seconds.map_or(LEARNING, Duration::from_secs)
     }
 
     /// The ID of the exception that gives an address one of these roles at a site.
-    #[doc(hidden)]
     pub fn authorisation(
         &self,
         tenant: &TenantId,

@@ -18,7 +18,6 @@ const ROWS_MAX: usize = 4 * SINKS_MAX;
 
 /// The protocol of a destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum SinkType {
     /// HTTP POST.
     Webhook,
@@ -36,7 +35,6 @@ words!(SinkType { Webhook => "webhook", Syslog => "syslog", Email => "email", Sp
 
 /// The encoding of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Format {
     /// Wardmesh's own JSON.
     Json,
@@ -69,7 +67,6 @@ words!(Format {
 
 /// A part of the change feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Topic {
     /// Changes of findings.
     Findings,
@@ -93,7 +90,6 @@ words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit
 
 /// The changes that a sink or stream receives.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Filter {
     pub topics: Vec<Topic>,
     /// Audit entries pass at any severity.
@@ -105,7 +101,6 @@ pub struct Filter {
 record!(Filter { topics, min_severity, sites });
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Settings {
     pub name: String,
     pub kind: SinkType,
@@ -137,7 +132,6 @@ record!(Settings {
 
 /// A position in the change feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub struct Cursor {
     /// The last change that was handled.
     pub change: u64,
@@ -148,7 +142,6 @@ pub struct Cursor {
 record!(Cursor { change, audit });
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Progress {
     pub cursor: Cursor,
     pub delivered: u64,
@@ -162,7 +155,6 @@ pub struct Progress {
 record!(Progress { cursor, delivered, delivered_at, missed, failure });
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Sink {
     pub tenant: TenantId,
     /// The log index of the settings. Progress made under other settings is ignored.
@@ -214,16 +206,12 @@ impl Scoped for Sink {
 /// A request to add a sink.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddSink {
-    #[doc(hidden)]
     pub settings: Settings,
     /// The destination for the audit log, without the parts that may be secret.
-    #[doc(hidden)]
     pub destination: String,
     /// Start at the oldest retained change.
-    #[doc(hidden)]
     pub backfill: bool,
     /// Take over the backlog of a sink of the same name.
-    #[doc(hidden)]
     pub replace: bool,
 }
 
@@ -232,7 +220,6 @@ record!(AddSink { settings, destination, backfill, replace });
 /// The progress of sinks, by generation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
-    #[doc(hidden)]
     pub sinks: Vec<(u64, Progress)>,
 }
 

@@ -56,7 +56,6 @@ fn least_unexplained(step: &Finding) -> Severity {
 
 impl State {
     /// The most severe of an incident's findings. Ties go to harm, then an attack's goal, a medical target and an earlier start.
-    #[doc(hidden)]
     pub fn gravest_step<'a>(
         &self,
         parts: impl IntoIterator<Item = &'a Finding>,
@@ -79,7 +78,6 @@ impl State {
     }
 
     /// Whether a step makes its incident worse: it harms a protected host, changes files, takes data or reaches a medical device.
-    #[doc(hidden)]
     pub fn is_harmful_step(&self, step: &Finding) -> bool {
         let is_harmful = match catalogue::find(&step.rule).and_then(|rule| rule.tactic()) {
             None | Some(Tactic::Discovery) => false,
@@ -90,7 +88,6 @@ impl State {
     }
 
     /// The hosts on which a step gave an intruder a session or ran commands.
-    #[doc(hidden)]
     pub fn entered_by(&self, step: &Finding) -> Vec<DeviceId> {
         if step.rule != "remote-administration"
             || step.severity < least_unexplained(step)

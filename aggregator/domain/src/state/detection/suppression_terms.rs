@@ -97,21 +97,18 @@ impl State {
         receipt
     }
 
-    #[doc(hidden)]
     pub fn terms_of(&self, suppression: &Suppression) -> Option<&Terms> {
         let table = Some(&self.tables.suppression_terms).filter(|table| table.len() > 0)?;
         table.get(&suppression.key()).map(|row| &row.terms)
     }
 
     /// Whether a suppression has started and not ended.
-    #[doc(hidden)]
     pub fn is_in_force(&self, suppression: &Suppression) -> bool {
         suppression.what.until > self.core.at
             && self.terms_of(suppression).is_none_or(|terms| terms.from <= Some(self.core.at))
     }
 
     /// Whether a scope and its terms cover a finding, at any time.
-    #[doc(hidden)]
     pub fn covers(&self, (scope, terms): (&Scope, Option<&Terms>), finding: &Finding) -> bool {
         self.hides(scope, finding)
             && terms.is_none_or(|Terms { hosts, target, .. }| {

@@ -37,7 +37,6 @@ pub const TRIAGE_MAX: usize = 1_000;
 
 /// One change to several findings, whichever revisions they have. `None` leaves a value as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Triage {
     /// If one of them does not exist, none changes.
     pub findings: Vec<FindingId>,
@@ -142,7 +141,7 @@ impl State {
         }
         let (tenant, about) = (finding.cause.tenant.clone(), finding.id.to_string());
         self.store_finding(finding);
-        self.note_deed(
+        self.append_audit(
             at,
             (&tenant, by, note.unwrap_or_default()),
             ("finding", about, triage.describe()),

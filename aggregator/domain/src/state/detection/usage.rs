@@ -8,7 +8,6 @@ use super::findings::{FINDINGS_MAX, Severity, Status};
 use super::first_seen::FIRSTS_MAX;
 use super::peer_groups::KINDS_MAX;
 use super::suppressions::SUPPRESSIONS_MAX;
-use crate::state::fleet::registry::{SENSORS_MAX, SITES_MAX};
 use crate::state::inventory::assets::ASSETS_MAX;
 use crate::state::inventory::bindings::BINDINGS_MAX;
 use crate::state::inventory::networks::NETWORKS_MAX;
@@ -16,6 +15,7 @@ use crate::state::inventory::serial_matches::SPECIMENS_MAX;
 use crate::state::resources::credentials::CREDENTIALS_MAX;
 use crate::state::resources::segmentation::GROUPS_MAX;
 use crate::state::resources::v1::policies::POLICIES_MAX;
+use crate::state::sensing::registry::{SENSORS_MAX, SITES_MAX};
 use crate::state::vulnerabilities::advisories::ADVISORIES_MAX;
 use crate::state::vulnerabilities::device_dispositions::TREATMENTS_MAX;
 use crate::state::vulnerabilities::dispositions::DISPOSITIONS_MAX;
@@ -58,7 +58,6 @@ fn largest_share<'a>(rows: impl Iterator<Item = &'a TenantId>) -> usize {
 
 impl State {
     /// The fill of every table whose limit can stop detection or refuse input. Rows that make room by themselves do not count.
-    #[doc(hidden)]
     pub fn usage(&self) -> Vec<Usage> {
         let (tables, now) = (&self.tables, self.core.at);
         let (findings, informational) = match self.is_v1() {

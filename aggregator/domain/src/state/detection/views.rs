@@ -104,7 +104,6 @@ impl Entity for SavedView {
 impl Removable for SavedView {}
 
 impl State {
-    #[doc(hidden)]
     pub fn saved_view(&self, tenant: &TenantId, name: &str) -> Option<&SavedView> {
         self.tables.saved_views.get(&(tenant.clone(), name.to_owned()))
     }

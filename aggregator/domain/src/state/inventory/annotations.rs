@@ -133,7 +133,6 @@ record!(AnnotationChange { device, set, remove_tags, note, remove_note });
 
 impl AnnotationChange {
     /// A note's text stays out of the audit log, so that removing the note removes it.
-    #[doc(hidden)]
     pub fn summary(&self) -> String {
         let tags = self
             .set
@@ -239,17 +238,14 @@ pub(in crate::state) const REMOVE_RULE: Handler<String> = Handler {
 };
 
 impl State {
-    #[doc(hidden)]
     pub fn custom_fields<'a>(&'a self, tenant: &TenantId) -> impl Iterator<Item = &'a CustomField> {
         self.tables.custom_fields.in_row_order().filter(move |field| field.tenant == *tenant)
     }
 
-    #[doc(hidden)]
     pub fn label_rules<'a>(&'a self, tenant: &TenantId) -> impl Iterator<Item = &'a LabelRule> {
         self.tables.label_rules.in_row_order().filter(move |rule| rule.tenant == *tenant)
     }
 
-    #[doc(hidden)]
     pub fn listed_values(&self, tenant: &TenantId, key: &str) -> Option<&Values> {
         self.tables.listed_values.get(&(tenant.clone(), key.to_owned())).map(|row| &row.values)
     }

@@ -70,7 +70,6 @@ impl Listed {
     }
 
     /// What the list says of its device.
-    #[doc(hidden)]
     pub fn values(&self) -> Vec<(Field, String)> {
         let numbers = [(Field::AssetTag, &self.asset_tag), (Field::Serial, &self.serial)];
         let numbers = numbers.into_iter().map(|(field, value)| (field, value.clone()));
@@ -78,7 +77,6 @@ impl Listed {
     }
 
     /// False for equipment that is retired, or only planned.
-    #[doc(hidden)]
     pub fn is_in_service(&self) -> bool {
         let stage = self.value(Field::Lifecycle);
         ![Lifecycle::Retired, Lifecycle::Proposed].iter().any(|one| stage == Some(one.as_str()))

@@ -411,7 +411,6 @@ impl State {
     }
 
     /// Where a device is attached, or was last, at the site where it was last seen.
-    #[doc(hidden)]
     pub fn attachment_of<'a>(&'a self, device: &Device) -> Option<(&'a SiteId, &'a Attachment)> {
         let here = device.sites.iter().max_by_key(|here| here.last_seen)?;
         let places = self.stations_of(device).filter_map(|row| Some((&row.site, row.current()?)));
@@ -421,7 +420,6 @@ impl State {
     }
 
     /// All places of a device, the latest first.
-    #[doc(hidden)]
     pub fn attachments_of<'a>(&'a self, device: &Device) -> Vec<(&'a SiteId, &'a Attachment)> {
         let mut all: Vec<_> = self
             .stations_of(device)

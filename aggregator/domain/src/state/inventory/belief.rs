@@ -52,7 +52,6 @@ pub struct Beliefs {
 record!(Beliefs { verdicts, changed, lasted });
 
 impl Device {
-    #[doc(hidden)]
     pub fn belief(&self) -> &Belief {
         static NONE: Belief = Belief { set_aside: Vec::new(), conflicts: Vec::new() };
         self.annex().map_or(&NONE, |annex| &annex.belief)
@@ -68,7 +67,6 @@ impl Device {
     }
 
     /// Its evidence, without what is set aside.
-    #[doc(hidden)]
     pub fn believed(&self) -> impl Iterator<Item = &Evidence> + Clone {
         let belief = self.belief();
         self.evidence.iter().filter(|one| belief.accepts(one.source.as_str(), one.first_seen))
@@ -87,14 +85,12 @@ impl Device {
 
     /// Whether the record has accepted an update, and the old version was not reported since.
     /// Release 0.3.0 accepted a version at its first report, so it need not have lasted.
-    #[doc(hidden)]
     pub fn has_accepted_update(&self, old: &Evidence, new: &Evidence) -> bool {
         new.first_seen > old.last_seen
             && self.records_version(new.source.as_str(), &new.value, new.first_seen)
     }
 
     /// Its facts, without what is set aside.
-    #[doc(hidden)]
     pub fn believed_facts(&self) -> impl Iterator<Item = &Fact> + Clone {
         let belief = self.belief();
         self.profile().facts.iter().filter(|one| belief.accepts(one.key(), one.first_seen))

@@ -130,7 +130,6 @@ impl Binding {
 
 /// Entries of a router's ARP table or a DHCP server's lease table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AddressTable {
     /// The site of the addresses.
     pub site: SiteId,
@@ -141,7 +140,6 @@ pub struct AddressTable {
 record!(AddressTable { site, entries });
 
 impl AddressTable {
-    #[doc(hidden)]
     pub const fn new(site: SiteId, entries: Vec<(IpAddr, MacAddress)>) -> Self {
         Self { site, entries }
     }
@@ -275,7 +273,6 @@ impl State {
     }
 
     /// The rows that have held an address of a site, in order, each with the end of its lease.
-    #[doc(hidden)]
     pub fn holders_of(
         &self,
         tenant: &TenantId,

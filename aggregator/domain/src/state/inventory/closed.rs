@@ -10,13 +10,11 @@ use crate::state::storage::pages::Slot;
 
 impl Device {
     /// Whether every site that saw it is retired.
-    #[doc(hidden)]
     pub fn is_at_retired_site(&self) -> bool {
         self.annex().is_some_and(|annex| annex.is_at_retired_site)
     }
 
     /// Whether it belongs to the fleet as it is now: it is neither an external host nor left at a retired site.
-    #[doc(hidden)]
     pub fn is_counted(&self) -> bool {
         !self.is_external() && !self.is_at_retired_site()
     }

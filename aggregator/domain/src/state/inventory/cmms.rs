@@ -20,25 +20,20 @@ use crate::state::actor::Scoped;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable, Table};
 
-#[allow(missing_docs)]
 mod change;
 
-#[doc(hidden)]
 pub use change::Join;
 pub(in crate::state) use change::{CHANGE, JOIN};
 pub use change::{Joins, ListChange};
 
 /// The list of an import that names neither a site nor a list.
-#[doc(hidden)]
 pub const DEFAULT_LIST: &str = "default";
 
 /// Bytes of an entry's key, without the counter of a repeated one.
-#[doc(hidden)]
 pub const KEY_LENGTH_MAX: usize = 100;
 
 /// A list's summary. It exists while the list has entries.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct List {
     pub tenant: TenantId,
     pub name: String,
@@ -78,7 +73,6 @@ impl Scoped for List {
 
 /// The identifiers of an entry that [`Listed`] has no field for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Locator {
     /// Unique in its list.
     pub key: String,
@@ -90,7 +84,6 @@ pub struct Locator {
 record!(Locator { key, site, other_macs, ip });
 
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct ListEntry {
     pub list: String,
     pub locator: Locator,
@@ -132,7 +125,6 @@ impl Removable for ListedDevice {}
 
 /// An entry of either apply version.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Item<'a> {
     pub list: &'a str,
     /// Unique in its list.
@@ -143,7 +135,6 @@ pub struct Item<'a> {
 
 /// The lists of all tenants at one moment, for use without the state's lock.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Lists {
     lists: Table<List>,
     entries: Table<ListEntry>,
@@ -224,7 +215,6 @@ fn items<'a>(
 }
 
 impl State {
-    #[doc(hidden)]
     pub fn lists(&self) -> Lists {
         let tables = &self.tables;
         Lists {
@@ -235,13 +225,11 @@ impl State {
     }
 
     /// As [`Lists::print`], without a copy of the tables.
-    #[doc(hidden)]
     pub fn lists_print(&self) -> u64 {
         self.tables.lists.sum().wrapping_add(self.tables.assets.sum())
     }
 
     /// A tenant's entries after a list and key.
-    #[doc(hidden)]
     pub fn listed_after<'a>(
         &'a self,
         tenant: &TenantId,
@@ -251,7 +239,6 @@ impl State {
     }
 
     /// The device of an entry, if only the IP address links them.
-    #[doc(hidden)]
     pub fn device_at_address(&self, entry: &ListEntry) -> Option<Cow<'_, Device>> {
         let Asset { tenant, listed, .. } = &entry.asset;
         let id = listed.device.filter(|_| entry.locator.ip.is_some() && listed.mac.is_none())?;
@@ -268,13 +255,11 @@ impl State {
     }
 
     /// The number of entries that the cluster can still take.
-    #[doc(hidden)]
     pub fn room_in_lists(&self) -> usize {
         ASSETS_MAX.saturating_sub(self.tables.list_entries.len())
     }
 
     /// A test for whether a list names a device or one of its parts.
-    #[doc(hidden)]
     pub fn listed_devices<'a>(&'a self, tenant: &TenantId) -> impl Fn(&Device) -> bool + use<'a> {
         let old =
             latest(&self.tables.assets, tenant).into_iter().filter_map(|asset| asset.listed.device);

@@ -125,7 +125,6 @@ impl Device {
         &mut self.story.get_or_insert_default().extension
     }
 
-    #[doc(hidden)]
     pub fn profile(&self) -> &Profile {
         static EMPTY: LazyLock<Profile> = LazyLock::new(Profile::default);
         self.extension().map_or_else(|| &*EMPTY, |extension| &extension.profile)
@@ -135,7 +134,6 @@ impl Device {
         &mut self.extension_mut().profile
     }
 
-    #[doc(hidden)]
     pub fn is_hl7_relay(&self) -> bool {
         self.extension().is_some_and(|extension| extension.relays_hl7)
     }

@@ -61,7 +61,6 @@ record!(Label { device, expected, speaker, values });
 
 impl Label {
     /// The values in the words of the audit log.
-    #[doc(hidden)]
     pub fn told(&self) -> String {
         let told = self.values.iter().map(|(field, value)| match value.as_str() {
             "" => format!("{field} taken back"),
@@ -128,10 +127,8 @@ pub(in crate::state) const LABEL: Handler<Label> = Handler {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CategoryLabel {
     /// The device and its other labels.
-    #[doc(hidden)]
     pub label: Label,
     /// `None` removes the category label.
-    #[doc(hidden)]
     pub category: Option<Category>,
 }
 

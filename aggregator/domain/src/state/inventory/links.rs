@@ -59,7 +59,6 @@ pub(in crate::state) const REGROUP: Handler<Vec<Regrouping>> = Handler {
 };
 
 impl Device {
-    #[doc(hidden)]
     pub fn link(&self) -> Option<Link> {
         self.annex()?.link
     }
@@ -88,13 +87,11 @@ impl State {
     }
 
     /// Whether the leader's merge of a row into another would be carried out.
-    #[doc(hidden)]
     pub fn may_link(&self, tenant: &TenantId, to: DeviceId, row: DeviceId) -> bool {
         self.whole_of(row) == row && self.may_join(tenant, to, row)
     }
 
     /// The members of a merged device that evidence, and no person, put there.
-    #[doc(hidden)]
     pub fn merged_by_evidence(&self, whole: &Device) -> &[DeviceId] {
         let row = self.tables.wholes.get(&(whole.tenant.clone(), whole.id));
         row.filter(|_| self.whole_of(whole.id) == whole.id).map_or(&[], |row| &row.found)

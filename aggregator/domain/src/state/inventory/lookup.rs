@@ -13,13 +13,11 @@ use super::plan::{Plan, Realm, is_global};
 use crate::state::State;
 
 impl State {
-    #[doc(hidden)]
     pub fn network(&self, tenant: &TenantId, site: &SiteId, prefix: IpNet) -> Option<&SiteNetwork> {
         self.tables.networks.get(&(tenant.clone(), site.clone(), prefix))
     }
 
     /// Whether an address is external at every site of a tenant.
-    #[doc(hidden)]
     pub fn is_external_everywhere(&self, tenant: &TenantId, ip: IpAddr) -> bool {
         if self.is_v1() {
             return is_public(&ip);
@@ -28,7 +26,6 @@ impl State {
     }
 
     /// A prefix in a change that is shared or public, before or after it.
-    #[doc(hidden)]
     pub fn spanning_prefix(&self, tenant: &TenantId, change: &NetworkChange) -> Option<IpNet> {
         let removed = change.remove.iter().map(|(site, prefix)| (site, *prefix));
         let keys = change.set.iter().map(|network| (&network.site, network.prefix)).chain(removed);
@@ -41,7 +38,6 @@ impl State {
     }
 
     /// The MAC address that an import bound an address to, if that binding still holds.
-    #[doc(hidden)]
     pub fn imported_mac(&self, tenant: &TenantId, site: &SiteId, ip: IpAddr) -> Option<MacAddress> {
         let at = self.site(tenant, site)?.last_event.unwrap_or_default();
         self.tenure(Realm { tenant, site }, ip, at)
@@ -50,7 +46,6 @@ impl State {
     }
 
     /// Whether a MAC address is a router's, and the IP address is not known to be that router's own.
-    #[doc(hidden)]
     pub fn is_forwarded_by(
         &self,
         tenant: &TenantId,

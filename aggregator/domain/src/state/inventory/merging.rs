@@ -102,7 +102,6 @@ impl State {
     }
 
     /// The devices that people merged into one, each with the parts that it brought along.
-    #[doc(hidden)]
     pub fn merged_by_hand(&self, device: &Device) -> Vec<(DeviceId, Vec<DeviceId>)> {
         let Some(whole) = self.tables.wholes.get(&device.key()) else { return Vec::new() };
         let mut all: Vec<_> =
@@ -148,7 +147,6 @@ impl State {
     }
 
     /// The device that an ID means after merges, as [`Self::shared_devices`] gives it.
-    #[doc(hidden)]
     #[must_use]
     pub fn shared_device(&self, tenant: &TenantId, id: DeviceId) -> Option<Arc<Device>> {
         let key = Bound::Included((tenant.clone(), self.whole_of(id)));
@@ -163,7 +161,6 @@ impl State {
     }
 
     /// All devices of a tenant as they are shown. `state` locks the state, which is held only while references are taken.
-    #[doc(hidden)]
     pub fn scan_devices<Locked: Deref<Target = Self>>(
         state: impl Fn() -> Locked,
         tenant: &TenantId,

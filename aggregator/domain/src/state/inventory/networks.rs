@@ -38,7 +38,6 @@ impl Record for IpNet {
 
 /// A prefix of a site.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Network {
     /// The site that owns it.
     pub site: SiteId,
@@ -74,7 +73,6 @@ impl Network {
     }
 
     /// The reason why this network cannot be stored, if there is one.
-    #[doc(hidden)]
     pub fn fault(&self) -> Option<String> {
         let prefix = self.prefix;
         if prefix != prefix.trunc() {
@@ -94,7 +92,6 @@ impl Network {
 
 /// A stored network.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SiteNetwork {
     /// The tenant of its site.
     pub tenant: TenantId,
@@ -131,7 +128,6 @@ impl Scoped for SiteNetwork {
 
 /// A change of networks, applied whole or not at all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NetworkChange {
     /// Networks to create or replace.
     pub set: Vec<Network>,

@@ -124,7 +124,6 @@ impl State {
     }
 
     /// The configured network of a device's latest address at its latest site.
-    #[doc(hidden)]
     pub fn network_of_device<'a>(&'a self, device: &'a Device) -> Option<&'a Network> {
         let here = device.sites.iter().max_by_key(|presence| presence.last_seen)?;
         let addresses = device.ips.iter().filter(|address| address.last_seen >= here.first_seen);

@@ -22,7 +22,6 @@ pub(crate) const ANSWERED: [Field; 6] =
 /// A broad group of device classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Category {
     /// Medical devices and clinical systems.
     Medical,
@@ -45,7 +44,6 @@ words!(Category {
 });
 
 impl Category {
-    #[doc(hidden)]
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|category| category.as_str() == name)
     }
@@ -53,7 +51,6 @@ impl Category {
 
 /// The classification data in a device's row. Empty under apply version 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Profile {
     /// Values that `Device::evidence` does not hold already.
     pub facts: Vec<Fact>,
@@ -76,7 +73,6 @@ record!(Profile { facts, changes, is_answered, answers, former, turned, contacts
 
 /// A committed classification.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Answers {
     /// `Device::input_hash` at the time.
     pub(crate) input: u64,
@@ -109,7 +105,6 @@ impl Answers {
 
 /// What follows from a device's class and product.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Traits {
     pub(crate) category: Option<Category>,
     /// Per mille.
@@ -236,32 +231,27 @@ impl Device {
     }
 
     /// `None` under apply version 1, and until the device is first classified.
-    #[doc(hidden)]
     pub fn answers(&self) -> Option<&Answers> {
         self.profile().answers.as_ref()
     }
 
     /// Whether it has no class and is protected as equipment, because it is in a clinical network.
-    #[doc(hidden)]
     pub fn is_presumed_equipment(&self) -> bool {
         self.answers().is_some_and(|answers| answers.traits.fixed_function)
             && self.decided(Field::Class).is_none()
     }
 
     /// The classifier's answer for a field, even where a label overrides it.
-    #[doc(hidden)]
     pub fn answer(&self, field: Field) -> Option<&Evidence> {
         self.answers()?.get(field)
     }
 
     /// The believed evidence, then the classifier's answers.
-    #[doc(hidden)]
     pub fn evidence_and_answers(&self) -> impl Iterator<Item = &Evidence> + Clone {
         self.believed().chain(self.answers().into_iter().flat_map(|answers| &answers.values))
     }
 
     /// The answers that the stored evidence does not repeat, each with the sightings of its source.
-    #[doc(hidden)]
     pub fn derived_evidence(&self) -> Vec<Evidence> {
         let answers = self.answers().into_iter().flat_map(|answers| &answers.values);
         let derived =
@@ -285,7 +275,6 @@ impl Device {
     }
 
     /// The manual label of a field, or else its CMMS value.
-    #[doc(hidden)]
     pub fn label_of(&self, field: Field) -> Option<&Evidence> {
         let labels = self.evidence.iter().filter(|one| one.field == field && one.source.is_given());
         labels.max_by_key(|label| label.weight)
@@ -297,7 +286,6 @@ impl Device {
 
     /// Whether a field has a value, ignoring case. A vendor or model also matches as it was reported, so
     /// a selector keeps its devices when new knowledge normalises the name.
-    #[doc(hidden)]
     pub fn has_value(&self, field: Field, wanted: &str) -> bool {
         let is_wanted = |known: &&Evidence| known.value.eq_ignore_ascii_case(wanted);
         let Some(shown) = self.best(field) else { return false };
@@ -312,19 +300,16 @@ impl Device {
     }
 
     /// The heaviest stored evidence for a field, without the classifier's answer.
-    #[doc(hidden)]
     pub fn reported(&self, field: Field) -> Option<&Evidence> {
         evidence::best_of(self.believed().filter(|known| known.field == field))
     }
 
     /// The answers for a field that traffic has replaced, oldest first.
-    #[doc(hidden)]
     pub fn former_answers(&self, field: Field) -> impl DoubleEndedIterator<Item = &Evidence> {
         self.profile().former.iter().filter(move |former| former.field == field)
     }
 
     /// Whether traffic has ever changed the answer for a field.
-    #[doc(hidden)]
     pub fn has_former(&self, field: Field) -> bool {
         self.former_answers(field).next().is_some()
     }

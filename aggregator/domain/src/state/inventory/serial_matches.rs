@@ -78,7 +78,6 @@ impl Device {
     }
 
     /// Whether one attribute says the numbers of several devices, as the dock of a ward's glucose meters does.
-    #[doc(hidden)]
     pub fn speaks_for_several(&self) -> bool {
         let is_other = |one: &Evidence| {
             self.serials().any(|other| other.source == one.source && other.value != one.value)

@@ -79,7 +79,6 @@ pub(crate) fn values(row: &Device) -> impl Iterator<Item = Value<'_>> + Clone {
 
 /// The effect of an established use on a row's record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Sharing {
     /// A balancer or proxy: the contents of its calls are its clients'.
     Calls,
@@ -133,7 +132,6 @@ record!(Parting { pair, leaving });
 
 /// One of the leader's changes. None overrides a person's merge or split.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Rearrangement {
     Share(Share),
     /// The pair stays apart until the leader joins it.
@@ -168,7 +166,6 @@ impl Identity {
     }
 }
 
-#[doc(hidden)]
 impl Device {
     pub fn facts_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a Fact> + Clone {
         self.profile().facts.iter().filter(move |fact| fact.key() == key)
@@ -258,7 +255,6 @@ impl Device {
 
 impl State {
     /// The rows of the device that a row belongs to, the one with the device's ID first.
-    #[doc(hidden)]
     pub fn members<'a>(
         &'a self,
         tenant: &'a TenantId,
@@ -270,7 +266,6 @@ impl State {
     }
 
     /// Whether a pair is one device, and no person's merge has made it so.
-    #[doc(hidden)]
     pub fn may_part(&self, tenant: &TenantId, Pair { row, host }: Pair) -> bool {
         let whole = self.whole_of(row);
         let Some(whole) = self.device(tenant, whole).filter(|_| whole == self.whole_of(host))

@@ -87,10 +87,8 @@ impl Hash for Source {
 
 impl Source {
     /// A CMMS inventory.
-    #[doc(hidden)]
     pub const INVENTORY: Self = Self(&"people.inventory");
     /// A software bill of materials. Never stored.
-    #[doc(hidden)]
     pub const SBOM: Self = Self(&"sbom");
 
     /// The attribute's key, `dicom.calling_ae`.
@@ -112,7 +110,6 @@ impl Source {
     }
 
     /// The source for any key. Once there are [`NAMED_MAX`] sources, new keys share one.
-    #[doc(hidden)]
     pub fn named(key: &str) -> Self {
         let mut interned = INTERNED.lock();
         let has_room = interned.len() < NAMED_MAX || interned.contains_key(key);
@@ -125,7 +122,6 @@ impl Source {
     }
 
     /// The service, if this is an answer about look-alikes.
-    #[doc(hidden)]
     pub fn look_alike_service(self) -> Option<&'static str> {
         self.as_str().strip_prefix(LOOK_ALIKES)
     }

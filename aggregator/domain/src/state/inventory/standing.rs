@@ -100,7 +100,6 @@ impl Period {
 }
 
 impl Evidence {
-    #[doc(hidden)]
     pub const fn period(&self) -> Period {
         Period { first: self.first_seen, last: self.last_seen, sightings: self.sightings }
     }

@@ -33,7 +33,6 @@ impl<'a> Surroundings<'a> {
     }
 
     /// Adds tags, and replaces the values of fields.
-    #[doc(hidden)]
     pub fn add(&mut self, values: &'a Values) {
         self.tags.extend(values.tags.iter().map(String::as_str));
         self.fields
@@ -88,7 +87,6 @@ impl LabelRule {
 
 impl State {
     /// Changes whenever the surroundings of many devices may have.
-    #[doc(hidden)]
     pub fn surroundings_hash(&self) -> [u64; 4] {
         let tables = &self.tables;
         [
@@ -100,7 +98,6 @@ impl State {
     }
 
     /// A person's entry outranks an equipment list's, that a switch's location, and that a rule. A narrower rule outranks a wider one.
-    #[doc(hidden)]
     pub fn surroundings<'a>(&'a self, device: &Device) -> Surroundings<'a> {
         let (tenant, mut around) = (
             &device.tenant,

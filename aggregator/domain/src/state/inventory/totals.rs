@@ -25,7 +25,6 @@ impl State {
     }
 
     /// Devices at each site of a tenant, counted like [`Self::device_count`].
-    #[doc(hidden)]
     pub fn devices_by_site(&self, tenant: &TenantId) -> BTreeMap<SiteId, u64> {
         let mut counts: BTreeMap<_, _> =
             self.sites(tenant).map(|site| (site.id.clone(), site.devices)).collect();

@@ -51,7 +51,6 @@ fn units(words: &Words<'_>, event: &ArchivedEvent) -> Vec<String> {
 }
 
 impl Device {
-    #[doc(hidden)]
     pub fn receives_hl7(&self) -> bool {
         self.services
             .iter()
@@ -66,14 +65,12 @@ fn reporters(unit: DeviceId) -> String {
 impl State {
     /// The hosts that sent messages about a unit without identifying themselves as that unit. Only
     /// the first few at each of the unit's sites are kept. Since apply version 3.
-    #[doc(hidden)]
     pub fn reporters_of(&self, unit: &Device) -> Vec<DeviceId> {
         let sites = unit.sites.iter().map(|here| &here.site);
         sites.flat_map(|site| self.reporters_at(&unit.tenant, site, unit.id)).collect()
     }
 
     /// The same at one site, for a device's ID.
-    #[doc(hidden)]
     pub fn reporters_at<'a>(
         &'a self,
         tenant: &'a TenantId,

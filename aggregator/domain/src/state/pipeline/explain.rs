@@ -48,7 +48,6 @@ impl Device {
     /// Whether the device is a virtual or real router. A router that has forwarded for just one
     /// address counts only if it has another on-link address, because a scanner with unusual TTLs
     /// seems to forward its own packets.
-    #[doc(hidden)]
     pub fn is_gateway(&self) -> bool {
         let has_other_address = |guest| self.ips.iter().any(|own| own.on_link && own.ip != guest);
         self.mac().is_some_and(is_virtual)

@@ -275,19 +275,16 @@ impl Replay {
 
 impl State {
     /// Clears the recorded flows and enables recording for the following commands.
-    #[doc(hidden)]
     pub fn record_flows(&mut self) {
         self.scratch.flows.restart();
     }
 
-    #[doc(hidden)]
     pub const fn recorded_flows(&self) -> &Flows {
         &self.scratch.flows
     }
 
     /// The row of a flow's target: the station with the target MAC address if the target IP address
     /// is its own, or else the row that held that IP address at the time of the flow.
-    #[doc(hidden)]
     pub fn responder_of(&self, tenant: &TenantId, site: &SiteId, flow: &Flow) -> Option<DeviceId> {
         let realm = Realm { tenant, site };
         let peer =

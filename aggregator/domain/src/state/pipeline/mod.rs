@@ -39,7 +39,6 @@ mod bonds;
 mod chassis;
 pub(super) mod equipment;
 mod explain;
-#[allow(missing_docs)]
 pub mod flows;
 mod further;
 mod health;

@@ -57,7 +57,6 @@ impl Entity for Whereabouts {
 impl Device {
     /// The unit that this device's HL7 messages describe as their sender, unless the device is a
     /// relay.
-    #[doc(hidden)]
     pub fn hosted_unit(&self) -> Option<DeviceId> {
         self.extension().filter(|extension| !extension.relays_hl7)?.own_unit
     }

@@ -18,10 +18,10 @@ use wardmesh_common::wire::v1::{ArchivedEvent, Batched};
 use super::merge::Window;
 use crate::state::detection::settings::Authorised;
 use crate::state::effects::Effects;
-use crate::state::fleet::sensors::Sensor;
 use crate::state::inventory::batch_keys::Words;
 use crate::state::inventory::identity::{Identities, Mark};
 use crate::state::inventory::track::{News, Place};
+use crate::state::sensing::sensors::Sensor;
 
 /// The counters, time spans and device lists accumulated over one batch.
 #[derive(Debug, Default)]

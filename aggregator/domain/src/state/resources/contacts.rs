@@ -10,7 +10,6 @@ use crate::state::storage::table::Entity;
 
 /// A group of hospital staff.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Team {
     /// Security operations.
     Security,
@@ -35,13 +34,9 @@ words!(Team {
 /// A desk or person, with a phone number, an e-mail address or both.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contact {
-    #[doc(hidden)]
     pub team: Team,
-    #[doc(hidden)]
     pub name: String,
-    #[doc(hidden)]
     pub phone: Option<String>,
-    #[doc(hidden)]
     pub email: Option<String>,
 }
 
@@ -88,7 +83,6 @@ impl State {
         Receipt::Accepted
     }
 
-    #[doc(hidden)]
     pub fn contacts(&self, tenant: &TenantId, site: &SiteId) -> &[Contact] {
         self.tables.contacts.get(&(tenant.clone(), site.clone())).map_or(&[], |row| &row.contacts)
     }

@@ -71,7 +71,6 @@ impl fmt::Debug for Content {
 
 /// A stored document.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Document {
     /// Its owner.
     pub tenant: TenantId,
@@ -145,7 +144,7 @@ pub(in crate::state) const WRITE: Handler<Batch> = Handler {
             (&receipt, &batch.entry)
         {
             let Actor { tenant, by, reason } = call.actor;
-            state.note_deed(
+            state.append_audit(
                 call.entry.at,
                 (tenant, by, reason),
                 (what, about.clone(), detail.clone()),
@@ -214,7 +213,6 @@ impl Batch {
 
 impl State {
     /// A tenant's documents of one kind in key order, without expired ones.
-    #[doc(hidden)]
     pub fn documents(&self, tenant: &TenantId, kind: &str) -> impl Iterator<Item = &Document> {
         let from = Bound::Included((tenant.clone(), kind.to_owned(), String::new()));
         let rows = self.tables.documents.range((from, Bound::Unbounded));
@@ -223,14 +221,12 @@ impl State {
     }
 
     /// Changes with a tenant's documents of one kind. It reads each of them.
-    #[doc(hidden)]
     pub fn documents_print(&self, tenant: &TenantId, kind: &str) -> (usize, u64) {
         let rows = self.documents(tenant, kind);
         rows.fold((0, 0), |(count, latest), row| (count + 1, latest.max(row.revision)))
     }
 
     /// One document, unless it has expired.
-    #[doc(hidden)]
     pub fn document(&self, tenant: &TenantId, kind: &str, key: &str) -> Option<&Document> {
         let row = self.tables.documents.get(&(tenant.clone(), kind.to_owned(), key.to_owned()));
         row.filter(|row| !self.has_expired(row))

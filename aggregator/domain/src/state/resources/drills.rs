@@ -22,9 +22,7 @@ const DRILLS_MAX: usize = 20_000;
 /// An exercise, and the site scope of the participant who starts it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DrillStart {
-    #[doc(hidden)]
     pub exercise: String,
-    #[doc(hidden)]
     pub sites: Vec<SiteId>,
 }
 
@@ -33,11 +31,8 @@ record!(DrillStart { exercise, sites });
 /// A choice. Steps and choices count from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DrillAnswer {
-    #[doc(hidden)]
     pub drill: u64,
-    #[doc(hidden)]
     pub step: u8,
-    #[doc(hidden)]
     pub choice: u8,
 }
 
@@ -82,7 +77,6 @@ pub(in crate::state) const ANSWER: Handler<DrillAnswer> = Handler {
 
 impl State {
     /// A tenant's drills, oldest first.
-    #[doc(hidden)]
     pub fn drills(&self, tenant: &TenantId) -> impl DoubleEndedIterator<Item = &Drill> {
         self.tables
             .drills

@@ -26,7 +26,6 @@ const NAME_LENGTH_MAX: usize = 80;
 
 /// A pack to import. It replaces a pack of the same name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Pack {
     /// Its name within the tenant.
     pub name: String,
@@ -66,7 +65,6 @@ impl Pack {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct StoredPack {
     pub tenant: TenantId,
     pub pack: Pack,
@@ -125,7 +123,6 @@ impl State {
     }
 
     /// A tenant's packs, sorted by name.
-    #[doc(hidden)]
     pub fn packs(&self, tenant: &TenantId) -> Vec<Arc<StoredPack>> {
         let from = Bound::Included((tenant.clone(), String::new()));
         let rows = self.tables.packs.shared((from, Bound::Unbounded));
@@ -133,7 +130,6 @@ impl State {
     }
 
     /// A hash of all packs; `None` under apply version 1, which classifies inside `apply`.
-    #[doc(hidden)]
     pub fn packs_hash(&self) -> Option<u64> {
         (!self.is_v1()).then(|| self.tables.packs.settled_sum())
     }

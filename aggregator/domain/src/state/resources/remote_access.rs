@@ -22,9 +22,7 @@ const FORMER_AGE_MAX: Duration = Duration::from_hours(400 * 24);
 /// Names a vendor at one site, or at all sites.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VendorKey {
-    #[doc(hidden)]
     pub name: String,
-    #[doc(hidden)]
     pub site: Option<SiteId>,
 }
 
@@ -47,17 +45,11 @@ impl VendorKey {
 /// The terms of a vendor's remote access. Except for `sources`, an empty list allows any.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vendor {
-    #[doc(hidden)]
     pub key: VendorKey,
-    #[doc(hidden)]
     pub sources: Vec<IpNet>,
-    #[doc(hidden)]
     pub windows: Vec<String>,
-    #[doc(hidden)]
     pub tools: Vec<String>,
-    #[doc(hidden)]
     pub classes: Vec<String>,
-    #[doc(hidden)]
     pub manufacturers: Vec<String>,
 }
 
@@ -65,7 +57,6 @@ record!(Vendor { key, sources, windows, tools, classes, manufacturers });
 
 /// Terms, and the time for which they were in force.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct VendorApproval {
     tenant: TenantId,
     /// The log index that set it.
@@ -129,7 +120,6 @@ pub(in crate::state) const REMOVE: Handler<VendorKey> = Handler {
 
 impl State {
     /// Current and former approvals, oldest first.
-    #[doc(hidden)]
     pub fn vendor_approvals(&self, tenant: &TenantId) -> impl Iterator<Item = &VendorApproval> {
         self.tables
             .vendor_approvals

@@ -22,11 +22,8 @@ pub const fn day(at: Timestamp) -> u64 {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RiskTally {
     /// Devices at each risk level, lowest first.
-    #[doc(hidden)]
     pub levels: Vec<u64>,
-    #[doc(hidden)]
     pub score_sum: u64,
-    #[doc(hidden)]
     pub max_score: u8,
 }
 
@@ -88,7 +85,6 @@ impl State {
         Receipt::Accepted
     }
 
-    #[doc(hidden)]
     pub fn risk_recorded_at(&self, tenant: &TenantId) -> Option<Timestamp> {
         Some(self.tables.risk_history.get(&(tenant.clone(), None))?.days.last()?.0)
     }

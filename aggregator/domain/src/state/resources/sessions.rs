@@ -25,24 +25,18 @@ const KEPT_MIN: Duration = Duration::from_hours(1);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Login {
     /// SHA-256 of the cookie's value.
-    #[doc(hidden)]
     pub hash: [u8; 32],
     /// SHA-256 of the admin or API token, with which the session ends. `None` for OIDC and passwords.
-    #[doc(hidden)]
     pub token: Option<[u8; 32]>,
-    #[doc(hidden)]
     pub roles: Vec<Role>,
     /// `None` for all sites.
-    #[doc(hidden)]
     pub sites: Option<Vec<SiteId>>,
-    #[doc(hidden)]
     pub until: Timestamp,
 }
 
 record!(Login { hash, token, roles, sites, until });
 
 impl Login {
-    #[doc(hidden)]
     pub const fn id(&self) -> u64 {
         id_of(&self.hash)
     }
@@ -55,7 +49,6 @@ const fn id_of(hash: &[u8; 32]) -> u64 {
 
 /// A user's session.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Session {
     pub tenant: TenantId,
     pub name: String,
@@ -114,19 +107,16 @@ pub(in crate::state) const SIGN_OUT: Handler<u64> = Handler {
 
 impl State {
     /// The session of a cookie's hash. It may have ended.
-    #[doc(hidden)]
     pub fn session(&self, hash: &[u8; 32]) -> Option<&Session> {
         self.tables.sessions.get(&id_of(hash)).filter(|session| session.login.hash == *hash)
     }
 
     /// The sessions of all tenants by ID, ended ones included.
-    #[doc(hidden)]
     pub fn sessions(&self) -> impl Iterator<Item = &Session> {
         self.tables.sessions.keys().filter_map(|id| self.tables.sessions.get(id))
     }
 
     /// Ends the sessions of all tenants.
-    #[doc(hidden)]
     pub fn end_sessions(&mut self) {
         self.tables.sessions.update(&|_| true, &mut |row| row.login.until = Timestamp::EPOCH);
     }
@@ -172,7 +162,7 @@ impl State {
         };
         let roles: Vec<_> = login.roles.iter().map(|role| role.as_str()).collect();
         let detail = format!("by {method} as {} until {}", roles.join(", "), login.until);
-        self.note_deed(
+        self.append_audit(
             call.entry.at,
             (tenant, name, call.actor.reason),
             ("sign-in", session.id(), detail),

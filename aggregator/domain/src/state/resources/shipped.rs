@@ -18,23 +18,16 @@ pub const SPAN_EVENTS_MAX: u64 = 2_000_000;
 /// Consecutive log entries that arrived within one hour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Span {
-    #[doc(hidden)]
     pub first: u64,
-    #[doc(hidden)]
     pub last: u64,
     /// The cluster that shipped it. A restored cluster has a new id and inherits the spans.
-    #[doc(hidden)]
     pub cluster: ClusterId,
-    #[doc(hidden)]
     pub events: u64,
     /// The earliest and latest observation.
-    #[doc(hidden)]
     pub observed: (Timestamp, Timestamp),
     /// The earliest and latest arrival.
-    #[doc(hidden)]
     pub received: (Timestamp, Timestamp),
     /// It stands for everything that the retention period has removed.
-    #[doc(hidden)]
     pub is_expired: bool,
 }
 
@@ -53,7 +46,6 @@ impl Removable for Span {}
 
 impl Span {
     /// This span, extended to the end of a later one.
-    #[doc(hidden)]
     pub fn joined(self, next: Self) -> Self {
         let both = |one: (Timestamp, Timestamp), other: (Timestamp, Timestamp)| match (
             self.events,
@@ -73,7 +65,6 @@ impl Span {
     }
 
     /// Whether one range of rows holds both.
-    #[doc(hidden)]
     pub fn adjoins(&self, next: &Self) -> bool {
         self.last.checked_add(1) == Some(next.first)
             && self.cluster == next.cluster
@@ -81,7 +72,6 @@ impl Span {
     }
 
     /// Whether the events of both fit into one span.
-    #[doc(hidden)]
     pub fn has_room_for(&self, next: &Self) -> bool {
         let hour = |span: &Self| span.received.0.as_millis() / 3_600_000;
         self.events.min(next.events) == 0
@@ -122,7 +112,6 @@ impl State {
     }
 
     /// The spans in log order, from the last one that begins at or before `index`.
-    #[doc(hidden)]
     pub fn shipped_from(&self, index: u64) -> impl Iterator<Item = Span> {
         let first = self.span_at_or_before(index).map_or(index, |span| span.first);
         self.tables.shipped.range((Included(first), Unbounded)).copied()

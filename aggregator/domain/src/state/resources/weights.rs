@@ -12,7 +12,6 @@ use crate::state::storage::table::Entity;
 
 /// A part of the risk score that has a weight from 0 to 100.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Factor {
     /// Matching advisories.
     Exposures,
@@ -91,7 +90,6 @@ impl State {
     }
 
     /// The weights that a tenant has set.
-    #[doc(hidden)]
     pub fn risk_weights(&self, tenant: &TenantId) -> BTreeMap<Factor, u8> {
         self.tables.weights.get(tenant).map(|row| row.weights.clone()).unwrap_or_default()
     }

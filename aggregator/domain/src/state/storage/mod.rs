@@ -21,7 +21,7 @@
 //!
 //! To add a table, implement `Record` (usually with `record!`) and `Entity` with an unused `KIND`,
 //! then append the table to the list in `state/tables.rs` with its apply version
-//! (`ARCHITECTURE.md`, "Terms"). `fleet/mirrors.rs` is a small example.
+//! (`ARCHITECTURE.md`, "Terms"). `sensing/mirrors.rs` is a small example.
 
 pub mod digest;
 pub(super) mod order;

@@ -8,11 +8,11 @@ use wardmesh_common::id::TenantId;
 
 use super::super::audit::BEGINNING;
 use super::super::command::{Action, Command, Signed};
-use super::super::credentials::{CREDENTIALS_MAX, Grant, Role};
-use super::super::devices::Device;
 use super::super::intents::{Decision, Intent, Note};
 use super::super::receipt::Receipt;
 use super::super::testkit::*;
+use crate::state::inventory::devices::Device;
+use crate::state::resources::credentials::{CREDENTIALS_MAX, Grant, Role};
 
 fn decide(fleet: &mut Fleet, tenant: &TenantId, intent: Intent) -> Receipt {
     let (tenant, by, reason) = (tenant.clone(), "admin".to_owned(), String::new());
@@ -45,10 +45,10 @@ fn every_entry_has_the_hash_of_the_one_before() {
     let (by, from) = ("jo".to_owned(), "192.0.2.7".to_owned());
     let action = Action::Revoke(sensor(1));
     fleet.apply(Action::Signed(Box::new(Signed { tenant: tenant(), by, from, action })));
-    let latest = fleet.state.deeds(&tenant(), None).next().unwrap();
+    let latest = fleet.state.audit_entries(&tenant(), None).next().unwrap();
     assert_eq!((latest.what.as_str(), latest.from.as_str()), ("revoke", "192.0.2.7"));
     for (whose, count) in [(tenant(), 5), (other, 2)] {
-        let mut deeds: Vec<_> = fleet.state.deeds(&whose, None).collect();
+        let mut deeds: Vec<_> = fleet.state.audit_entries(&whose, None).collect();
         deeds.reverse();
         assert_eq!(
             deeds.iter().map(|deed| deed.place).collect::<Vec<_>>(),
@@ -56,7 +56,7 @@ fn every_entry_has_the_hash_of_the_one_before() {
         );
         assert_eq!(deeds[0].previous, BEGINNING);
         assert!(deeds.windows(2).all(|pair| pair[1].previous == pair[0].hash()));
-        assert_eq!(fleet.state.deeds(&whose, Some(2)).count(), 1);
+        assert_eq!(fleet.state.audit_entries(&whose, Some(2)).count(), 1);
     }
 }
 

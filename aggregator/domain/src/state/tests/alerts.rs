@@ -3,11 +3,11 @@
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::id::{DeviceId, FindingId, MintedId};
 
-use crate::state::alerts::{Alert, AlertKey, Alerts};
 use crate::state::command::{Action, UpdateFinding};
-use crate::state::findings::{FINDINGS_MAX, Finding, Severity, Status};
+use crate::state::detection::alerts::{Alert, AlertKey, Alerts};
+use crate::state::detection::findings::{FINDINGS_MAX, Finding, Severity, Status};
+use crate::state::detection::suppressions::{Scope, Suppress};
 use crate::state::intents::Intent;
-use crate::state::suppressions::{Scope, Suppress};
 use crate::state::testkit::*;
 
 fn station(number: u8) -> String {

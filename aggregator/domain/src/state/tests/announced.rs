@@ -1,9 +1,9 @@
 //! The change feed announces each exposed unit once.
 
 use crate::state::Stored;
-use crate::state::announced::{Announced, ExposureDelta, NewExposure, Unit};
-use crate::state::changes::Changed;
-use crate::state::findings::Severity;
+use crate::state::detection::announced::{Announced, ExposureDelta, NewExposure, Unit};
+use crate::state::detection::changes::Changed;
+use crate::state::detection::findings::Severity;
 use crate::state::intents::Intent;
 use crate::state::testkit::*;
 

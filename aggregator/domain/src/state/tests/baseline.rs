@@ -4,11 +4,11 @@ use wardmesh_common::event::Event;
 
 use super::super::command::{Action, Command};
 use super::super::detection::baseline::BASELINE_MAX;
-use super::super::findings::Severity;
 use super::super::intents::Intent;
-use super::super::settings::LearningPeriod;
 use super::super::testkit::*;
 use super::deviations::{DAY, PUMP, expect, found, hear, pump, settle, speaks, watched_at_v4};
+use crate::state::detection::findings::Severity;
+use crate::state::detection::settings::LearningPeriod;
 
 const RULE: &str = "new-outside-peer";
 

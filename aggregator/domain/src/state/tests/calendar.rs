@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::super::calendar::CONFIRMED_AFTER;
 use super::super::command::Action;
-use super::super::credentials::{Grant, Role};
-use super::super::documents::{Batch, Change};
 use super::super::intents::Intent;
-use super::super::risk_history::RiskHistory;
 use super::super::testkit::*;
 use crate::documents::{Invitation, Kind};
 use crate::state::Stored;
+use crate::state::resources::credentials::{Grant, Role};
+use crate::state::resources::documents::{Batch, Change};
+use crate::state::resources::risk_history::RiskHistory;
 
 const PUMP: &str = "00:03:b1:00:00:01";
 const MONITOR: &str = "00:03:b1:00:00:02";

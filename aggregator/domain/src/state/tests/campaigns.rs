@@ -4,8 +4,8 @@ use wardmesh_common::event::{Event, EventKind};
 
 use super::super::State;
 use super::super::command::{Action, UpdateFinding};
-use super::super::findings::{Finding, Severity, Status};
 use super::super::testkit::*;
+use crate::state::detection::findings::{Finding, Severity, Status};
 
 const HOUR: u64 = 3_600;
 

@@ -1,10 +1,10 @@
 //! The frozen pack of apply version 1: what is said and the class, vendor or name that it makes, one line a case.
 
-use super::super::evidence::Field;
 use super::super::inventory::v1::dicom;
-use super::super::source::{READINGS, Source};
 use super::super::testkit::*;
 use crate::packs::PACK;
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::source::{READINGS, Source};
 
 const STATION: &str = "00:03:b1:00:00:01";
 const STORE: &str = "1.2.840.10008.5.1.4.1.1.";

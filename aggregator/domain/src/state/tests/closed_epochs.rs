@@ -10,9 +10,9 @@ use wardmesh_common::wire::message::Reason;
 
 use super::super::State;
 use super::super::command::{Action, Skip};
-use super::super::dedup::{PAST_STARTS_MAX, TOMBSTONES_MAX};
 use super::super::receipt::{BatchReceipt, Receipt};
 use super::super::testkit::*;
+use crate::state::sensing::dedup::{PAST_STARTS_MAX, TOMBSTONES_MAX};
 
 const PUMP: &str = "00:03:b1:00:00:01";
 const PASSED_OVER: BatchReceipt = BatchReceipt::Rejected(Reason::PassedOver);

@@ -72,7 +72,7 @@ fn later_evidence_changes_the_verdict_and_keeps_the_row() {
     assert_eq!(second.devices, [fleet.device(PUMP).id]);
     assert_eq!((second.evidence.len(), second.count), (2, 2));
     assert_eq!((second.first_seen, second.last_seen), (at(0), at(120)));
-    assert_eq!(second.severity, super::super::findings::Severity::High);
+    assert_eq!(second.severity, crate::state::detection::findings::Severity::High);
 }
 
 /// Batches of two sensors in every order that keeps each sensor's own.

@@ -6,9 +6,9 @@ use wardmesh_common::wire::frame::Schema;
 use wardmesh_common::wire::message::Reason;
 
 use super::super::command::{Action, Skip};
-use super::super::dedup::{OPEN_EPOCHS_MAX, TOMBSTONES_MAX, WINDOW};
 use super::super::receipt::{BatchReceipt, Receipt};
 use super::super::testkit::*;
+use crate::state::sensing::dedup::{OPEN_EPOCHS_MAX, TOMBSTONES_MAX, WINDOW};
 
 const PUMP: &str = "00:03:b1:00:00:01";
 

@@ -4,12 +4,12 @@ use wardmesh_common::event::{Counter, Event, EventKind, Peer};
 
 use super::super::State;
 use super::super::command::{Action, UpdateFinding};
-use super::super::evidence::Field;
-use super::super::findings::{Finding, Status};
 use super::super::intents::{Decision, Intent};
-use super::super::labels::{Label, Speaker};
 use super::super::testkit::*;
-use super::super::v1::policies::Policy;
+use crate::state::detection::findings::{Finding, Status};
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::labels::{Label, Speaker};
+use crate::state::resources::v1::policies::Policy;
 use wardmesh_common::mud::Allowed;
 
 pub(super) const DAY: u64 = 86_400;

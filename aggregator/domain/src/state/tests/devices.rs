@@ -4,8 +4,8 @@ use wardmesh_common::event::{Counter, Event, EventKind, Party};
 use wardmesh_common::net::MacAddress;
 
 use super::super::command::Action;
-use super::super::evidence::Field;
 use super::super::testkit::*;
+use crate::state::inventory::evidence::Field;
 
 const PUMP: &str = "00:03:b1:00:00:01";
 
@@ -39,7 +39,7 @@ fn one_device_for_the_whole_fleet_with_the_earliest_sight() {
 fn a_long_interface_name_is_found_again() {
     let mut fleet = Fleet::at(&["east"]);
     let mut feed = fleet.feed(1);
-    feed.interface = "x".repeat(super::super::sensors::TEXT_LENGTH_MAX + 40);
+    feed.interface = "x".repeat(crate::state::sensing::sensors::TEXT_LENGTH_MAX + 40);
     let party = Party { mac: None, ip: Some([10, 0, 0, 1].into()), vlan: None };
     let bytes = feed.batch(&[Event { device: party, ..sighting(PUMP, 1) }]);
     let submission = feed.submission(bytes);

@@ -6,10 +6,10 @@ use wardmesh_common::id::SensorId;
 use wardmesh_common::wire::message::Reason;
 
 use super::super::command::Action;
-use super::super::enrolment::{GRACE, Invite, Redeem, Rekey};
 use super::super::intents::{Decision, Intent};
 use super::super::receipt::{Admitted, Receipt};
 use super::super::testkit::*;
+use crate::state::sensing::enrolment::{GRACE, Invite, Redeem, Rekey};
 
 const DAY: Duration = Duration::from_hours(24);
 

@@ -3,17 +3,17 @@
 use wardmesh_common::id::DeviceId;
 
 use super::super::State;
-use super::super::assets::{ASSETS_MAX, Listed};
 use super::super::command::Action;
-use super::super::evidence::Field;
 use super::super::intents::{Decision, Intent};
-use super::super::labels::{Label, Speaker};
-use super::super::merging::Assembly;
 use super::super::receipt::Receipt;
-use super::super::suppressions::{SUPPRESSIONS_MAX, Scope, Suppress};
 use super::super::testkit::*;
-use super::super::v1::assets::Listing;
-use super::super::v1::hunts::{Hit, Progress, Quarry};
+use crate::state::detection::suppressions::{SUPPRESSIONS_MAX, Scope, Suppress};
+use crate::state::detection::v1::hunts::{Hit, Progress, Quarry};
+use crate::state::inventory::assets::{ASSETS_MAX, Listed};
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::labels::{Label, Speaker};
+use crate::state::inventory::merging::Assembly;
+use crate::state::inventory::v1::assets::Listing;
 
 const CARD: &str = "00:03:b1:00:00:01";
 const RADIO: &str = "00:40:9d:00:00:02";
@@ -54,7 +54,7 @@ fn what_people_say_wins_and_stays() {
     assert_eq!(stale, Receipt::Stale { revision: 1 });
     decide(&mut fleet, label(device, vec![1], Field::Class, ""));
     assert_eq!(fleet.device(CARD).value(Field::Class), Some("access-point"));
-    let deeds: Vec<_> = fleet.state.deeds(&tenant(), None).collect();
+    let deeds: Vec<_> = fleet.state.audit_entries(&tenant(), None).collect();
     let told: Vec<_> = deeds.iter().map(|deed| (deed.number, deed.detail.as_str())).collect();
     assert_eq!(told, [(1, "class taken back"), (0, "class=infusion-pump")]);
     assert_eq!((deeds[0].by.as_str(), deeds[0].about.clone()), ("admin", device.to_string()));

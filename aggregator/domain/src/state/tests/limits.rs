@@ -2,11 +2,11 @@
 
 use wardmesh_common::event::{Counter, Event, EventKind};
 
-use super::super::devices::{IPS_MAX, SERVICES_MAX, VLANS_MAX};
-use super::super::evidence::{EVIDENCE_MAX, VALUE_LENGTH_MAX, VALUES_PER_SOURCE_MAX};
-use super::super::presence::VISITS_MAX;
-use super::super::sensors::{HEALTH_COUNTERS_MAX, INTERFACES_MAX};
 use super::super::testkit::*;
+use crate::state::inventory::devices::{IPS_MAX, SERVICES_MAX, VLANS_MAX};
+use crate::state::inventory::evidence::{EVIDENCE_MAX, VALUE_LENGTH_MAX, VALUES_PER_SOURCE_MAX};
+use crate::state::inventory::presence::VISITS_MAX;
+use crate::state::sensing::sensors::{HEALTH_COUNTERS_MAX, INTERFACES_MAX};
 
 const PUMP: &str = "00:03:b1:00:00:01";
 
@@ -15,7 +15,7 @@ fn a_device_that_says_everything_stays_small() {
     let mut fleet = Fleet::at(&["east"]);
     let mut feed = fleet.feed(1);
     fleet.now = at(1_000_000);
-    let sources = &*super::super::source::READINGS;
+    let sources = &*crate::state::inventory::source::READINGS;
     for n in 0..200_u64 {
         let said: Vec<String> =
             sources.iter().map(|r| format!("{}=v{n}{}", r.key, "é".repeat(200))).collect();
@@ -30,7 +30,7 @@ fn a_device_that_says_everything_stays_small() {
     assert_eq!(device.evidence.len(), EVIDENCE_MAX);
     assert!(device.evidence.iter().all(|e| e.value.len() <= VALUE_LENGTH_MAX));
     for known in &device.evidence {
-        let same = |e: &&super::super::evidence::Evidence| {
+        let same = |e: &&crate::state::inventory::evidence::Evidence| {
             (e.field, e.source) == (known.field, known.source)
         };
         assert!(device.evidence.iter().filter(same).count() <= VALUES_PER_SOURCE_MAX);

@@ -7,10 +7,10 @@ use std::time::Duration;
 use wardmesh_common::event::{Counter, Event, EventKind};
 
 use super::super::command::Action;
-use super::super::enrolment::Invite;
 use super::super::intents::Intent;
 use super::super::receipt::Receipt;
 use super::super::testkit::*;
+use crate::state::sensing::enrolment::Invite;
 
 fn health(frames: u64, seconds: u64) -> Event {
     let counters = vec![Counter { key: "frames".into(), value: frames }];

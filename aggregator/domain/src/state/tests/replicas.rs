@@ -11,11 +11,11 @@ use super::super::{HASHED_MIN, State};
 use wardmesh_common::id::{ClusterId, TenantId};
 
 use super::super::command::{Action, Command, OpenEpoch, Skip};
-use super::super::dedup::TOMBSTONES_MAX;
-use super::super::digest::DIGESTS_MAX;
 use super::super::receipt::BatchReceipt;
 use super::super::snapshot::SnapshotError;
 use super::super::testkit::*;
+use crate::state::sensing::dedup::TOMBSTONES_MAX;
+use crate::state::storage::digest::DIGESTS_MAX;
 
 fn snapshot(state: &State) -> Vec<u8> {
     let mut bytes = Vec::new();

@@ -2,11 +2,11 @@
 
 use wardmesh_common::event::{Counter, Event, EventKind, Peer};
 
-use crate::state::bindings::AddressTable;
 use crate::state::command::Action;
-use crate::state::devices::{Device, SITES_MAX};
 use crate::state::intents::Intent;
-use crate::state::networks::{Network, NetworkChange, SiteNetwork};
+use crate::state::inventory::bindings::AddressTable;
+use crate::state::inventory::devices::{Device, SITES_MAX};
+use crate::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
 use crate::state::receipt::Receipt;
 use crate::state::testkit::*;
 use crate::state::{DEVICES_MAX, NAMELESS_MAX, Stored};

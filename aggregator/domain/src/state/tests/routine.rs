@@ -2,13 +2,13 @@
 
 use wardmesh_common::event::{Event, EventKind, Peer};
 
-use super::super::evidence::Field;
-use super::super::findings::Severity::{self, High, Informational, Low, Medium};
 use super::super::intents::Intent;
-use super::super::labels::{Label, Speaker};
-use super::super::settings::{Authorisation, HostRole};
 use super::super::testkit::*;
 use super::deviations::{DAY, PUMP, expect, found, hear, settle, speaks, watched};
+use crate::state::detection::findings::Severity::{self, High, Informational, Low, Medium};
+use crate::state::detection::settings::{Authorisation, HostRole};
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::labels::{Label, Speaker};
 
 const STRANGER: &str = "00:14:22:00:00:66";
 const FIREWALL: &str = "00:09:0f:09:00:02";

@@ -4,11 +4,11 @@ use wardmesh_common::id::TenantId;
 
 use super::super::command::{Action, Command, NotACommand, UpdateFinding, newest_version};
 use super::super::detection::raise::judged;
-use super::super::findings::Status;
 use super::super::intents::{Decision, Intent};
 use super::super::receipt::Receipt;
 use super::super::testkit::{Feed, Fleet, at, sighting, site, tenant};
 use crate::correlate::{Blindness, Subject};
+use crate::state::detection::findings::Status;
 
 const STATION: &str = "00:03:b1:00:00:01";
 
@@ -48,7 +48,7 @@ fn of_two_who_saw_the_same_one_succeeds() {
     let finding = fleet.findings()[0];
     assert_eq!((finding.status, finding.note.as_str()), (Status::Ack, "seen"));
     assert_eq!((finding.updated_by.as_str(), finding.updated_at), ("admin", Some(fleet.now)));
-    let deed = fleet.state.deeds(&tenant(), None).last().unwrap();
+    let deed = fleet.state.audit_entries(&tenant(), None).last().unwrap();
     assert_eq!((deed.what.as_str(), deed.detail.as_str()), ("finding", "status=ack"));
     let other: TenantId = "other".parse().unwrap();
     let update = UpdateFinding {

@@ -4,14 +4,14 @@ use wardmesh_common::id::{FindingId, MintedId};
 use wardmesh_common::mud::Allowed;
 
 use crate::state::command::{Action, Command, ReportCertificate};
-use crate::state::device_dispositions::{Remedy, TREATMENTS_MAX, Treat};
-use crate::state::evidence::Field;
-use crate::state::findings::{FINDINGS_MAX, Finding, Status};
+use crate::state::detection::findings::{FINDINGS_MAX, Finding, Status};
 use crate::state::intents::{Decision, Intent, Note};
+use crate::state::inventory::evidence::Field;
 use crate::state::receipt::Receipt;
+use crate::state::resources::v1::policies::{POLICIES_MAX, Policy};
 use crate::state::storage::record::Record;
 use crate::state::testkit::*;
-use crate::state::v1::policies::{POLICIES_MAX, Policy};
+use crate::state::vulnerabilities::device_dispositions::{Remedy, TREATMENTS_MAX, Treat};
 
 const PUMP: &str = "00:1b:21:a0:00:04";
 

@@ -212,7 +212,6 @@ impl State {
     }
 
     /// Changes with the published data that decides matches. The progress of imports only decides coverage.
-    #[doc(hidden)]
     pub fn matching_print(&self) -> u64 {
         let tables = &self.tables;
         let feeds = [
@@ -276,40 +275,33 @@ impl Published {
         self.print
     }
 
-    #[doc(hidden)]
     pub fn details(&self, tenant: &TenantId, id: &str) -> Option<&Details> {
         self.details.get(&(tenant.clone(), id.to_owned())).map(|row| &row.details)
     }
 
-    #[doc(hidden)]
     pub fn descriptions(&self, tenant: &TenantId, id: &str) -> Option<&Descriptions> {
         self.descriptions.get(&(tenant.clone(), id.to_owned())).map(|row| &row.descriptions)
     }
 
-    #[doc(hidden)]
     pub fn records(&self, tenant: &TenantId) -> Vec<Arc<StoredRecord>> {
         records::of_tenant(&self.records, tenant)
     }
 
     /// A tenant's documents of a kind that never expires, in key order.
-    #[doc(hidden)]
     pub fn documents(&self, tenant: &TenantId, kind: &str) -> impl Iterator<Item = &Document> {
         let from = Bound::Included((tenant.clone(), kind.to_owned(), String::new()));
         let rows = self.documents.range((from, Bound::Unbounded));
         rows.take_while(move |row| row.tenant == *tenant && row.kind == kind)
     }
 
-    #[doc(hidden)]
     pub fn imports(&self, tenant: &TenantId) -> Imports {
         self.imports.for_tenant(tenant)
     }
 
-    #[doc(hidden)]
     pub fn sboms(&self, tenant: &TenantId) -> Vec<Arc<StoredSbom>> {
         shared(&self.sboms, tenant)
     }
 
-    #[doc(hidden)]
     pub fn recalls(&self, tenant: &TenantId) -> Vec<Arc<StoredRecall>> {
         shared(&self.recalls, tenant)
     }

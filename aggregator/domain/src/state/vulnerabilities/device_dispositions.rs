@@ -132,7 +132,6 @@ impl State {
     }
 
     /// Whether a disposition was cleared, has expired, or predates a change of its advisory.
-    #[doc(hidden)]
     pub fn has_lapsed(&self, one: &Treatment) -> bool {
         let (tenant, id) = (&one.tenant, &one.treat.advisory);
         let since =
@@ -192,7 +191,6 @@ impl Treatments {
     }
 
     /// A device's own dispositions, lapsed ones included.
-    #[doc(hidden)]
     pub fn of_device(&self, tenant: &TenantId, device: DeviceId) -> Vec<&Treatment> {
         let Some(rows) = self.rows.as_ref().filter(|rows| rows.len() > 0) else {
             return Vec::new();
@@ -203,39 +201,33 @@ impl Treatments {
     }
 
     /// The devices that have dispositions of their own. Some may repeat.
-    #[doc(hidden)]
     pub fn devices(&self, tenant: &TenantId) -> impl Iterator<Item = DeviceId> {
         let rows = self.rows.iter().flat_map(Table::in_row_order);
         rows.filter(move |row| row.tenant == *tenant).map(|row| row.treat.device)
     }
 
     /// The devices that are merged into one.
-    #[doc(hidden)]
     pub fn parts_of(&self, tenant: &TenantId, device: DeviceId) -> &[DeviceId] {
         let whole = self.wholes.as_ref().and_then(|all| all.get(&(tenant.clone(), device)));
         whole.map_or(&[], |whole| &whole.parts)
     }
 
     /// The time of this snapshot.
-    #[doc(hidden)]
     pub const fn at(&self) -> Timestamp {
         self.at
     }
 
     /// Whether a disposition is in force, given the times at which its advisory changed.
-    #[doc(hidden)]
     pub fn holds(&self, one: &Treatment, since: (Timestamp, Option<Timestamp>)) -> bool {
         one.holds(self.at, since)
     }
 
     /// All tenants' dispositions for models, CMMS entries and virtual patches, lapsed ones included.
-    #[doc(hidden)]
     pub fn shared(&self) -> impl Iterator<Item = &Disposition> {
         self.shared.iter().flat_map(Table::in_row_order)
     }
 
     /// The time at which the next disposition expires.
-    #[doc(hidden)]
     pub fn next_expiry(&self) -> Option<Timestamp> {
         let all = self
             .rows

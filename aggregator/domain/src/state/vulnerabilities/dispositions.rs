@@ -16,7 +16,6 @@ pub(in crate::state) const DISPOSITIONS_MAX: usize = 16_384;
 
 /// The equipment that a disposition covers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Target {
     Model(Model),
     /// A CMMS entry without a device, by its derived ID.
@@ -30,17 +29,12 @@ variants!(Target { 0 => Model, 1 => Entry, 2 => Patch });
 /// Sets or clears the disposition of a model or a CMMS entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dispose {
-    #[doc(hidden)]
     pub advisory: String,
-    #[doc(hidden)]
     pub target: Target,
     /// `None` covers every site.
-    #[doc(hidden)]
     pub site: Option<SiteId>,
     /// `None` clears the disposition.
-    #[doc(hidden)]
     pub remedy: Option<Remedy>,
-    #[doc(hidden)]
     pub until: Option<Timestamp>,
 }
 
@@ -71,7 +65,6 @@ fn patch_id(name: &str) -> String {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Disposition {
     /// Describes the target and site, and is unique for an advisory.
     pub id: String,

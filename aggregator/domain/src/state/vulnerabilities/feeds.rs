@@ -17,7 +17,6 @@ const CURSOR_BYTES_MAX: usize = 1 << 20;
 
 /// A source of vulnerability data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Feed {
     /// CSAF advisories.
     Csaf,
@@ -44,7 +43,6 @@ words!(Feed {
 
 impl Feed {
     /// The apply version that introduced the feed.
-    #[doc(hidden)]
     pub const fn since(self) -> u16 {
         match self {
             Self::Csaf | Self::Kev | Self::Epss => 2,
@@ -55,7 +53,6 @@ impl Feed {
 
 /// The progress of an update or an import.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Progress {
     pub feed: Feed,
     /// `None` for an import, which leaves the position of `advisories update` alone.
@@ -90,20 +87,16 @@ impl Removable for Backlog {}
 /// The result of checking a feed for changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Check {
-    #[doc(hidden)]
     pub feed: Feed,
     /// Identifies the fetched files. Only the client interprets it.
-    #[doc(hidden)]
     pub cursor: String,
     /// No file of the feed is outstanding.
-    #[doc(hidden)]
     pub complete: bool,
 }
 
 record!(Check { feed, cursor, complete });
 
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct FeedPosition {
     tenant: TenantId,
     feed: Feed,
@@ -160,7 +153,6 @@ impl State {
     }
 
     /// The `left` of a feed's latest progress. Apply version 2 knows only whether any update was ever complete.
-    #[doc(hidden)]
     pub fn feed_backlog(&self, tenant: &TenantId, feed: Feed) -> Option<u32> {
         match self.core.version {
             ..=2 => self.feed_position(tenant, feed)?.checked_at.is_none().then_some(0),
@@ -169,7 +161,6 @@ impl State {
     }
 
     /// The number of a tenant's recalls.
-    #[doc(hidden)]
     pub fn count_recalls(&self, tenant: &TenantId) -> usize {
         self.tables.recalls.keys().filter(|key| key.0 == *tenant).count()
     }
@@ -187,13 +178,11 @@ impl State {
         Receipt::Accepted
     }
 
-    #[doc(hidden)]
     pub fn feed_position(&self, tenant: &TenantId, feed: Feed) -> Option<&FeedPosition> {
         self.tables.feeds.get(&(tenant.clone(), feed))
     }
 
     /// A tenant's EPSS scores, by year.
-    #[doc(hidden)]
     pub fn epss(&self, tenant: &TenantId) -> impl Iterator<Item = &Scores> {
         let years = (Included((tenant.clone(), 0)), Included((tenant.clone(), u16::MAX)));
         self.tables.scored.range(years).map(|row| &row.scores)

@@ -170,7 +170,6 @@ pub(in crate::state) const RECORD: Handler<PartImport> = Handler {
 };
 
 impl State {
-    #[doc(hidden)]
     pub fn imports(&self, tenant: &TenantId) -> Imports {
         Imports {
             tenant: tenant.clone(),

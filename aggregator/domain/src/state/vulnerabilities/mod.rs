@@ -5,18 +5,15 @@
 //! ```
 
 pub mod advisories;
-#[allow(missing_docs)]
 pub mod descriptions;
 pub mod device_dispositions;
 pub mod dispositions;
 pub mod epss;
 pub mod feeds;
-#[allow(missing_docs)]
 pub mod imports;
 pub mod kev;
 pub mod publications;
 pub mod recalls;
-#[allow(missing_docs)]
 pub mod records;
 pub mod sboms;
 #[cfg(test)]

@@ -11,7 +11,6 @@ use crate::state::storage::record::{record, size_of_record, words};
 use crate::state::storage::table::{Entity, Removable};
 
 /// The encoded size of an advisory or SBOM, which must fit in one log entry.
-#[doc(hidden)]
 pub const PUBLICATION_BYTES_MAX: usize = 6 << 20;
 
 /// An advisory with its revision, scores and remediations.
@@ -19,14 +18,12 @@ pub const PUBLICATION_BYTES_MAX: usize = 6 << 20;
 pub struct Publication {
     /// Its ID, CVEs and affected products.
     pub notice: Notice,
-    #[doc(hidden)]
     pub details: Details,
 }
 
 record!(Publication { notice, details });
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Details {
     /// The publisher's ID. The stored ID differs if another publisher used it first.
     pub tracking_id: String,
@@ -61,7 +58,6 @@ record!(Details {
 
 /// The numbers are positions in the lists of [`Details`], in ascending order for `vulnerabilities`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct ProductDetails {
     pub status: ProductStatus,
     pub vulnerabilities: Vec<u32>,
@@ -87,7 +83,6 @@ record!(ProductDetails {
 
 /// The status of a product in CSAF or VEX.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum ProductStatus {
     /// Known to be affected.
     #[default]
@@ -117,7 +112,6 @@ words!(ProductStatus {
 });
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Score {
     pub vulnerability: u32,
     /// The CVSS base score in tenths.
@@ -128,7 +122,6 @@ pub struct Score {
 record!(Score { vulnerability, base, vector });
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Remediation {
     pub category: String,
     pub details: String,
@@ -158,7 +151,6 @@ impl Entity for AdvisoryDetails {
 impl Removable for AdvisoryDetails {}
 
 impl Publication {
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
         self.notice.check().map_err(|cause| cause.to_string())?;
         match size_of_record(self) {
@@ -171,7 +163,6 @@ impl Publication {
     }
 
     /// The notice alone, for a cluster that has not been upgraded. Entries that need their details decide nothing.
-    #[doc(hidden)]
     pub fn into_version_1(mut self) -> Notice {
         for (product, more) in self.notice.products.iter_mut().zip(&self.details.products) {
             product.understood &= more.status == ProductStatus::Affected
@@ -220,7 +211,6 @@ pub(in crate::state) const PUBLISH: Handler<Box<Publication>> = Handler {
 
 impl State {
     /// The ID under which a document is stored, and the stored revision if that is newer.
-    #[doc(hidden)]
     pub fn place_publication(&self, tenant: &TenantId, new: &Details) -> (String, Option<String>) {
         let stored = |id: &str| self.advisory_details(tenant, id);
         let authority = new.authority();
@@ -235,7 +225,6 @@ impl State {
         (id, newer)
     }
 
-    #[doc(hidden)]
     pub fn advisory_details(&self, tenant: &TenantId, id: &str) -> Option<&Details> {
         self.tables.advisory_details.get(&(tenant.clone(), id.to_owned())).map(|row| &row.details)
     }

@@ -14,26 +14,17 @@ pub(in crate::state) const RECALLS_MAX: usize = 131_072;
 /// The recall of one product. Unknown values are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recall {
-    #[doc(hidden)]
     pub id: String,
-    #[doc(hidden)]
     pub firm: String,
-    #[doc(hidden)]
     pub product: String,
     /// The affected lots, serial numbers or versions, as text.
-    #[doc(hidden)]
     pub units: String,
-    #[doc(hidden)]
     pub reason: String,
-    #[doc(hidden)]
     pub action: String,
-    #[doc(hidden)]
     pub status: String,
     /// `YYYY-MM-DD`.
-    #[doc(hidden)]
     pub initiated_on: String,
     /// From 1, the most severe, to 3; 0 if unknown.
-    #[doc(hidden)]
     pub class: u8,
 }
 
@@ -41,7 +32,6 @@ record!(Recall { id, firm, product, units, reason, action, status, initiated_on,
 
 impl Recall {
     /// Whether the firm is still correcting or removing the product.
-    #[doc(hidden)]
     pub fn is_open(&self) -> bool {
         !["terminated", "completed"].iter().any(|closed| self.status.eq_ignore_ascii_case(closed))
     }
@@ -70,7 +60,6 @@ impl Recall {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct StoredRecall {
     pub(crate) tenant: TenantId,
     pub recall: Recall,

@@ -279,13 +279,11 @@ impl State {
     }
 
     /// A tenant's record from one database.
-    #[doc(hidden)]
     pub fn cve_record(&self, tenant: &TenantId, origin: Origin, id: &str) -> Option<&StoredRecord> {
         self.tables.records.get(&(tenant.clone(), origin, id.to_owned()))
     }
 
     /// The number of a tenant's records from one database.
-    #[doc(hidden)]
     pub fn count_cve_records(&self, tenant: &TenantId, origin: Origin) -> usize {
         let [first, last] =
             [String::new(), char::MAX.into()].map(|id| (tenant.clone(), origin, id));
@@ -293,7 +291,6 @@ impl State {
     }
 
     /// Whether an origin has any record. Unlike counting them, this takes no time.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_cve_records(&self, tenant: &TenantId, origin: Origin) -> bool {
         let [first, last] =

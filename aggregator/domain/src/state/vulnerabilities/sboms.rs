@@ -17,7 +17,6 @@ pub(in crate::state) const SBOMS_MAX: usize = 2_048;
 
 /// A model and some of its firmware versions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Model {
     pub vendor: String,
     pub name: String,
@@ -41,24 +40,18 @@ impl Model {
 /// The components of a model, VEX statements about it, or both.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sbom {
-    #[doc(hidden)]
     pub model: Model,
-    #[doc(hidden)]
     pub format: String,
     /// References to the described product itself.
-    #[doc(hidden)]
     pub roots: Vec<String>,
     /// Empty for a VEX document.
-    #[doc(hidden)]
     pub components: Vec<Component>,
-    #[doc(hidden)]
     pub statements: Vec<Statement>,
 }
 
 record!(Sbom { model, format, roots, components, statements });
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Component {
     pub name: String,
     pub version: String,
@@ -71,7 +64,6 @@ record!(Component { name, version, supplier, references });
 
 /// A VEX statement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Statement {
     pub vulnerability: String,
     /// A reference to a component or to the product; empty for the product.
@@ -99,7 +91,6 @@ record!(Statement {
 });
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct StoredSbom {
     pub(crate) tenant: TenantId,
     pub sbom: Sbom,
@@ -133,7 +124,6 @@ impl Sbom {
         Self { statements: kept.chain(&new.statements).cloned().collect(), ..base.clone() }
     }
 
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
         match size_of_record(self) {
             ..=PUBLICATION_BYTES_MAX => Ok(()),

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use wardmesh_common::id::NodeId;
-use wardmesh_domain::state::flows::Replay;
+use wardmesh_domain::state::pipeline::flows::Replay;
 use wardmesh_raft::consensus::Consensus;
 use wardmesh_raft::rpc::{HISTORY_BYTES_MAX, HistoryName};
 use wardmesh_store::rollups::{Manifest, Retention, Rollups};

@@ -5,7 +5,7 @@ use anyhow::Result;
 use tokio::time::sleep;
 use wardmesh_connectors::clickhouse::loss;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::shipped::Span;
+use wardmesh_domain::state::resources::shipped::Span;
 
 use super::{Shipper, UPKEEP_PERIOD};
 

@@ -33,7 +33,6 @@ pub struct Flow {
 }
 
 impl Flow {
-    #[doc(hidden)]
     pub fn state(&self) -> String {
         derive("state", self.secret.as_bytes())
     }
@@ -145,7 +144,6 @@ impl Oidc {
     }
 
     /// The provider's page at which a sign-in starts.
-    #[doc(hidden)]
     pub async fn authorisation_url(&self, flow: &Flow) -> Result<Url, String> {
         let (client, published) = (self.client()?, self.discovery.get(None).await?);
         let url = published.metadata.authorization_endpoint.as_deref();
@@ -169,7 +167,6 @@ impl Oidc {
     }
 
     /// Exchanges an authorisation code for the user's identity.
-    #[doc(hidden)]
     pub async fn redeem(
         &self,
         flow: Flow,

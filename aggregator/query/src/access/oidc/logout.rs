@@ -15,7 +15,6 @@ pub struct Logout {
 }
 
 impl Logout {
-    #[doc(hidden)]
     pub fn names(&self, sign_in: &PersonalCredential) -> bool {
         let is_user = self.subject.as_ref().map(|subject| *subject == sign_in.subject);
         match self.session.as_ref().filter(|_| !sign_in.provider_session.is_empty()) {
@@ -26,7 +25,6 @@ impl Logout {
 }
 
 impl Oidc {
-    #[doc(hidden)]
     pub async fn read_logout(&self, token: &str, now: Timestamp) -> Result<Logout, String> {
         let claims = self.verify(token.as_bytes(), Token::Id(&self.client()?.id)).await?;
         let expiry = claims.get("exp").and_then(Value::as_f64).unwrap_or_default();

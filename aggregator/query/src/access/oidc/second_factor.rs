@@ -4,7 +4,6 @@ use super::{Claims, MFA_AMR, OidcOptions, words};
 
 /// The second-factor status in a token's claims.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum SecondFactor {
     Used,
     /// The token has none of these claims.
@@ -15,7 +14,6 @@ pub enum SecondFactor {
 
 /// The values of one claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Stated {
     pub claim: &'static str,
     pub values: Vec<String>,

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use url::Url;
-use wardmesh_aggregator::analysis::advisories::records::archive::Item;
-use wardmesh_aggregator::analysis::feeds::is_unrelated;
-use wardmesh_aggregator::state::advisories::ADVISORIES_MAX;
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_analysis::advisories::records::archive::Item;
+use wardmesh_analysis::feeds::is_unrelated;
+use wardmesh_domain::state::vulnerabilities::advisories::ADVISORIES_MAX;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use super::fetch::{Fetcher, Status, shown};
 use super::index::{self, Listed};

@@ -6,10 +6,10 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use sha2::Sha512;
-use wardmesh_aggregator::analysis::advisories::records::sweep::Sweep;
-use wardmesh_aggregator::analysis::exposures::WatchList;
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_analysis::advisories::records::sweep::Sweep;
+use wardmesh_analysis::exposures::WatchList;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use crate::commands::advisories::bulk::{Importer, walk};
 use crate::commands::advisories::files;

@@ -9,13 +9,11 @@ use anyhow::ensure;
 use flate2::bufread::MultiGzDecoder;
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
-use wardmesh_aggregator::analysis::advisories::records::time;
-use wardmesh_aggregator::analysis::feeds::freshness::{
-    NVD_FIRST_YEAR, SYNCED, last_nvd_year, year_of,
-};
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_analysis::advisories::records::time;
+use wardmesh_analysis::feeds::freshness::{NVD_FIRST_YEAR, SYNCED, last_nvd_year, year_of};
 use wardmesh_common::advisory::cve;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use super::fetch::Status;
 use super::sync::{Outages, Run};

@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
 
-use wardmesh_aggregator::analysis::advisories::records::osv::{ECOSYSTEMS, ecosystem};
-use wardmesh_aggregator::analysis::advisories::records::{read, time};
-use wardmesh_aggregator::state::feeds::Feed;
+use wardmesh_analysis::advisories::records::osv::{ECOSYSTEMS, ecosystem};
+use wardmesh_analysis::advisories::records::{read, time};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use super::fetch::Status;
 use super::sync::{Outages, Run};

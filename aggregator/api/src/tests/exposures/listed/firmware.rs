@@ -2,8 +2,8 @@
 
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::detection::work::{Progress, Tracked, Unit, WorkItem};
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::work::{Progress, Tracked, Unit, WorkItem};
 
 use super::*;
 

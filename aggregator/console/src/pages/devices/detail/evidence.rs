@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 
-pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
+pub(super) async fn tab(page: &Page, id: &str) -> Result<Html, Failure> {
     let source = Link::api("/devices").join(id);
     let conclusions = page.get(source.clone().join("classification")).await?;
     let observations = page.get(source.join("evidence")).await?;
@@ -38,7 +38,7 @@ pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
     )
 }
 
-pub(super) async fn timeline(page: &Page, id: &str) -> Result<Markup, Failure> {
+pub(super) async fn timeline(page: &Page, id: &str) -> Result<Html, Failure> {
     let source = Link::api("/devices").join(id).join("history");
     let history = page.list(source.clone()).await?;
     let mut titles = std::collections::BTreeMap::new();
@@ -95,7 +95,7 @@ fn origin(key: &Value) -> String {
     super::software::source_name(key.or("traffic"))
 }
 
-fn supporting_fact(fact: &Value) -> Markup {
+fn supporting_fact(fact: &Value) -> Html {
     match fact["meaning"].as_str() {
         Some(meaning) => html! { (ui::sentence(meaning)) },
         None => html! { span.muted { (origin(&fact["key"])) ": " } (fact["value"].text()) },
@@ -103,7 +103,7 @@ fn supporting_fact(fact: &Value) -> Markup {
 }
 
 /// A confidence ranks evidence and is no probability, so it is not shown as a percentage.
-fn strength(confidence: &Value) -> Markup {
+fn strength(confidence: &Value) -> Html {
     let word = match confidence.number() {
         800.. => "Strong",
         600.. => "Fair",

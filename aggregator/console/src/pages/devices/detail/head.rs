@@ -27,7 +27,7 @@ struct Head<'a> {
     usage: &'a Value,
     is_life_support: bool,
     /// The mark for attacks that cannot be detected now. Empty if there are none.
-    detection_gap: &'a Markup,
+    detection_gap: &'a Html,
     /// The answer of `/impact`, or the reason why it is unknown.
     impact: Result<Value, Failure>,
     /// The open findings in which it acted or answered, and those in which it did not answer.
@@ -75,8 +75,8 @@ pub(super) async fn show(
     page: &Page,
     device: &Value,
     usage: &Value,
-    detection_gap: &Markup,
-) -> Result<Markup, Failure> {
+    detection_gap: &Html,
+) -> Result<Html, Failure> {
     let id = device["id"].text();
     let open = open_findings(page, id).await?;
     let (probes, own): (Vec<_>, Vec<_>) = open.items().iter().partition(|one| is_probe(one));
@@ -136,11 +136,11 @@ impl Head<'_> {
         }
     }
 
-    fn impact_link(&self) -> Markup {
+    fn impact_link(&self) -> Html {
         html! { a href=(self.page.link("/devices/impact").with("of", self.device["id"].text())) { "Outage impact" } }
     }
 
-    fn render(&self) -> Markup {
+    fn render(&self) -> Html {
         let is_clinical = self.is_medical() || !self.dependents().is_empty();
         if !is_clinical && self.alarm.is_null() {
             return html! { p { (self.dependence()) " " (self.impact_link()) @if let Some(owner) = self.device["owner"].as_str() { br; "Owner: " (owner) } } };
@@ -200,7 +200,7 @@ impl Head<'_> {
         format!("{role}{state}.")
     }
 
-    fn band(&self, is_clinical: bool) -> Markup {
+    fn band(&self, is_clinical: bool) -> Html {
         let role = self.role();
         let is_told = role.is_empty() || !self.dependents().is_empty();
         let stake = format!("{role} {}", if is_told { self.dependence() } else { String::new() });
@@ -254,7 +254,7 @@ impl Head<'_> {
     }
 
     /// The devices that depend on it, or else the servers that it uses.
-    fn relatives(&self) -> Markup {
+    fn relatives(&self) -> Html {
         let dependents = self.dependents();
         html! {
             @if !dependents.is_empty() {
@@ -279,7 +279,7 @@ impl Head<'_> {
     }
 
     /// The incident's most severe step and its latest ones, in time order.
-    fn steps(&self) -> Markup {
+    fn steps(&self) -> Html {
         let all = self.alarm["timeline"].items();
         let earlier = all.len().saturating_sub(ROWS_MAX);
         let shown =
@@ -294,7 +294,7 @@ impl Head<'_> {
     }
 
     /// An incident has its own advice for each acting host. Its guide has the steps that suit every one.
-    fn advice(&self) -> Markup {
+    fn advice(&self) -> Html {
         let own = self.alarm["advice"].items();
         let cards = Link::console("/guides")
             .join(self.alarm["rule"].text())
@@ -312,7 +312,7 @@ impl Head<'_> {
     }
 
     /// Without an alarm, a question about a medical device goes to biomedical engineering.
-    fn whom_to_call(&self) -> Markup {
+    fn whom_to_call(&self) -> Html {
         let all = self.contacts.items().iter().filter(|one| one["role"] != "privacy");
         let has_biomedical = all.clone().any(|one| one["role"] == "biomedical");
         let wanted = all

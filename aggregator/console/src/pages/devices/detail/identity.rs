@@ -3,7 +3,7 @@
 use super::service_name;
 use crate::prelude::*;
 
-pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
     let connection = if device["seen"] == false {
         equipment_list(device)
     } else {
@@ -15,7 +15,7 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> 
     })
 }
 
-fn equipment_list(device: &Value) -> Markup {
+fn equipment_list(device: &Value) -> Html {
     let facts = html! {
         dl.facts {
             (ui::fact("List", device["list"].text()))
@@ -25,7 +25,7 @@ fn equipment_list(device: &Value) -> Markup {
     ui::card("Equipment list", facts)
 }
 
-fn services(page: &Page, device: &Value) -> Markup {
+fn services(page: &Page, device: &Value) -> Html {
     let table = Table::new("Services")
         .columns(&["Service", "Role", "Peers", "Last seen"])
         .empty("No services observed", "");
@@ -43,7 +43,7 @@ fn services(page: &Page, device: &Value) -> Markup {
     ui::card_with("Services", extent, table)
 }
 
-fn identity(page: &Page, device: &Value) -> Markup {
+fn identity(page: &Page, device: &Value) -> Html {
     let in_effect = &device["in_effect"];
     let texts = [
         "vendor",
@@ -77,7 +77,7 @@ fn identity(page: &Page, device: &Value) -> Markup {
 }
 
 /// The use of a shared address, and the devices through which this one is reached.
-async fn sharing(page: &Page, device: &Value) -> Result<Markup, Failure> {
+async fn sharing(page: &Page, device: &Value) -> Result<Html, Failure> {
     let mut relays = Vec::new();
     for id in device["via"].items() {
         relays.push(page.get(Link::api("/devices").join(id.text())).await?);
@@ -97,7 +97,7 @@ async fn sharing(page: &Page, device: &Value) -> Result<Markup, Failure> {
     })
 }
 
-fn network(page: &Page, device: &Value, sharing: Markup) -> Markup {
+fn network(page: &Page, device: &Value, sharing: Html) -> Html {
     let lists = [
         ("IP address", "ips"),
         ("MAC address", "macs"),

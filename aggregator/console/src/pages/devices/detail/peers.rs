@@ -55,7 +55,7 @@ fn peers(flows: &[Value]) -> Vec<Peer<'_>> {
     peers
 }
 
-pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
     // Whole days are read from the rollups alone, without the event archive.
     let start = ui::timestamp(&device["last_seen"])
         .unwrap_or_default()
@@ -91,7 +91,7 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Markup, Failure> 
 }
 
 /// Clients on the left, servers on the right.
-fn graph(device: &Value, peers: &[Peer<'_>]) -> Markup {
+fn graph(device: &Value, peers: &[Peer<'_>]) -> Html {
     let sides = [true, false].map(|inbound| {
         peers.iter().filter(|peer| peer.is_inbound == inbound).take(NODES_MAX).collect::<Vec<_>>()
     });
@@ -112,7 +112,7 @@ fn graph(device: &Value, peers: &[Peer<'_>]) -> Markup {
     }
 }
 
-fn branch(peer: &Peer<'_>, y: usize, middle: usize) -> Markup {
+fn branch(peer: &Peer<'_>, y: usize, middle: usize) -> Html {
     let (x, edge) = match peer.is_inbound {
         true => (0, format!("M260 {y}C320 {y} 310 {middle} 368 {middle}h12")),
         false => (700, format!("M580 {middle}C640 {middle} 630 {y} 688 {y}h12")),
@@ -132,7 +132,7 @@ fn branch(peer: &Peer<'_>, y: usize, middle: usize) -> Markup {
     }
 }
 
-fn node((x, y): (usize, usize), width: usize, name: &str, note: &str) -> Markup {
+fn node((x, y): (usize, usize), width: usize, name: &str, note: &str) -> Html {
     let fit = |text: &str, room: usize| {
         if text.chars().count() > room { format!("{text:.room$}…") } else { text.to_owned() }
     };

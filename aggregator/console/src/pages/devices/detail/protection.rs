@@ -3,7 +3,7 @@
 use crate::pages::vulnerabilities::software_cell;
 use crate::prelude::*;
 
-pub(super) async fn exposures(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn exposures(page: &Page, device: &Value) -> Result<Html, Failure> {
     let id = device["id"].text();
     let exposures = page
         .get(Link::api("/devices").join(id).join("exposures").with("group", "software"))
@@ -39,7 +39,7 @@ pub(super) async fn exposures(page: &Page, device: &Value) -> Result<Markup, Fai
     })
 }
 
-pub(super) async fn policies(page: &Page, id: &str) -> Result<Markup, Failure> {
+pub(super) async fn policies(page: &Page, id: &str) -> Result<Html, Failure> {
     let policies = page.all(Link::api("/policies").with("device", id)).await?;
     let advice = html! { a href=(page.link("/segmentation")) { "Learn a policy" } " from the traffic of devices like this one." };
     let table = Table::new("Policies")

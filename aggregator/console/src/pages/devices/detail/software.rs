@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 
-pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
+pub(super) async fn tab(page: &Page, id: &str) -> Result<Html, Failure> {
     let source = Link::api("/devices").join(id).join("software");
     let software = page.list(source.clone()).await?;
     let table = Table::new("Software")
@@ -21,10 +21,10 @@ pub(super) async fn tab(page: &Page, id: &str) -> Result<Markup, Failure> {
 }
 
 /// A mark that says why a device is not fully checked. Nothing if it is.
-pub(super) async fn gap(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn gap(page: &Page, device: &Value) -> Result<Html, Failure> {
     let (Some(reason), id) = (device["risk"]["assessment_reason"].as_str(), device["id"].text())
     else {
-        return Ok(Markup::default());
+        return Ok(Html::default());
     };
     let software = page.all(Link::api("/devices").join(id).join("software")).await?;
     let text = match software.items().iter().find(|one| !one["not_checked"].is_null()) {
@@ -42,7 +42,7 @@ fn title(software: &Value) -> String {
 }
 
 /// The version of a software, or each version with its source if they disagree.
-pub(in crate::pages) fn version(software: &Value, unknown: &str) -> Markup {
+pub(in crate::pages) fn version(software: &Value, unknown: &str) -> Html {
     html! {
         @for claim in software["conflict"].items() {
             div { (claim["version"].text()) " (" (source_name(claim["source"].text())) ")" }

@@ -7,7 +7,7 @@ use crate::prelude::*;
 
 const FINDINGS_SHOWN: usize = 5;
 
-pub(super) async fn tab(page: &Page, device: &Value, usage: &Value) -> Result<Markup, Failure> {
+pub(super) async fn tab(page: &Page, device: &Value, usage: &Value) -> Result<Html, Failure> {
     let id = device["id"].text();
     let gap = crate::pages::coverage::detection_gap(page).await?;
     let head = head::show(page, device, usage, &gap).await?;
@@ -38,7 +38,7 @@ pub(super) async fn tab(page: &Page, device: &Value, usage: &Value) -> Result<Ma
 }
 
 /// The summary of equipment that only a list knows.
-pub(super) async fn listed(page: &Page, device: &Value) -> Result<Markup, Failure> {
+pub(super) async fn listed(page: &Page, device: &Value) -> Result<Html, Failure> {
     Ok(html! {
         p.muted { "No sensor has seen this device. It is known from the equipment list “" (device["list"].text()) "”. Once it is seen, it keeps its labels, and this page adds its traffic and findings." }
         div.split {
@@ -49,7 +49,7 @@ pub(super) async fn listed(page: &Page, device: &Value) -> Result<Markup, Failur
 }
 
 /// Versions that differ, and claims that contradict the record and have not lasted.
-fn conflicts(page: &Page, device: &Value) -> Markup {
+fn conflicts(page: &Page, device: &Value) -> Html {
     let (claims, versions) = (device["conflicts"].items(), device["risk"]["conflicts"].items());
     let list = html! {
         ul { @for text in versions { li { (ui::sentence(text.text())) } } @for claim in claims {
@@ -64,7 +64,7 @@ fn conflicts(page: &Page, device: &Value) -> Markup {
 }
 
 /// The device's remedies, recalls and open work, each with a link.
-async fn remedies(page: &Page, device: &Value) -> Result<Markup, Failure> {
+async fn remedies(page: &Page, device: &Value) -> Result<Html, Failure> {
     let (id, score) = (device["id"].text(), device["risk"]["score"].number());
     let ranking = Link::api("/risks")
         .with("risk", format!("{score}-{score}"))
@@ -100,7 +100,7 @@ async fn remedies(page: &Page, device: &Value) -> Result<Markup, Failure> {
     )
 }
 
-fn risk(risk: &Value, gap: Markup) -> Markup {
+fn risk(risk: &Value, gap: Html) -> Html {
     let factor = |name| match name {
         "exposures" => "Known vulnerabilities".to_owned(),
         "findings" => "Open findings".to_owned(),

@@ -36,7 +36,7 @@ pub(super) async fn cards(
     page: &Page,
     form: &Form,
     result: Option<&Value>,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let texts = |member| result.map_or(&[][..], |result: &Value| result[member].items());
     let statuses = Topic {
         parameter: "status",
@@ -60,7 +60,7 @@ pub(super) async fn cards(
 }
 
 impl Topic<'_> {
-    fn card(&self, form: &Form) -> Markup {
+    fn card(&self, form: &Form) -> Html {
         let chosen = form.all(self.parameter);
         let is_about = |pair: &str, one: &Value| {
             pair.rsplit_once('=').is_some_and(|(text, _)| one["text"] == text)
@@ -82,7 +82,7 @@ impl Topic<'_> {
     }
 
     /// The empty option leaves the text as the list remembers it.
-    fn choice(&self, one: &Value, chosen: Option<&str>) -> Markup {
+    fn choice(&self, one: &Value, chosen: Option<&str>) -> Html {
         let text = one["text"].text();
         let remembered = self.meanings.iter().find(|(value, _)| one["meaning"] == **value);
         html! {

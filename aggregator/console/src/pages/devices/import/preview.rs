@@ -4,7 +4,7 @@ use wardmesh_common::wording::STATUS_ADVICE;
 
 use crate::prelude::*;
 
-pub(super) fn totals(result: &Value) -> Markup {
+pub(super) fn totals(result: &Value) -> Html {
     let stats = [
         ("matched", "Seen on the network", Tone::Neutral),
         ("added", "New to the list", Tone::Neutral),
@@ -40,7 +40,7 @@ pub(super) fn totals(result: &Value) -> Markup {
     }
 }
 
-pub(super) fn rows(result: &Value) -> Markup {
+pub(super) fn rows(result: &Value) -> Html {
     let total: u64 =
         ["matched", "unmatched", "refused"].iter().map(|name| result[name].number()).sum();
     let rows = result["rows"].items();

@@ -46,7 +46,7 @@ impl Choice {
         format!("{} {}", self.vendor, self.model).trim().to_owned()
     }
 
-    fn field(&self, digit: usize) -> Markup {
+    fn field(&self, digit: usize) -> Html {
         let value = json!({ "answer": self.class, "vendor": self.vendor, "model": self.model });
         let product = self.product();
         html! { label.pick {
@@ -92,7 +92,7 @@ async fn found(page: &Page, text: &str) -> Result<Vec<Choice>, Failure> {
     Ok(classes.chain(products).filter(matches).collect())
 }
 
-pub(super) async fn fields(page: &Page, question: &Value) -> Result<Markup, Failure> {
+pub(super) async fn fields(page: &Page, question: &Value) -> Result<Html, Failure> {
     let text = page.query("q");
     let all = if text.is_empty() { offered(question) } else { found(page, text).await? };
     let (shown, others) = all.split_at(all.len().min(CHOICES_MAX));

@@ -33,7 +33,7 @@ impl Grouped {
         self.answer["summary"]["groups"].items()
     }
 
-    fn largest(&self) -> Markup {
+    fn largest(&self) -> Html {
         let others = self.answer["summary"]["group_count"].number().saturating_sub(NAMED as u64);
         html! {
             @for (index, group) in self.groups().iter().take(NAMED).enumerate() { p {
@@ -96,7 +96,7 @@ impl<'a> Evidence<'a> {
         Ok(Self { page, question, peers, subnets, units })
     }
 
-    pub(super) fn summary(&self) -> Markup {
+    pub(super) fn summary(&self) -> Html {
         let group = &self.question["group"];
         let service = Service::of(self.question);
         let computers = group["left_out"]["computers"].number();
@@ -125,7 +125,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Each registrant with its sample units, and a checkbox for a visitor who may answer.
-    pub(super) fn units(&self, may_answer: bool) -> Markup {
+    pub(super) fn units(&self, may_answer: bool) -> Html {
         let page = self.page;
         let mut rows = Vec::new();
         for registrant in self.question["group"]["registrants"].items() {
@@ -160,7 +160,7 @@ impl<'a> Evidence<'a> {
     }
 }
 
-fn unit_cells(page: &Page, unit: &Value) -> Markup {
+fn unit_cells(page: &Page, unit: &Value) -> Html {
     let cell = |name: &str| unit["cells"][name].plain();
     let port = format!("{} {}", cell("switch"), cell("port")).trim().to_owned();
     let first = |texts: [String; 2]| texts.into_iter().find(|text| !text.is_empty());

@@ -67,7 +67,7 @@ impl<'a> Queue<'a> {
         self.questions.get(self.position.checked_sub(1)?)
     }
 
-    pub(super) fn progress(&self, figures: &Figures) -> Markup {
+    pub(super) fn progress(&self, figures: &Figures) -> Html {
         let named = self.answers.iter().filter(|one| names_a_class(one));
         let named = named.map(|one| one["devices"].number()).sum();
         let open = format!("In {}", ui::plural(self.questions.len() as u64, "open group"));
@@ -83,7 +83,7 @@ impl<'a> Queue<'a> {
         } }
     }
 
-    pub(super) fn list(&self) -> Markup {
+    pub(super) fn list(&self) -> Html {
         let page = self.page;
         let (latest, earlier) = self.answers.split_at(self.answers.len().min(ANSWERS_SHOWN));
         let (before, rest) =
@@ -124,7 +124,7 @@ impl<'a> Queue<'a> {
         } }
     }
 
-    fn answer(&self, answer: &Value) -> Markup {
+    fn answer(&self, answer: &Value) -> Html {
         let page = self.page;
         // The key undoes only the visitor's own last step.
         let is_last_step = answer["id"] == page.query("answered");
@@ -149,7 +149,7 @@ impl<'a> Queue<'a> {
         } } }
     }
 
-    fn question(&self, question: &Value, is_current: bool) -> Markup {
+    fn question(&self, question: &Value, is_current: bool) -> Html {
         let group = &question["group"];
         let makers =
             Vec::from_iter(question["subjects"].items().iter().map(|one| one["name"].text()))

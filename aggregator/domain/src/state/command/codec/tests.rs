@@ -4,38 +4,40 @@ use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::mud::Allowed;
 
 use super::*;
-use crate::state::advisories::{AdvisedProduct, Notice};
-use crate::state::alerts::{Alert, AlertKey, Alerts};
-use crate::state::assets::Listed;
-use crate::state::bindings::AddressTable;
-use crate::state::cmms::{Join, Joins, ListChange, Locator};
-use crate::state::credentials::{Grant, Role};
-use crate::state::device_dispositions::{Remedy, Treat};
-use crate::state::dispositions::{Dispose, Target};
-use crate::state::enrolment::{Invite, Redeem, Rekey};
-use crate::state::epss::Scores;
-use crate::state::evidence::Field;
-use crate::state::feeds::{Check, Feed};
-use crate::state::findings::{Severity, Triage};
-use crate::state::hunts::{NewSearch, SearchReport};
+use crate::state::detection::alerts::{Alert, AlertKey, Alerts};
+use crate::state::detection::findings::{Severity, Triage};
+use crate::state::detection::hunts::{NewSearch, SearchReport};
+use crate::state::detection::settings::{Authorisation, HostRole, LearningPeriod};
+use crate::state::detection::suppressions::{Scope, Suppress};
+use crate::state::detection::v1::hunts::{Hit, Progress, Quarry};
+use crate::state::detection::{announced, sinks};
 use crate::state::intents::{Intent, Note};
-use crate::state::labels::{CategoryLabel, Label, Speaker};
-use crate::state::merging::Assembly;
-use crate::state::networks::{Network, NetworkChange};
-use crate::state::packs::Pack;
-use crate::state::profile::{Category, Traits};
-use crate::state::publications::{Details, ProductDetails, Publication, Remediation, Score};
-use crate::state::recalls::Recall;
-use crate::state::sboms::Sbom;
-use crate::state::settings::{Authorisation, HostRole, LearningPeriod};
-use crate::state::source::Source;
-use crate::state::suppressions::{Scope, Suppress};
-use crate::state::v1::assets::Listing;
-use crate::state::v1::hunts::{Hit, Progress, Quarry};
-use crate::state::v1::policies::Policy;
-use crate::state::verdicts::{Outcome, Value, Verdicts};
-use crate::state::weights::Factor;
-use crate::state::{announced, sinks};
+use crate::state::inventory::assets::Listed;
+use crate::state::inventory::bindings::AddressTable;
+use crate::state::inventory::cmms::{Join, Joins, ListChange, Locator};
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::labels::{CategoryLabel, Label, Speaker};
+use crate::state::inventory::merging::Assembly;
+use crate::state::inventory::networks::{Network, NetworkChange};
+use crate::state::inventory::profile::{Category, Traits};
+use crate::state::inventory::source::Source;
+use crate::state::inventory::v1::assets::Listing;
+use crate::state::inventory::verdicts::{Outcome, Value, Verdicts};
+use crate::state::resources::credentials::{Grant, Role};
+use crate::state::resources::packs::Pack;
+use crate::state::resources::v1::policies::Policy;
+use crate::state::resources::weights::Factor;
+use crate::state::sensing::enrolment::{Invite, Redeem, Rekey};
+use crate::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use crate::state::vulnerabilities::device_dispositions::{Remedy, Treat};
+use crate::state::vulnerabilities::dispositions::{Dispose, Target};
+use crate::state::vulnerabilities::epss::Scores;
+use crate::state::vulnerabilities::feeds::{Check, Feed};
+use crate::state::vulnerabilities::publications::{
+    Details, ProductDetails, Publication, Remediation, Score,
+};
+use crate::state::vulnerabilities::recalls::Recall;
+use crate::state::vulnerabilities::sboms::Sbom;
 
 mod version_3;
 
@@ -245,7 +247,8 @@ fn version_2() -> Vec<Action> {
         role: HostRole::Scanner,
         prefix: "10.0.0.9/32".parse().unwrap(),
     };
-    let vendor = crate::state::remote_access::VendorKey { name: "acme".into(), site: None };
+    let vendor =
+        crate::state::resources::remote_access::VendorKey { name: "acme".into(), site: None };
     let (device, category) = (DeviceId(MintedId(7)), Some(Category::Medical));
     let class = Value {
         field: Field::Class,
@@ -294,10 +297,10 @@ fn version_2() -> Vec<Action> {
         Intent::AuthoriseHost(scanner.clone()),
         Intent::RevokeHost(scanner),
         Intent::SetSiteEnd(("a".parse().unwrap(), Some(Timestamp::from_nanos(9)))),
-        Intent::SignIn(crate::state::sessions::Login {
+        Intent::SignIn(crate::state::resources::sessions::Login {
             hash: [1; 32],
             token: Some([2; 32]),
-            roles: vec![crate::state::credentials::Role::Analyst],
+            roles: vec![crate::state::resources::credentials::Role::Analyst],
             sites: Some(vec!["a".parse().unwrap()]),
             until: Timestamp::from_nanos(9),
         }),
@@ -319,7 +322,7 @@ fn version_2() -> Vec<Action> {
             remedy: None,
             until: None,
         })),
-        Intent::ApproveVendor(crate::state::remote_access::Vendor {
+        Intent::ApproveVendor(crate::state::resources::remote_access::Vendor {
             key: vendor.clone(),
             sources: vec!["198.51.100.0/24".parse().unwrap()],
             windows: vec!["Tue 02:00-04:00".into()],
@@ -356,7 +359,7 @@ fn version_2() -> Vec<Action> {
         Intent::StartSearch(NewSearch { options: Default::default(), list: "192.0.2.0/24".into() }),
         Intent::ReportSearch(SearchReport { hunt: 7, events: 9, ..SearchReport::default() }),
         Intent::StopWatch(7),
-        Intent::RecordShipped(crate::state::shipped::Span {
+        Intent::RecordShipped(crate::state::resources::shipped::Span {
             first: 3,
             last: 7,
             events: 9,
@@ -382,7 +385,7 @@ fn version_2() -> Vec<Action> {
     ];
     intents
         .into_iter()
-        .chain(crate::state::segmentation::tests::intents())
+        .chain(crate::state::resources::segmentation::tests::intents())
         .chain(training())
         .map(decide)
         .collect()
@@ -423,9 +426,9 @@ fn publication() -> Publication {
 }
 
 fn training() -> [Intent; 4] {
-    use crate::state::contacts::{Contact, Team};
-    use crate::state::drills::{DrillAnswer, DrillStart};
-    use crate::state::risk_history::RiskTally;
+    use crate::state::resources::contacts::{Contact, Team};
+    use crate::state::resources::drills::{DrillAnswer, DrillStart};
+    use crate::state::resources::risk_history::RiskTally;
 
     let desk =
         Contact { team: Team::Network, name: "desk".into(), phone: Some("1".into()), email: None };
@@ -439,14 +442,14 @@ fn training() -> [Intent; 4] {
 }
 
 fn version_4() -> Vec<Action> {
-    use crate::state::belief::{Belief, Beliefs};
-    use crate::state::documents::{Batch, Change, Content};
-    use crate::state::evidence::{Evidence, Field};
-    use crate::state::exceptions::Applied;
-    use crate::state::links::{Ground, Link, Regrouping};
-    use crate::state::source::Source;
-    use crate::state::suppression_terms::Terms;
-    use crate::state::suppressions::{Scope, Suppress};
+    use crate::state::detection::exceptions::Applied;
+    use crate::state::detection::suppression_terms::Terms;
+    use crate::state::detection::suppressions::{Scope, Suppress};
+    use crate::state::inventory::belief::{Belief, Beliefs};
+    use crate::state::inventory::evidence::{Evidence, Field};
+    use crate::state::inventory::links::{Ground, Link, Regrouping};
+    use crate::state::inventory::source::Source;
+    use crate::state::resources::documents::{Batch, Change, Content};
 
     let sites = vec!["a".parse().unwrap()];
     let expires_at = Some(Timestamp::from_nanos(1));
@@ -501,7 +504,7 @@ fn version_4() -> Vec<Action> {
 /// The commands of each apply version after the first.
 fn later_versions() -> [(u16, Vec<Action>); 5] {
     let version_3 = version_3::intents().into_iter().map(decide).collect();
-    let revision = crate::state::hunts::ListRevision {
+    let revision = crate::state::detection::hunts::ListRevision {
         hunt: 7,
         removed: vec!["a.example".into()],
         lines: vec!["b.example 1..2".into()],
@@ -512,7 +515,7 @@ fn later_versions() -> [(u16, Vec<Action>); 5] {
         decide(rearrangement()),
         decide(Intent::ReviseSearch(revision)),
     ];
-    let removal = crate::state::removal::Removal {
+    let removal = crate::state::inventory::removal::Removal {
         site: "a".parse().unwrap(),
         prefix: "10.99.0.0/16".parse().unwrap(),
         devices: vec![wardmesh_common::id::DeviceId::default()],
@@ -522,7 +525,7 @@ fn later_versions() -> [(u16, Vec<Action>); 5] {
 }
 
 fn rearrangement() -> Intent {
-    use crate::state::sharing::{Pair, Parting, Rearrangement, Share, Sharing};
+    use crate::state::inventory::sharing::{Pair, Parting, Rearrangement, Share, Sharing};
 
     let [row, host] =
         [1, 2].map(|id| wardmesh_common::id::DeviceId(wardmesh_common::id::MintedId(id)));

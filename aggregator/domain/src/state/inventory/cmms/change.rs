@@ -21,19 +21,13 @@ const LISTS_MAX: usize = 4_096;
 /// One part of an import. Applying it twice is harmless.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListChange {
-    #[doc(hidden)]
     pub list: String,
-    #[doc(hidden)]
     pub site: Option<SiteId>,
     /// The same in all parts of one import.
-    #[doc(hidden)]
     pub import: u64,
     /// The revision of the list that the file was compared with.
-    #[doc(hidden)]
     pub base: u64,
-    #[doc(hidden)]
     pub remove: Vec<String>,
-    #[doc(hidden)]
     pub set: Vec<(Locator, Listed)>,
 }
 
@@ -42,12 +36,9 @@ record!(ListChange { list, site, import, base, remove, set });
 /// Devices that appeared after their entries were imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Joins {
-    #[doc(hidden)]
     pub list: String,
     /// The revision of the list that was matched.
-    #[doc(hidden)]
     pub base: u64,
-    #[doc(hidden)]
     pub entries: Vec<Join>,
 }
 

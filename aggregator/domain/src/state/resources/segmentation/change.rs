@@ -14,12 +14,9 @@ use crate::state::storage::text::clipped;
 /// One step in the life of a segmentation policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyChange {
-    #[doc(hidden)]
     pub name: String,
     /// The latest revision as the author knew it; 0 for a new policy.
-    #[doc(hidden)]
     pub expected: Option<u64>,
-    #[doc(hidden)]
     pub step: Step,
 }
 

@@ -61,7 +61,6 @@ pub(in crate::state) const DESCRIBE: Handler<Enforcement> = Handler {
 
 impl State {
     /// The description of a rollout's present deployment.
-    #[doc(hidden)]
     pub fn enforcement(&self, rollout: &Rollout) -> Option<&Enforcement> {
         let stored = &self.tables.enforcements.get(&rollout.key())?.enforcement;
         (stored.confirmed_at == rollout.deployment.as_ref()?.at).then_some(stored)

@@ -17,11 +17,8 @@ const PREFIXES_MAX: usize = 1_024;
 /// A change to a site's do-not-block list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exemption {
-    #[doc(hidden)]
     pub site: SiteId,
-    #[doc(hidden)]
     pub add: Vec<Prefix>,
-    #[doc(hidden)]
     pub remove: Vec<Prefix>,
 }
 
@@ -57,7 +54,6 @@ pub(in crate::state) const EXEMPT: Handler<Exemption> = Handler {
 };
 
 impl State {
-    #[doc(hidden)]
     pub fn do_not_block(&self, tenant: &TenantId, site: &SiteId) -> &[Prefix] {
         self.tables
             .exempt_hosts

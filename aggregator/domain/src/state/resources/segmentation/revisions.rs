@@ -108,7 +108,6 @@ impl From<&PolicySet> for Revision {
 
 impl State {
     /// A policy that is still stored in the format of apply version 1.
-    #[doc(hidden)]
     pub fn v1_policy(&self, tenant: &TenantId, name: &str) -> Option<&PolicySet> {
         self.tables
             .policies
@@ -117,7 +116,6 @@ impl State {
     }
 
     /// The kept revisions of a policy, oldest first.
-    #[doc(hidden)]
     pub fn policy_revisions(&self, tenant: &TenantId, name: &str) -> Vec<Arc<Revision>> {
         if let Some(set) = self.v1_policy(tenant, name) {
             return vec![Arc::new(set.into())];
@@ -127,7 +125,6 @@ impl State {
     }
 
     /// The latest revision of each of a tenant's policies, by name.
-    #[doc(hidden)]
     pub fn latest_policies(&self, tenant: &TenantId) -> Vec<Arc<Revision>> {
         let mut all: Vec<_> =
             self.policies(tenant).map(|set| Arc::new(Revision::from(set))).collect();

@@ -33,24 +33,20 @@ pub struct Resolution {
 record!(Resolution { devices, peers, owners });
 
 /// A host sends every IGMP message to a group (RFC 2236 and RFC 3376).
-#[doc(hidden)]
 pub const MULTICAST_GROUPS: Prefix =
     Prefix(IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(224, 0, 0, 0)), 4));
 
 impl Resolution {
     /// Records that the rules allow IGMP. A network needs no entry among the peers, so this one changes no rule.
-    #[doc(hidden)]
     pub fn record_igmp(&mut self) {
         self.peers.insert(Peer::Network(MULTICAST_GROUPS), Vec::new());
     }
 
     /// The peers without that record.
-    #[doc(hidden)]
     pub fn named_peers(&self) -> impl Iterator<Item = (&Peer, &Vec<Prefix>)> {
         self.peers.iter().filter(|(peer, _)| !matches!(peer, Peer::Network(_)))
     }
 
-    #[doc(hidden)]
     pub fn records_igmp(&self) -> bool {
         self.peers.contains_key(&Peer::Network(MULTICAST_GROUPS))
     }
@@ -58,7 +54,6 @@ impl Resolution {
 
 impl State {
     /// Whether every approval allows IGMP, recorded or not: release 0.4.0 has exported them all so.
-    #[doc(hidden)]
     pub const fn implies_igmp(&self) -> bool {
         self.is_v4_or_later() && !self.has(Feature::RecordedIgmp)
     }
@@ -169,16 +164,11 @@ record!(Confirm { revision, networks, protected });
 /// The leader's report that deployed rules no longer protect some devices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drift {
-    #[doc(hidden)]
     pub name: String,
-    #[doc(hidden)]
     pub site: SiteId,
     /// Identifies the deployment, so that a late report does not affect its successor.
-    #[doc(hidden)]
     pub confirmed_at: Timestamp,
-    #[doc(hidden)]
     pub unprotected: Vec<DeviceId>,
-    #[doc(hidden)]
     pub moved: Vec<IpAddr>,
 }
 
@@ -274,7 +264,6 @@ impl Rollout {
 
 impl State {
     /// A policy's rollouts, by site.
-    #[doc(hidden)]
     pub fn rollouts(&self, tenant: &TenantId, name: &str) -> Vec<Arc<Rollout>> {
         let keys = self.sites(tenant).map(|site| {
             std::ops::Bound::Included((tenant.clone(), name.to_owned(), site.id.clone()))

@@ -55,7 +55,6 @@ macro_rules! either {
     ($(#[$about:meta])* $type:ident: $one:ident = $first:literal, $other:ident = $second:literal) => {
         $(#[$about])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        #[doc(hidden)]
         pub enum $type { $one, $other }
 
         impl fmt::Display for $type {

@@ -7,11 +7,11 @@ use wardmesh_common::mud::Allowed;
 
 use super::*;
 use crate::state::actor::Actor;
-use crate::state::evidence::Field;
 use crate::state::intents::Intent;
+use crate::state::inventory::evidence::Field;
+use crate::state::resources::v1::policies::Policy;
 use crate::state::storage::record::Record;
 use crate::state::testkit::{Fleet, at, site, tenant};
-use crate::state::v1::policies::Policy;
 use crate::state::{Feature, Stored};
 
 fn draft() -> Draft {

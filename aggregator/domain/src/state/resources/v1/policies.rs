@@ -17,7 +17,6 @@ use crate::state::storage::text::{clipped, clipped_to};
 pub const POLICIES_MAX: usize = 4_096;
 
 /// Services of one policy.
-#[doc(hidden)]
 pub const ALLOWED_MAX: usize = 1_024;
 
 /// Bytes of a policy's name and of what it applies to.

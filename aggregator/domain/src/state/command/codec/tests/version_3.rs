@@ -4,22 +4,27 @@ use wardmesh_common::id::{DeviceId, FindingId, MintedId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::publication;
-use crate::state::annotations::{AnnotationChange, CustomField, LabelRule, Values};
-use crate::state::attachments::{Attachment, PortTable};
-use crate::state::descriptions::Descriptions;
-use crate::state::evidence::Field;
-use crate::state::feeds::{self, Feed};
-use crate::state::findings::{Severity, Triage};
-use crate::state::handling::Verdict;
-use crate::state::imports::{Part, PartImport};
+use crate::state::detection::findings::{Severity, Triage};
+use crate::state::detection::handling::Verdict;
+use crate::state::detection::notices::{Notice, Occasion};
+use crate::state::detection::views;
+use crate::state::detection::work::{self, Edit, NewWork, Task, Tracked, Unit, WorkChange};
 use crate::state::intents::Intent;
-use crate::state::networks::Network;
-use crate::state::notices::{Notice, Occasion};
-use crate::state::records::{self, Configuration, CveRecord, Form, Product, ProductKind, Span};
-use crate::state::segmentation::{Enforcement, GroupChange, GroupSettings, GroupUpdate, Member};
-use crate::state::site_rates::SiteCounts;
-use crate::state::work::{self, Edit, NewWork, Task, Tracked, Unit, WorkChange};
-use crate::state::{connectors, views};
+use crate::state::inventory::annotations::{AnnotationChange, CustomField, LabelRule, Values};
+use crate::state::inventory::attachments::{Attachment, PortTable};
+use crate::state::inventory::evidence::Field;
+use crate::state::inventory::networks::Network;
+use crate::state::resources::connectors;
+use crate::state::resources::segmentation::{
+    Enforcement, GroupChange, GroupSettings, GroupUpdate, Member,
+};
+use crate::state::resources::site_rates::SiteCounts;
+use crate::state::vulnerabilities::descriptions::Descriptions;
+use crate::state::vulnerabilities::feeds::{self, Feed};
+use crate::state::vulnerabilities::imports::{Part, PartImport};
+use crate::state::vulnerabilities::records::{
+    self, Configuration, CveRecord, Form, Product, ProductKind, Span,
+};
 
 const DEVICE: DeviceId = DeviceId(MintedId(7));
 

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use wardmesh_analysis::behaviours::coverage::Seen;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::devices::Device;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use super::derived::{Pin, Recipe, Version, scope_key};
 use super::requester::Requester;

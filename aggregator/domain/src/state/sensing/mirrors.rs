@@ -6,8 +6,8 @@ use wardmesh_common::doctor::mirror::{Kind, MirrorFault};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::time::Timestamp;
 
-use super::sensors::Sensor;
 use crate::state::State;
+use crate::state::sensing::sensors::Sensor;
 use crate::state::storage::record::{coded, record};
 use crate::state::storage::table::Entity;
 
@@ -76,7 +76,6 @@ impl State {
 
     /// The faults of a sensor's mirror port as of its latest batch. Omits packet loss of up to
     /// twice the sensor's own drop rate, because those drops can explain it.
-    #[doc(hidden)]
     #[must_use]
     pub fn mirror_faults(&self, sensor: &Sensor) -> Vec<MirrorFault> {
         let reports = self.tables.mirrors.get(&sensor.id).into_iter().flat_map(|row| &row.reports);

@@ -9,10 +9,10 @@ use std::ops::Bound::Included;
 
 use wardmesh_common::id::SensorId;
 
-use super::OpenEpoch;
-use super::open::held;
-use super::{Epoch, Mark, PAST_STARTS_MAX};
-use crate::state::fleet::sensors::Sensor;
+use crate::state::sensing::dedup::OpenEpoch;
+use crate::state::sensing::dedup::open::held;
+use crate::state::sensing::dedup::{Epoch, Mark, PAST_STARTS_MAX};
+use crate::state::sensing::sensors::Sensor;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Table};
 

@@ -7,7 +7,9 @@
 use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::wire::Lane;
 
-use super::{Epoch, Epochs, FULL_CHAIN_EPOCHS_MAX, OPEN_EPOCHS_MAX, TOMBSTONES_MAX};
+use crate::state::sensing::dedup::{
+    Epoch, Epochs, FULL_CHAIN_EPOCHS_MAX, OPEN_EPOCHS_MAX, TOMBSTONES_MAX,
+};
 
 /// Evidence of a restored disk image: the last sequence number that a hello reports for a lane (its
 /// tail) is below the lane's watermark.

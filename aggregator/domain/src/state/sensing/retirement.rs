@@ -75,12 +75,10 @@ pub(in crate::state) const REOPEN: Handler<SiteId> = Handler {
 };
 
 impl State {
-    #[doc(hidden)]
     pub fn site_end(&self, tenant: &TenantId, site: &SiteId) -> Option<&SiteEnd> {
         self.tables.site_ends.get(&(tenant.clone(), site.clone()))
     }
 
-    #[doc(hidden)]
     pub fn is_site_retired(&self, tenant: &TenantId, site: &SiteId) -> bool {
         self.site_end(tenant, site).is_some_and(|end| end.retired_at.is_some())
     }
@@ -142,7 +140,7 @@ impl State {
         for (tenant, site) in due {
             self.retire_site(entry, &tenant, &site, effects);
             let audit = ("retire-site", site.to_string(), String::new());
-            self.note_deed(entry.at, (&tenant, "wardmesh", "the end date has passed"), audit);
+            self.append_audit(entry.at, (&tenant, "wardmesh", "the end date has passed"), audit);
         }
     }
 }

@@ -5,9 +5,9 @@
 
 use wardmesh_common::id::{SensorId, SiteId, TenantId};
 
-use super::registry::{DefineSite, Enrol};
-use super::sensors::Certification;
 use crate::state::State;
+use crate::state::sensing::registry::{DefineSite, Enrol};
+use crate::state::sensing::sensors::Certification;
 use crate::state::storage::digest;
 use crate::state::storage::record::{Record, record};
 
@@ -38,7 +38,6 @@ impl State {
     /// Encodes the identities and key fingerprints of the sensors that are neither revoked nor
     /// quarantined. The first eight bytes are the cluster's lineage: an id that it shares with
     /// every cluster restored from its backups.
-    #[doc(hidden)]
     pub fn sensor_keys(&self) -> Vec<u8> {
         let admitted = self
             .tables
@@ -64,7 +63,6 @@ impl State {
     /// Imports the output of `sensor_keys`: adds missing sites and sensors, and takes keys that are
     /// newer than the stored ones. Returns `false` if `bytes` is malformed or comes from a cluster
     /// of another lineage.
-    #[doc(hidden)]
     pub fn adopt_sensor_keys(&mut self, mut bytes: &[u8]) -> bool {
         let Some(all) = SensorKeys::read(&mut bytes).filter(|all| all.lineage == self.lineage())
         else {
@@ -94,7 +92,7 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::state::sensing::sensor_keys::*;
     use crate::state::testkit::{Fleet, at, sensor};
 
     #[test]

@@ -3,11 +3,11 @@
 use wardmesh_common::id::{SensorId, SiteId, TenantId};
 use wardmesh_common::wire::Lane;
 
-use super::dedup::{Epochs, OpenEpoch, SkipPosition, recall, remember};
-use super::sensors::Sensor;
-use super::sites::Site;
 use crate::correlate::Outage;
 use crate::state::receipt::{BatchReceipt, OpenedEpoch, Receipt};
+use crate::state::sensing::dedup::{Epochs, OpenEpoch, SkipPosition, recall, remember};
+use crate::state::sensing::sensors::Sensor;
+use crate::state::sensing::sites::Site;
 use crate::state::storage::text::clipped;
 use crate::state::{Entry, State};
 

@@ -21,7 +21,6 @@ pub mod dedup;
 pub mod enrolment;
 pub(super) mod mirrors;
 pub(super) mod registry;
-#[allow(missing_docs)]
 pub mod retirement;
 mod sensor_keys;
 pub mod sensors;

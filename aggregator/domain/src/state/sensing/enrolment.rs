@@ -10,12 +10,12 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::message::Reason;
 
-use super::registry::Enrol;
-pub use super::sensors::Certification;
-use super::sensors::Sensor;
 use crate::correlate::Contest;
 use crate::state::actor::{Actor, Handler, Scope, Scoped};
 use crate::state::receipt::{Admitted, Receipt};
+use crate::state::sensing::registry::Enrol;
+pub use crate::state::sensing::sensors::Certification;
+use crate::state::sensing::sensors::Sensor;
 use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
 use crate::state::storage::text::clipped;

@@ -10,10 +10,10 @@ use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::message::Reason;
 
-use super::dedup::Epochs;
 use crate::correlate::EventRef;
 pub use crate::correlate::{ClockFault, Clones, Contest, Fork, Outage};
 use crate::state::actor::Scoped;
+use crate::state::sensing::dedup::Epochs;
 use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
 pub use crate::state::storage::text::TEXT_LENGTH_MAX;
