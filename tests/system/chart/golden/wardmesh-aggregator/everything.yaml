@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   maxUnavailable: 1
   # A node that does not get ready holds up no drain.
@@ -30,10 +30,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     # Backups outlive what they are of.
     helm.sh/resource-policy: keep
@@ -53,10 +53,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   # Retries for about an hour, until the cluster is initialised.
   backoffLimit: 16
@@ -139,10 +139,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   schedule: "17 2 * * 1"
   concurrencyPolicy: Forbid
@@ -238,10 +238,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   schedule: "47 3 1 * *"
   concurrencyPolicy: Forbid
@@ -340,10 +340,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   # With its growing pauses an hour, in which volumes and Secrets may still come.
   backoffLimit: 16
@@ -461,10 +461,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 data:
   aggregator.toml: |
     [delivery]
@@ -529,10 +529,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   schedule: "23 15 * * *"
   concurrencyPolicy: Forbid
@@ -644,10 +644,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -671,10 +671,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
     release: prometheus
 spec:
   selector:
@@ -695,10 +695,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
     release: prometheus
 spec:
   groups:
@@ -970,10 +970,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -1042,10 +1042,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -1074,10 +1074,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -1170,10 +1170,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -1196,10 +1196,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: ClusterIP
   selector:
@@ -1220,10 +1220,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: ClusterIP
   selector:
@@ -1242,10 +1242,10 @@ metadata:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   replicas: 3
   serviceName: wardmesh-nodes

@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: HTTPS
     nginx.ingress.kubernetes.io/proxy-body-size: 64m
@@ -39,10 +39,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -81,10 +81,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -112,10 +112,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -138,10 +138,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     service.beta.kubernetes.io/aws-load-balancer-type: external
 spec:
@@ -169,10 +169,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: ClusterIP
   selector:
@@ -190,10 +190,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     external-dns.alpha.kubernetes.io/hostname: wardmesh-0.sensors.example.org
 spec:
@@ -218,10 +218,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     external-dns.alpha.kubernetes.io/hostname: wardmesh-1.sensors.example.org
 spec:
@@ -246,10 +246,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     external-dns.alpha.kubernetes.io/hostname: wardmesh-2.sensors.example.org
 spec:
@@ -275,10 +275,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   replicas: 3
   serviceName: wardmesh-nodes
@@ -339,7 +339,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: aggregator
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/wardmesh-aggregator/aggregator.toml]
           env:

@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   selfSigned: {}
 ---
@@ -22,10 +22,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   isCA: true
   commonName: wardmesh ingest-ca
@@ -49,10 +49,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   isCA: true
   commonName: wardmesh raft-ca
@@ -76,10 +76,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   commonName: wardmesh-api
   secretName: wardmesh-api-tls
@@ -112,10 +112,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -154,10 +154,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -185,10 +185,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -211,10 +211,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: NodePort
   # Sensors keep their address, and no packet takes a second hop.
@@ -239,10 +239,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: NodePort
   selector:
@@ -261,10 +261,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   replicas: 3
   serviceName: wardmesh-nodes
@@ -325,7 +325,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: aggregator
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/wardmesh-aggregator/aggregator.toml]
           env:

@@ -9,10 +9,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   # With its growing pauses an hour, in which volumes and Secrets may still come.
   backoffLimit: 16
@@ -34,7 +34,7 @@ spec:
       restartPolicy: OnFailure
       initContainers:
         - name: found
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -67,7 +67,7 @@ spec:
             - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
       containers:
         - name: add
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -117,10 +117,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   replicas: 3
   serviceName: wardmesh-nodes
@@ -178,7 +178,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: aggregator
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/wardmesh-aggregator/aggregator.toml]
           env:
@@ -298,7 +298,7 @@ spec:
       value: /run/secrets/wardmesh/ca.crt
     - name: WARDMESH_TOKEN_FILE
       value: /run/secrets/wardmesh/token
-    image: wardmesh-aggregator:0.6.0
+    image: wardmesh-aggregator:0.7.0
     imagePullPolicy: IfNotPresent
     name: status
     resources:

@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   maxUnavailable: 1
   # A node that does not get ready holds up no drain.
@@ -30,10 +30,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     # Backups outlive what they are of.
     helm.sh/resource-policy: keep
@@ -52,10 +52,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   # Retries for about an hour, until the cluster is initialised.
   backoffLimit: 16
@@ -80,7 +80,7 @@ spec:
       restartPolicy: OnFailure
       containers:
         - name: save
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -130,10 +130,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   schedule: "17 2 * * 1"
   concurrencyPolicy: Forbid
@@ -164,7 +164,7 @@ spec:
           restartPolicy: OnFailure
           containers:
             - name: save
-              image: wardmesh-aggregator:0.6.0
+              image: wardmesh-aggregator:0.7.0
               imagePullPolicy: IfNotPresent
               command: [/wardmesh]
               args:
@@ -219,10 +219,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   # With its growing pauses an hour, in which volumes and Secrets may still come.
   backoffLimit: 16
@@ -247,7 +247,7 @@ spec:
       restartPolicy: OnFailure
       initContainers:
         - name: found
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -280,7 +280,7 @@ spec:
             - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
       containers:
         - name: add
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -330,10 +330,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 data:
   aggregator.toml: |
     [disk]
@@ -380,10 +380,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -421,10 +421,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -452,10 +452,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -478,10 +478,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: ClusterIP
   selector:
@@ -502,10 +502,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   type: ClusterIP
   selector:
@@ -524,10 +524,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   replicas: 3
   serviceName: inventory-nodes
@@ -588,7 +588,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: aggregator
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/wardmesh-aggregator/aggregator.toml]
           env:
@@ -708,7 +708,7 @@ spec:
       value: /run/secrets/wardmesh/ca.crt
     - name: WARDMESH_TOKEN_FILE
       value: /run/secrets/wardmesh/token
-    image: wardmesh-aggregator:0.6.0
+    image: wardmesh-aggregator:0.7.0
     imagePullPolicy: IfNotPresent
     name: status
     resources:

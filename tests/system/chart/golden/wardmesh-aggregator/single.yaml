@@ -9,10 +9,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   # With its growing pauses an hour, in which volumes and Secrets may still come.
   backoffLimit: 16
@@ -37,7 +37,7 @@ spec:
       restartPolicy: OnFailure
       initContainers:
         - name: found
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -70,7 +70,7 @@ spec:
             - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
       containers:
         - name: add
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           command: [/wardmesh]
           args:
@@ -118,10 +118,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 data:
   aggregator.toml: |
     [http]
@@ -159,10 +159,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-aggregator-0.6.0
+    helm.sh/chart: wardmesh-aggregator-0.7.0
 spec:
   replicas: 1
   serviceName: wardmesh-nodes
@@ -214,7 +214,7 @@ spec:
               app.kubernetes.io/name: wardmesh-aggregator
       containers:
         - name: aggregator
-          image: wardmesh-aggregator:0.6.0
+          image: wardmesh-aggregator:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/wardmesh-aggregator/aggregator.toml]
           env:

@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-sensor
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: sensor
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-sensor-0.6.0
+    helm.sh/chart: wardmesh-sensor-0.7.0
 data:
   sensor.toml: |
     [capture]
@@ -34,10 +34,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-sensor
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: sensor
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-sensor-0.6.0
+    helm.sh/chart: wardmesh-sensor-0.7.0
 spec:
   selector:
     matchLabels:
@@ -72,7 +72,7 @@ spec:
       initContainers:
         # Makes the machine's identity, once; the key never leaves it.
         - name: enrol
-          image: wardmesh-sensor:0.6.0
+          image: wardmesh-sensor:0.7.0
           imagePullPolicy: IfNotPresent
           args:
             - enroll
@@ -97,7 +97,7 @@ spec:
             - {name: token, mountPath: /run/secrets/wardmesh, readOnly: true}
       containers:
         - name: sensor
-          image: wardmesh-sensor:0.6.0
+          image: wardmesh-sensor:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/wardmesh-sensor/sensor.toml]
           resources:

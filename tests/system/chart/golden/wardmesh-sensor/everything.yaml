@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-sensor
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: sensor
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-sensor-0.6.0
+    helm.sh/chart: wardmesh-sensor-0.7.0
 data:
   sensor.toml: |
     source = [{ path = "/zeek/current", type = "zeek" }]
@@ -46,10 +46,10 @@ metadata:
     app.kubernetes.io/name: wardmesh-sensor
     app.kubernetes.io/instance: wardmesh
     app.kubernetes.io/component: sensor
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: wardmesh
-    helm.sh/chart: wardmesh-sensor-0.6.0
+    helm.sh/chart: wardmesh-sensor-0.7.0
 spec:
   selector:
     matchLabels:
