@@ -257,7 +257,7 @@ async fn supervise(start: Start) -> anyhow::Result<End> {
     let node = tokio::select! {
         node = Aggregator::start_with(config.clone(), extras) => node.inspect_err(|_| {
             if controls.directory.has_data() && controls.started_with.backup_dir.is_some() {
-                note("If the data is damaged, move node/data aside and use --restore; see docs/administer/single-server.md.");
+                note("If the data is damaged, move node/data aside and use --restore; see docs/administer/backups.md.");
             }
         })?,
         () = &mut signal => return Ok(End::Stop),

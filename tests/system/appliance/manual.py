@@ -1,4 +1,4 @@
-"""The shell blocks of the manual's page on a single server."""
+"""The shell blocks of the manual's page on backups."""
 
 import re
 from pathlib import Path
@@ -6,7 +6,7 @@ from pathlib import Path
 from appliance.machine import Machine
 
 REPOSITORY = Path(__file__).parents[3]
-PAGE = REPOSITORY / "docs/administer/single-server.md"
+PAGE = REPOSITORY / "docs/administer/backups.md"
 BACK_UP = "### Back up the packaged service"
 OTHER_FOLDER = "### Use another backup folder"
 RESTORE = "## Restore a lost machine"

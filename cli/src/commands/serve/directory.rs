@@ -79,7 +79,7 @@ impl Directory {
             if let Some((file, _)) = backup::restored(&folder)? {
                 anyhow::bail!(
                     "{} is a restored backup that 'wardmesh serve' would ignore; delete it and \
-                     restore with --data {} (see docs/administer/cluster.md#restore)",
+                     restore with --data {} (see docs/administer/backups.md#restore-a-cluster)",
                     file.display(),
                     root.join(NODE_DATA).display()
                 );
@@ -228,7 +228,7 @@ impl Directory {
             created.with_context(|| format!("cannot create {}", authority.display()))?;
         }
         self.check_authorities().context(
-            "copy authority/ back from the recovery file; see docs/administer/single-server.md",
+            "copy authority/ back from the recovery file; see docs/administer/backups.md",
         )?;
         if let Some(token) = self.read(TOKEN)?.filter(|text| !text.trim().is_empty()) {
             return Ok(token.trim().to_owned());

@@ -43,7 +43,7 @@ const MARKS_MAX: usize = 1_024;
 const LINEAGE_BYTES: usize = 8;
 
 const BYTES_MAX: u64 = 64 << 20;
-const COPY_BACK: &str = "if a file was lost, copy it back from the recovery file and restart; see docs/administer/single-server.md";
+const COPY_BACK: &str = "if a file was lost, copy it back from the recovery file and restart; see docs/administer/backups.md";
 const PERIOD: Duration = Duration::from_secs(5);
 
 /// The file is not the one that this server wrote.
@@ -247,7 +247,7 @@ pub(super) fn start(running: &Arc<Running>) -> std::io::Result<()> {
             let remedy = match backup_folder::try_folder(&folder) {
                 Err(fault) => fault.remedy,
                 Ok(()) if cause.is::<Replaced>() => "give each server its own backup folder, and move that file away".to_owned(),
-                Ok(()) if own.directory.has_lost_data() => "restore a backup; see docs/administer/single-server.md".to_owned(),
+                Ok(()) if own.directory.has_lost_data() => "restore a backup; see docs/administer/backups.md".to_owned(),
                 Ok(()) => COPY_BACK.to_owned(),
             };
             Some(Fault::failure("backup", format!("the recovery file is not current: {cause:#}"), remedy))

@@ -86,7 +86,7 @@ fn check_capture(running: &Running, health: &mut MachineHealth) {
 
 fn certificate_fault(running: &Running) -> Option<Fault> {
     if let Err(cause) = running.directory.check_authorities() {
-        let remedy = "copy it back from the recovery file before the next start; see docs/administer/single-server.md";
+        let remedy = "copy it back from the recovery file before the next start; see docs/administer/backups.md";
         return Some(Fault::failure("certificate", format!("{cause:#}"), remedy));
     }
     let files = running.wanted_tls.as_ref()?;
