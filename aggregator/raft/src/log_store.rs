@@ -22,6 +22,7 @@ use raft_log::api::raft_log_writer::RaftLogWriter;
 use wardmesh_common::fault::{Fault, planted};
 use wardmesh_common::space::{Level, Space, is_full};
 
+use super::codec::LOG_ID_LENGTH;
 use super::types::{Entry, LogId, TypeConfig, Vote};
 use super::{REPLACE, folder};
 
@@ -47,6 +48,9 @@ const READ_BUFFER_SIZE: usize = 1 << 20;
 /// The bytes of payloads to cache for replication and apply. The open chunk's payloads count
 /// towards this limit but are never evicted, so the cache can exceed it.
 const CACHE_CAPACITY: usize = 32 << 20;
+/// The entries to cache: more than fit in a chunk. raft-log 0.4.6 can evict an entry that replaced a
+/// truncated one, and cannot read it again while its chunk is open.
+const CACHE_ENTRIES_MAX: usize = CHUNK_SIZE_MAX / LOG_ID_LENGTH;
 /// The bytes of encoded records that may be queued for the disk before a write blocks.
 const FLUSH_QUEUE_MAX: usize = 32 << 20;
 /// How long a flush waits for more writes to share its fsync. With zero, raft-log syncs each write
@@ -76,19 +80,6 @@ pub fn end_process() -> Fatal {
         tracing::error!(reason, next, "the node cannot go on and ends");
         std::process::exit(EXIT_IO)
     })
-}
-
-/// Write statistics since the log was opened.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Flushes {
-    /// The number of syncs. One sync covers all appends that are waiting for it.
-    pub syncs: u64,
-    /// Bytes written.
-    pub bytes: u64,
-    /// The 99th percentile of sync durations.
-    pub sync_p99: Duration,
-    /// The longest sync.
-    pub sync_max: Duration,
 }
 
 /// A handle on the Raft log. Clones share the same log.
@@ -229,18 +220,6 @@ impl LogStore {
         self.log.read().on_disk_size()
     }
 
-    /// Write statistics since the log was opened.
-    #[must_use]
-    pub fn flushes(&self) -> Flushes {
-        let metrics = self.log.read().stat().flush_metrics;
-        Flushes {
-            syncs: metrics.sync_batch_count,
-            bytes: metrics.write_bytes,
-            sync_p99: Duration::from_micros(metrics.sync_percentiles.p99_us),
-            sync_max: Duration::from_micros(metrics.sync_max_us),
-        }
-    }
-
     /// Waits until all that was written is on disk. Blocking.
     ///
     /// # Errors
@@ -292,6 +271,7 @@ fn settings(folder: &Path, chunk_size: usize) -> io::Result<raft_log::Config> {
     config.wal.truncate_incomplete_record = Some(false);
     config.wal.flush_batch_wait = Some(FLUSH_BATCH_WAIT);
     config.wal.flush_queue_max_bytes = Some(FLUSH_QUEUE_MAX);
+    config.log_cache_max_items = Some(CACHE_ENTRIES_MAX);
     config.log_cache_capacity = Some(CACHE_CAPACITY);
     Ok(config)
 }

@@ -16,14 +16,14 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt as _;
 use openraft::{RPCTypes, StorageError};
 use wardmesh_common::id::NodeId;
 
-use super::rpc::{APPEND_LENGTH_MAX, Failure, Reply, Request};
+use super::rpc::{APPEND_LENGTH_MAX, Appended, Failure, Reply, Request};
 use super::snapshot::SnapshotFile;
 use super::types::{Entry, Member, Payload, Snapshot, TypeConfig, Vote};
 
@@ -132,17 +132,16 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         &mut self,
         mut rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let before = rpc.prev_log_id.as_ref().map_or(0, |id| id.index);
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let prev = rpc.prev_log_id;
+        let before = prev.map_or_default(|id| id.index);
         if !rpc.entries.is_empty() && self.peers.laggards.is_dropped(before) {
             // This follower has delayed a purge for too long. Stop replicating to it so that the
             // purge can run. The follower then gets a snapshot.
             let why = format!("node {} is further behind than the log is kept", self.target);
             return Err(RPCError::Unreachable(Unreachable::from_string(why)));
         }
-        let sent = fitting(&rpc.entries);
-        let cut = sent < rpc.entries.len();
-        rpc.entries.truncate(sent);
+        rpc.entries.truncate(fitting(&rpc.entries));
         let last = rpc.entries.last().map(|entry| entry.log_id);
         let limit = if last.is_some() { APPEND_PATIENCE } else { option.soft_ttl() };
         let reply = self.call(&Request::Append(rpc), RPCTypes::AppendEntries, limit).await?;
@@ -150,10 +149,11 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             self.peers.note_room(self.target, true);
         }
         match reply {
-            Reply::Append(AppendEntriesResponse::Success) if cut => {
-                Ok(AppendEntriesResponse::PartialSuccess(last))
+            Reply::Append(Appended::Success) => Ok(Ok(last.or(prev))),
+            Reply::Append(Appended::Conflict) if let Some(log_id) = prev => {
+                Ok(Err(AppendError::Conflict { log_id, hint: None }))
             }
-            Reply::Append(append) => Ok(append),
+            Reply::Append(Appended::HigherVote(vote)) => Ok(Err(AppendError::HigherVote(vote))),
             other => Err(self.unexpected(&other)),
         }
     }

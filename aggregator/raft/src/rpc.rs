@@ -13,7 +13,7 @@ use std::fmt;
 
 use bytes::{BufMut, Bytes};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
     VoteRequest, VoteResponse,
 };
 use wardmesh_common::id::{ClusterId, NodeId};
@@ -122,11 +122,32 @@ pub enum Request {
     Room,
 }
 
+/// A follower's answer to an append. The sender knows which log ids it refers to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Appended {
+    /// The follower has synced every entry.
+    Success,
+    /// The follower's log lacks the entry before the first one.
+    Conflict,
+    /// The follower has a later vote than the sender.
+    HigherVote(Vote),
+}
+
+impl From<AppendResult<TypeConfig>> for Appended {
+    fn from(result: AppendResult<TypeConfig>) -> Self {
+        match result {
+            Ok(_) => Self::Success,
+            Err(AppendError::Conflict { .. }) => Self::Conflict,
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote),
+        }
+    }
+}
+
 /// A node's reply to a [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// To [`Request::Append`].
-    Append(AppendEntriesResponse<TypeConfig>),
+    Append(Appended),
     /// To [`Request::Vote`] and [`Request::PreVote`].
     Vote(VoteResponse<TypeConfig>),
     /// To [`Request::Snapshot`]: the receiver's vote. The receiver has installed the snapshot,

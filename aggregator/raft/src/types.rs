@@ -32,16 +32,16 @@ pub type Vote = openraft::impls::Vote<LeaderId>;
 /// One entry of the log.
 pub type Entry = openraft::Entry<LeaderId, Payload>;
 /// The contents of an entry: blank, a command or a membership.
-pub type Payload = openraft::EntryPayload<Command, NodeId, Member>;
+pub type Payload = openraft::EntryPayload<Command, Membership>;
 /// The cluster's voters and learners.
 pub type Membership = openraft::Membership<NodeId, Member>;
 /// A membership with the log id of the entry that set it.
-pub type StoredMembership = openraft::StoredMembership<LeaderId, NodeId, Member>;
+pub type StoredMembership = openraft::StoredMembership<LeaderId, Membership>;
 /// A snapshot's metadata: its last log id and the membership at that point.
-pub type SnapshotMeta = openraft::storage::SnapshotMeta<LeaderId, NodeId, Member>;
+pub type SnapshotMeta = openraft::storage::SnapshotMeta<LeaderId, Membership>;
 /// A snapshot's metadata and file.
 pub type Snapshot =
-    openraft::storage::Snapshot<LeaderId, NodeId, Member, super::snapshot::SnapshotFile>;
+    openraft::storage::Snapshot<LeaderId, Membership, super::snapshot::SnapshotFile>;
 
 /// The result of a proposal after this node has applied it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 //! voters is refused if no majority of the resulting voters is reachable (`quorum`). A new node
 //! starts as a learner, and votes only after it has caught up (`catch_up`).
 //!
-//! Voters change by joint consensus (Raft paper, section 6), so a replaced node and its successor
-//! swap in one change. Every change is safe to repeat after an unknown outcome, but a repeated
+//! Voters change in one entry if the old and new quorums intersect, and otherwise by joint consensus
+//! (Raft paper, section 6), so a replaced node and its successor swap in one change. Every change is safe to repeat after an unknown outcome, but a repeated
 //! addition may return `AlreadyMember`.
 
 use std::collections::BTreeSet;
@@ -264,8 +264,7 @@ impl Node {
 
     /// Commits a membership change, and returns the index of its last log entry.
     async fn commit_change(&self, changes: Changes) -> Result<u64, ChangeError> {
-        // This commits an entry of this leader's term first. Otherwise two leaders could each end
-        // one joint membership, with voters that do not overlap.
+        // This waits for an entry of this leader's term, before which openraft refuses a change.
         self.confirm_leadership().await?;
         let agreeing = self.raft.change_membership(changes, false);
         let unknown = |_| ChangeError::Unknown(format!("nothing after {COMMIT_TIMEOUT:?}"));

@@ -61,8 +61,6 @@ pub(crate) struct Node {
     pub(super) answering: AtomicUsize,
     /// Held while receiving a snapshot, so that only one is received at a time.
     pub(crate) receiving: tokio::sync::Mutex<()>,
-    /// Shared by the appends in progress, and held exclusively by what must not overlap them.
-    pub(super) appending: tokio::sync::RwLock<()>,
     /// The number of connections that the endpoint refused.
     pub(super) refused_connections: AtomicU64,
     pub(super) refused_calls: AtomicU64,
@@ -150,7 +148,6 @@ impl Node {
             handing_over: AtomicUsize::default(),
             answering: AtomicUsize::default(),
             receiving: tokio::sync::Mutex::default(),
-            appending: tokio::sync::RwLock::default(),
             refused_connections: AtomicU64::new(0),
             refused_calls: AtomicU64::new(0),
             is_removed: false.into(),

@@ -120,7 +120,7 @@ impl Node {
     async fn vote(&self, vote: VoteRequest<TypeConfig>) -> Result<Reply, Failure> {
         // A vote must be stored before it is granted, which needs disk space.
         self.room_for_marks()?;
-        self.vote_safely(vote).await.map(Reply::Vote).map_err(stopped)
+        self.raft.vote(vote).await.map(Reply::Vote).map_err(stopped)
     }
 
     async fn pre_vote(&self, vote: VoteRequest<TypeConfig>) -> Result<Reply, Failure> {
@@ -149,11 +149,11 @@ impl Node {
             }
             self.gate.logged.fetch_add(length(entry) as u64, Ordering::Relaxed);
         }
-        let appended = self.append_safely(append).await.map_err(stopped)?;
-        if appended.is_success() {
+        let appended = self.raft.append_entries(append).await.map_err(stopped)?;
+        if appended.is_ok() {
             self.heard();
         }
-        Ok(Reply::Append(appended))
+        Ok(Reply::Append(appended.into()))
     }
 
     /// Queues a follower's forwarded batches in order, then waits for their receipts. Fails with

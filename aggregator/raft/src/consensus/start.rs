@@ -21,7 +21,7 @@ use super::disk_space::end_and_remember;
 use super::node::Node;
 use super::settings::Settings;
 use super::volume::{self, VolumeError};
-use super::{Consensus, disk_space, safeguards, upkeep, watch};
+use super::{Consensus, disk_space, upkeep, watch};
 use crate::admission::Standing;
 use crate::codec::Malformed;
 use crate::log_store::LogStore;
@@ -134,8 +134,6 @@ impl Consensus {
         let network = Network::new(Arc::clone(&peers));
         let raft = Raft::new(settings.node_id, config, network, storage, state_machine).await;
         let raft = raft.map_err(|cause| StartError::Consensus(cause.to_string()))?;
-        let resumed = safeguards::resume_lease(&raft, settings.node_id).await;
-        resumed.map_err(|cause| StartError::Consensus(cause.to_string()))?;
         let begun = raft.is_initialized().await;
         if begun.map_err(|cause| StartError::Consensus(cause.to_string()))? {
             standing.holds_a_log();

@@ -67,6 +67,22 @@ async fn fill(store: &mut LogStore) {
 }
 
 #[tokio::test]
+async fn an_entry_that_replaced_a_truncated_one_stays_readable() {
+    // One more than raft-log caches by default.
+    const LATER: u64 = 100_001;
+    let folder = tempfile::tempdir().unwrap();
+    let mut store = open(&folder);
+    // The entries of term 3 close the first chunk.
+    let deposed = (1..=5).map(|index| ingest(3, index, CHUNK_SIZE_MAX / 5));
+    store.blocking_append([blank(0)].into_iter().chain(deposed)).await.unwrap();
+    store.truncate_after(Some(log_id(1, 0))).await.unwrap();
+    store.blocking_append((1..=LATER).map(blank)).await.unwrap();
+
+    let read = store.get_log_reader().await.try_get_log_entries(1..2).await.unwrap();
+    assert_eq!(read, [blank(1)]);
+}
+
+#[tokio::test]
 async fn a_reopened_log_has_what_was_written() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = open(&folder);

@@ -2,14 +2,14 @@
 //! version.
 
 use bytes::BufMut;
-use openraft::raft::{AppendEntriesResponse, TransferLeaderError, VoteResponse};
+use openraft::raft::{TransferLeaderError, VoteResponse};
 use wardmesh_common::id::{ClusterId, NodeId};
 use wardmesh_common::time::Timestamp;
 
 use super::change::{outcome, put_outcome};
 use super::receipt::{batch_receipt, put_batch_receipt, put_receipt, receipt};
 use super::request::cluster;
-use super::{Failure, HistoryFile, HistoryName, NodeStatus, Probed, Reply, Submitted};
+use super::{Appended, Failure, HistoryFile, HistoryName, NodeStatus, Probed, Reply, Submitted};
 use crate::codec::{self, Malformed, Reader};
 use crate::types::TypeConfig;
 
@@ -152,27 +152,22 @@ pub(super) fn read(kind: u8, reader: &mut Reader) -> Result<Reply, Malformed> {
     })
 }
 
-fn put_append(out: &mut Vec<u8>, append: &AppendEntriesResponse<TypeConfig>) {
+fn put_append(out: &mut Vec<u8>, append: &Appended) {
     match append {
-        AppendEntriesResponse::Success => out.put_u8(0),
-        AppendEntriesResponse::PartialSuccess(matching) => {
-            out.put_u8(1);
-            codec::put_log_id_option(out, matching.as_ref());
-        }
-        AppendEntriesResponse::Conflict => out.put_u8(2),
-        AppendEntriesResponse::HigherVote(vote) => {
+        Appended::Success => out.put_u8(0),
+        Appended::Conflict => out.put_u8(2),
+        Appended::HigherVote(vote) => {
             out.put_u8(3);
             codec::put_vote(out, vote);
         }
     }
 }
 
-fn append(reader: &mut Reader) -> Result<AppendEntriesResponse<TypeConfig>, Malformed> {
+fn append(reader: &mut Reader) -> Result<Appended, Malformed> {
     Ok(match reader.u8("append's outcome")? {
-        0 => AppendEntriesResponse::Success,
-        1 => AppendEntriesResponse::PartialSuccess(reader.log_id_option()?),
-        2 => AppendEntriesResponse::Conflict,
-        3 => AppendEntriesResponse::HigherVote(reader.vote()?),
+        0 => Appended::Success,
+        2 => Appended::Conflict,
+        3 => Appended::HigherVote(reader.vote()?),
         other => return Err(Malformed::Unknown("append's outcome", other.into())),
     })
 }

@@ -10,7 +10,7 @@ use wardmesh_domain::state::command::{Action, Command, Submission};
 use super::change::{change, put_change};
 use super::{HistoryName, Request, SnapshotName, SnapshotOffer, Unreadable};
 use crate::codec::{self, Malformed, Reader};
-use crate::types::{Entry, TypeConfig};
+use crate::types::{Entry, TypeConfig, Vote};
 
 const APPEND: u8 = 1;
 const VOTE: u8 = 2;
@@ -180,12 +180,17 @@ fn entry(reader: &mut Reader) -> Result<Entry, Unreadable> {
 fn put_vote(out: &mut Vec<u8>, vote: &VoteRequest<TypeConfig>) {
     codec::put_vote(out, &vote.vote);
     codec::put_log_id_option(out, vote.last_log_id.as_ref());
-    out.put_u8(vote.leadership_transfer.into());
+    out.put_u8(vote.leadership_transfer_from.is_some().into());
 }
 
 fn vote(reader: &mut Reader) -> Result<VoteRequest<TypeConfig>, Malformed> {
     let mut request = VoteRequest::new(reader.vote()?, reader.log_id_option()?);
-    request.leadership_transfer = reader.bool("leadership transfer")?;
+    if reader.bool("leadership transfer")? {
+        // The leader that asked for it wrote the candidate's last entry, because a successor must
+        // have its whole log.
+        request.leadership_transfer_from =
+            request.last_log_id.map(|last| Vote { leader_id: last.leader_id, committed: true });
+    }
     Ok(request)
 }
 

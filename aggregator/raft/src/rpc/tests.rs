@@ -52,7 +52,8 @@ fn requests() -> Vec<Request> {
         Entry { log_id: log_id(8), payload: Payload::Membership(membership()) },
     ];
     let mut transferred = VoteRequest::new(vote(), Some(log_id(8)));
-    transferred.leadership_transfer = true;
+    transferred.leadership_transfer_from =
+        Some(Vote { leader_id: log_id(8).leader_id, committed: true });
     let last_membership = StoredMembership::new(Some(log_id(8)), membership());
     vec![
         Request::Append(AppendEntriesRequest {
@@ -156,12 +157,7 @@ fn replies() -> Vec<Reply> {
         Failure::Retired { at: Timestamp::from_nanos(6) },
         Failure::DiskFull("d".into()),
     ];
-    let appends = [
-        AppendEntriesResponse::Success,
-        AppendEntriesResponse::PartialSuccess(Some(log_id(7))),
-        AppendEntriesResponse::Conflict,
-        AppendEntriesResponse::HigherVote(vote()),
-    ];
+    let appends = [Appended::Success, Appended::Conflict, Appended::HigherVote(vote())];
     let transfers = [
         Ok(()),
         Err(TransferLeaderError::VoteChanged { expected: vote(), actual: vote() }),

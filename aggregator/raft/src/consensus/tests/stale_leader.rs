@@ -1,4 +1,4 @@
-//! Tests the safeguards around a change of leader.
+//! Tests openraft and the safeguards in races around a change of leader.
 
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
@@ -10,6 +10,7 @@ use super::{PATIENCE, bounded};
 use crate::consensus::node::Node;
 use crate::consensus::safeguards::heartbeat;
 use crate::consensus::{Change, ChangeError, Timing};
+use crate::rpc::Request;
 use crate::types::{Entry, LeaderId, LogId, Payload, Snapshot, SnapshotMeta, Vote};
 
 /// Timings whose leases outlast a test.
@@ -72,7 +73,7 @@ async fn a_later_leaders_commit_does_not_commit_an_earlier_leaders_entry() {
                 entries: vec![Entry { log_id: next, payload: Payload::Blank }],
                 leader_commit: Some(leader_commit),
             };
-            node.append_safely(append).await.unwrap();
+            node.raft.append_entries(append).await.unwrap().unwrap();
             node.raft.with_raft_state(|state| state.cluster_committed().copied()).await.unwrap()
         };
 
@@ -111,7 +112,7 @@ async fn a_restarted_follower_honours_its_leaders_lease() {
         let last = last_entry(node).await;
         let request = VoteRequest::new(Vote::new(last.leader_id.term + 1, candidate), Some(last));
 
-        assert!(!node.vote_safely(request).await.unwrap().vote_granted);
+        assert!(!node.raft.vote(request).await.unwrap().vote_granted);
         trio.shutdown().await;
     })
     .await;
@@ -126,11 +127,13 @@ async fn a_transfer_overrides_only_the_lease_of_the_leader_that_asked() {
         let last = last_entry(node).await;
         let term = last.leader_id.term;
         let newer = Vote::new_committed(term + 1, leader);
-        node.append_safely(heartbeat(newer, None)).await.unwrap();
+        node.raft.append_entries(heartbeat(newer, None)).await.unwrap().unwrap();
         let grants_transfer = async |last: LogId| {
             let mut request = VoteRequest::new(Vote::new(term + 2, candidate), Some(last));
-            request.leadership_transfer = true;
-            node.vote_safely(request).await.unwrap().vote_granted
+            request.leadership_transfer_from = Some(newer);
+            let sent = Request::Vote(request).encode(candidate).unwrap().slice(4..);
+            let Ok((_, Request::Vote(request))) = Request::decode(sent) else { panic!() };
+            node.raft.vote(request).await.unwrap().vote_granted
         };
 
         assert!(!grants_transfer(last).await);
@@ -156,13 +159,15 @@ async fn a_snapshot_that_ends_inside_the_log_commits_its_entries() {
         }
         let last = last_entry(node).await;
         let vote = Vote::new_committed(last.leader_id.term + 1, successor);
-        let deposing = AppendEntriesRequest { prev_log_id: Some(last), ..heartbeat(vote, None) };
-        node.append_safely(deposing).await.unwrap();
+        let deposing = heartbeat(vote, Some(last));
+        node.raft.append_entries(deposing).await.unwrap().unwrap();
         let end = LogId::new(last.leader_id, last.index - 1);
 
         assert_eq!(node.install_safely(vote, snapshot_at(node, end)).await.unwrap().vote, vote);
         assert_eq!(proposals.remove(1).await.unwrap().unwrap().log_id, end);
-        node.append_safely(heartbeat(vote, Some(last))).await.unwrap();
+        let commit =
+            AppendEntriesRequest { leader_commit: Some(last), ..heartbeat(vote, Some(last)) };
+        node.raft.append_entries(commit).await.unwrap().unwrap();
         assert_eq!(proposals.remove(1).await.unwrap().unwrap().log_id, last);
         trio.shutdown().await;
     })
@@ -178,9 +183,8 @@ async fn a_snapshot_replaces_a_shorter_tail_of_a_later_term() {
         let append_after = async |vote: Vote, prev: LogId| {
             let log_id = LogId::new(vote.leader_id, prev.index + 1);
             let entries = vec![Entry { log_id, payload: Payload::Blank }];
-            let request =
-                AppendEntriesRequest { entries, prev_log_id: Some(prev), ..heartbeat(vote, None) };
-            assert!(node.append_safely(request).await.unwrap().is_success());
+            let request = AppendEntriesRequest { entries, ..heartbeat(vote, Some(prev)) };
+            assert!(node.raft.append_entries(request).await.unwrap().is_ok());
             log_id
         };
         let earlier = Vote::new_committed(last.leader_id.term + 1, leader);
@@ -225,7 +229,7 @@ async fn an_append_waits_for_a_snapshot() {
         let install = node.install_safely(vote, snapshot_at(node, end));
         let append = async {
             node.raft.wait(None).log_index(Some(end.index), "snapshot accepted").await.unwrap();
-            let mut append = Box::pin(node.append_safely(request));
+            let mut append = Box::pin(node.raft.append_entries(request));
             assert!(futures::poll!(append.as_mut()).is_pending());
             assert_eq!(last_entry(node).await, end);
             resume.send(()).unwrap();
@@ -234,7 +238,7 @@ async fn an_append_waits_for_a_snapshot() {
         let (installed, appended) = tokio::join!(install, append);
 
         assert_eq!(installed.unwrap().vote, vote);
-        assert!(appended.unwrap().is_success());
+        assert!(appended.unwrap().is_ok());
         assert_eq!(last_entry(node).await, next);
         trio.shutdown().await;
     })
