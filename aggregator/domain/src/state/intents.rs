@@ -18,7 +18,7 @@ use super::inventory::{bindings, cmms, labels, merging, networks, oui, verdicts}
 use super::receipt::Receipt;
 use super::resources::{contacts, credentials, drills, packs, risk_history, segmentation, weights};
 use super::sensing::{enrolment, retirement};
-use super::storage::record::{Record, record};
+use super::storage::record::{Record, read_part, record};
 pub use super::storage::text::REASON_LENGTH_MAX;
 use super::vulnerabilities::{
     descriptions, device_dispositions, dispositions, epss, feeds, imports, publications, recalls,

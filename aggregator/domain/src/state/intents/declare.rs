@@ -20,7 +20,7 @@ macro_rules! intents {
             #[deny(unreachable_patterns, reason = "two intents must not share a tag")]
             fn read(from: &mut &[u8]) -> Option<Self> {
                 match u8::read(from)? {
-                    $($(#[cfg($cfg)])? $tag => Record::read(from).map(Self::$name),)*
+                    $($(#[cfg($cfg)])? $tag => read_part(from).map(Self::$name),)*
                     _ => None,
                 }
             }

@@ -17,7 +17,7 @@
 //! A clone shares its rows with the original and is unaffected by later writes, so snapshots and
 //! long reads do not block `apply`. Replicas that applied the same commands have the same slots and
 //! digest, also after loading a snapshot. A released encoding must never change, because snapshots
-//! store it and the digest hashes it.
+//! store it and the digest hashes it. A row grows only by the `trailing` fields of `record!`.
 //!
 //! To add a table, implement `Record` (usually with `record!`) and `Entity` with an unused `KIND`,
 //! then append the table to the list in `state/tables.rs` with its apply version

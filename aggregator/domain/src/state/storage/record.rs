@@ -19,6 +19,9 @@ const RESERVED_MAX: usize = 1_024;
 
 /// A value with a byte encoding. Every encoding is at least one byte long.
 pub trait Record: Sized {
+    /// The names of the fields that are read only if bytes remain.
+    const TRAILING: &[&str] = &[];
+
     /// Appends the value's encoding to `out`.
     fn write(&self, out: &mut Vec<u8>);
 
@@ -31,24 +34,64 @@ pub trait Record: Sized {
 }
 
 /// Implements `Record` for a struct by encoding its fields in the listed order.
+///
+/// A table's row can gain `trailing` fields, as in `record!(Row { id, name } trailing { note })`. They
+/// are written up to the last one that differs from its default, so a row that sets none keeps its
+/// released bytes and digest. Set one only from the apply version that introduces it.
 macro_rules! record {
-    ($type:ty { $($field:ident),* $(,)? }) => {
-        impl $crate::state::storage::record::Record for $type {
-            fn write(&self, out: &mut Vec<u8>) {
-                $($crate::state::storage::record::Record::write(&self.$field, out);)*
-            }
+    ($type:ty { $($field:ident),* $(,)? } $(trailing { $($later:ident),+ $(,)? })?) => {
+        const _: () = {
+            use $crate::state::storage::record::{Record, read_part};
 
-            fn read(from: &mut &[u8]) -> Option<Self> {
-                Some(Self { $($field: $crate::state::storage::record::Record::read(from)?),* })
-            }
+            impl Record for $type {
+                $(const TRAILING: &[&str] = &[$(stringify!($later)),+];)?
 
-            // `inline` defers code generation, so only the types that use this method pay for it.
-            #[inline]
-            fn visit_times(&mut self, visit: &mut dyn FnMut(&mut wardmesh_common::time::Timestamp)) {
-                $($crate::state::storage::record::Record::visit_times(&mut self.$field, visit);)*
+                fn write(&self, out: &mut Vec<u8>) {
+                    $(Record::write(&self.$field, out);)*
+                    $(
+                        let mut end = out.len();
+                        $(
+                            Record::write(&self.$later, out);
+                            if $crate::state::storage::record::is_set(&self.$later) {
+                                end = out.len();
+                            }
+                        )+
+                        out.truncate(end);
+                    )?
+                }
+
+                fn read(from: &mut &[u8]) -> Option<Self> {
+                    Some(Self {
+                        $($field: read_part(from)?,)*
+                        $($($later: if from.is_empty() { Default::default() } else { read_part(from)? },)+)?
+                    })
+                }
+
+                // `inline` defers code generation, so only the types that use this method pay for it.
+                #[inline]
+                fn visit_times(&mut self, visit: &mut dyn FnMut(&mut wardmesh_common::time::Timestamp)) {
+                    $(Record::visit_times(&mut self.$field, visit);)*
+                    $($(if $crate::state::storage::record::is_set(&self.$later) {
+                        Record::visit_times(&mut self.$later, visit);
+                    })+)?
+                }
             }
-        }
+        };
     };
+}
+
+/// Whether a trailing field must be written.
+#[cfg_attr(not(test), expect(dead_code, reason = "no row has a trailing field yet"))]
+pub(crate) fn is_set<T: Default + PartialEq>(value: &T) -> bool {
+    *value != T::default()
+}
+
+/// Decodes a value inside another. A type with trailing fields fails to compile here, because it
+/// would take the bytes that follow it.
+#[inline(always)]
+pub(crate) fn read_part<T: Record>(from: &mut &[u8]) -> Option<T> {
+    const { assert!(T::TRAILING.is_empty(), "only a table's row may have trailing fields") };
+    T::read(from)
 }
 
 /// Implements `Record` for a plain enum as one byte: the variant's index in `ALL`.
@@ -109,7 +152,7 @@ macro_rules! variants {
             fn read(from: &mut &[u8]) -> Option<Self> {
                 let number: u8 = $crate::state::storage::record::Record::read(from)?;
                 match number {
-                    $($number => $crate::state::storage::record::Record::read(from).map(Self::$variant),)*
+                    $($number => $crate::state::storage::record::read_part(from).map(Self::$variant),)*
                     _ => None,
                 }
             }
@@ -298,7 +341,7 @@ impl<T: Record> Record for Option<T> {
     }
 
     fn read(from: &mut &[u8]) -> Option<Self> {
-        if bool::read(from)? { T::read(from).map(Some) } else { Some(None) }
+        if bool::read(from)? { read_part(from).map(Some) } else { Some(None) }
     }
 
     fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
@@ -312,7 +355,7 @@ impl<T: Record> Record for Box<T> {
     }
 
     fn read(from: &mut &[u8]) -> Option<Self> {
-        T::read(from).map(Self::new)
+        read_part(from).map(Self::new)
     }
 
     fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
@@ -327,7 +370,7 @@ impl<A: Record, B: Record> Record for (A, B) {
     }
 
     fn read(from: &mut &[u8]) -> Option<Self> {
-        Some((A::read(from)?, B::read(from)?))
+        Some((read_part(from)?, read_part(from)?))
     }
 
     fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
@@ -346,7 +389,7 @@ impl<T: Record> Record for Vec<T> {
         let length = u32::read(from)? as usize;
         let mut values = Self::with_capacity(length.min(RESERVED_MAX));
         for _ in 0..length {
-            values.push(T::read(from)?);
+            values.push(read_part(from)?);
         }
         Some(values)
     }
@@ -378,5 +421,103 @@ impl<K: Record + Ord, V: Record> Record for BTreeMap<K, V> {
 
     fn visit_times(&mut self, visit: &mut dyn FnMut(&mut Timestamp)) {
         self.values_mut().for_each(|value| value.visit_times(visit));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wardmesh_common::map::HashKey;
+
+    use super::*;
+    use crate::state::storage::section::{read_table, write_table};
+    use crate::state::storage::table::{Entity, Table};
+
+    #[derive(Clone, Debug, Default, PartialEq, Eq)]
+    struct Released {
+        id: u8,
+    }
+
+    #[derive(Clone, Debug, Default, PartialEq, Eq)]
+    struct Grown {
+        id: u8,
+        note: String,
+        at: Timestamp,
+    }
+
+    record!(Released { id });
+    record!(Grown { id } trailing { note, at });
+
+    macro_rules! entities {
+        ($($type:ty),*) => {$(
+            impl Entity for $type {
+                type Key = u8;
+                const KIND: u8 = 1;
+
+                fn key(&self) -> u8 {
+                    self.id
+                }
+            }
+        )*};
+    }
+
+    entities!(Released, Grown);
+
+    const KEY: HashKey = HashKey([7; 16]);
+
+    fn grown(id: u8, note: &str, at: u64) -> Grown {
+        Grown { id, note: note.to_owned(), at: Timestamp::from_nanos(at) }
+    }
+
+    /// The snapshot section and the digest of a table with these rows.
+    fn stored<E: Entity>(rows: impl IntoIterator<Item = E>) -> (Vec<u8>, u64) {
+        let (mut table, mut section) = (Table::new(KEY), Vec::new());
+        for row in rows {
+            table.insert(row);
+        }
+        table.settle(usize::MAX, &mut Vec::new());
+        write_table(&mut section, &table, &mut Vec::new()).unwrap();
+        (section, table.sum())
+    }
+
+    #[test]
+    fn trailing_fields_are_written_up_to_the_last_that_is_set() {
+        let cases: [(Grown, &[u8]); 3] = [
+            (grown(1, "", 0), &[1]),
+            (grown(1, "a", 0), &[1, 1, 0, 0, 0, b'a']),
+            (grown(1, "", 9), &[1, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0]),
+        ];
+        for (row, expected) in cases {
+            let mut bytes = Vec::new();
+            row.write(&mut bytes);
+            assert_eq!(bytes, expected);
+            assert_eq!(Grown::read(&mut &*bytes), Some(row));
+        }
+        assert_eq!(Grown::read(&mut &[1, 1, 0][..]), None);
+    }
+
+    #[test]
+    fn rows_without_trailing_fields_keep_their_section_and_digest() {
+        let released = stored([Released { id: 1 }, Released { id: 2 }]);
+        assert_eq!(stored([grown(1, "", 0), grown(2, "", 0)]), released);
+        assert_ne!(stored([grown(1, "a", 0), grown(2, "", 0)]).1, released.1);
+    }
+
+    #[test]
+    fn a_snapshot_keeps_trailing_fields_and_an_older_row_type_refuses_them() {
+        let rows = [grown(1, "", 0), grown(2, "a", 0), grown(3, "", 9)];
+        let (section, _) = stored(rows.clone());
+        let table = read_table::<Grown>(&mut &*section, KEY, "rows", &mut Vec::new()).unwrap();
+        assert!(table.in_row_order().eq(&rows));
+        assert!(read_table::<Released>(&mut &*section, KEY, "rows", &mut Vec::new()).is_err());
+    }
+
+    #[test]
+    fn a_step_of_the_calendar_sets_no_trailing_field() {
+        let stepped = |mut row: Grown| {
+            row.visit_times(&mut |at| *at = Timestamp::from_nanos(at.as_nanos() + 5));
+            row
+        };
+        assert_eq!(stepped(grown(1, "", 0)), grown(1, "", 0));
+        assert_eq!(stepped(grown(1, "", 9)), grown(1, "", 14));
     }
 }

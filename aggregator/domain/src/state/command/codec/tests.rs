@@ -572,8 +572,9 @@ fn every_intent_from_version_4_on_has_a_sample_of_its_version() {
             sampled.insert(bytes[0], version);
         }
     }
-    let released = [(200, 4), (201, 4), (202, 4), (203, 4), (204, 4), (220, 5), (230, 5), (240, 5)];
-    assert_eq!(sampled, released.into_iter().chain([(241, 6)]).collect());
+    let released =
+        [(200, 4), (201, 4), (202, 4), (203, 4), (204, 4), (220, 5), (230, 5), (240, 5), (241, 6)];
+    assert_eq!(sampled, released.into());
     // Zeros are a valid body of each of these intents.
     let is_known = |tag: &u8| Intent::read(&mut &[&[*tag][..], &[0; 256]].concat()[..]).is_some();
     // Tag 255 exists only in tests.
