@@ -440,7 +440,7 @@ leg_netbox() {
     need iproute2
     [ -x "$tools/bin/netbox" ] || {
         micromamba create --quiet --yes --prefix "$tools" --channel conda-forge --override-channels python=3.12 pip redis-server postgresql \
-            && "$tools/bin/pip" install --quiet netbox==4.7.3 'psycopg[binary,pool]'
+            && "$tools/bin/pip" install --quiet netbox==4.8.0 'psycopg[binary,pool]'
     } || { left_out 'NetBox cannot be installed: it needs micromamba'; return; }
     programs && within 2400 unshare --net --pid --kill-child --mount-proc python3 tests/system/netbox_sync.py "$tools" "$WARDMESH_BIN"
 }
@@ -477,11 +477,9 @@ leg_soak() {
     within 4800 unshare --net --pid --kill-child --mount-proc python3 tests/system/soak/check.py "$WARDMESH_BIN/../release"
 }
 
-# Rolls a cluster from the latest release. UPGRADE_RELEASES holds the commits of other releases to roll from instead.
+# Rolls a cluster from the latest release to this build, and back.
 leg_upgrade() {
-    local releases
-    read -ra releases <<<"${UPGRADE_RELEASES:-}"
-    programs && within 5400 tests/system/upgrade/run "${releases[@]}"
+    programs && within 5400 tests/system/upgrade/run
 }
 
 # The harness detects each injected fault, and a normal build contains none.

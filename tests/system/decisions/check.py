@@ -39,6 +39,7 @@ LAST_MINUTES = {
     "24e6b9bc": datetime.fromisoformat("2026-12-27T07:08Z"),
     "e568564b": datetime.fromisoformat("2026-12-27T07:08Z"),
     "55efdc0e": datetime.fromisoformat("2026-12-27T07:09Z"),
+    "a98d919f": datetime.fromisoformat("2026-12-27T07:08Z"),
 }
 
 # Nodes draw their ports from one generator.

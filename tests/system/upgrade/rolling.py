@@ -1,6 +1,6 @@
 """Rolls three loaded nodes from a release to this build, back and forward, then upgrades the cluster.
 
-Usage: rolling.py APPLY_VERSION RELEASED_BINARIES CURRENT_BINARIES.
+Usage: rolling.py RELEASED_BINARIES CURRENT_BINARIES.
 A release with this build's own apply version must be refused nowhere, also after `cluster upgrade`.
 The apply version, two of the three sensors, all tokens and, except for backups, the CLI are the release's.
 """
@@ -18,13 +18,11 @@ from typing import Any
 from harness.load import Sensor
 from harness.nodes import TIMEOUT, Client, Node, check_digests, run, until
 from writes import write_everything
-from writes_v2 import Writes
-from writes_v3 import EquipmentList, WritesV3
-from writes_v4 import WritesV4
-from writes_v5 import WritesV5
+from writes_v3 import EquipmentList
+from writes_v6 import WritesV6
 
-# The apply version from which a cluster records its latest backup.
-BACKUPS_SINCE = 4
+# That of the release.
+APPLY_VERSION = 6
 
 
 def latest_backup(node: Node) -> dict[str, Any]:
@@ -35,15 +33,15 @@ def latest_backup(node: Node) -> dict[str, Any]:
 class Scenario:
     """A cluster of three, a spare node, two busy sensors and one that enrols after the upgrade."""
 
-    def __init__(self, apply_version: int, old: Path, new: Path, folder: Path) -> None:
-        self.apply_version, self.old, self.new, self.folder = apply_version, old, new, folder
+    def __init__(self, old: Path, new: Path, folder: Path) -> None:
+        self.old, self.new, self.folder = old, new, folder
         *self.nodes, self.spare = [Node(folder, number) for number in range(1, 5)]
         builds = {"a": old, "b": new, "c": old}
         *self.sensors, self.late = [Sensor(build, folder, site, self.nodes) for site, build in builds.items()]
         self.cli = self.viewer = Client(old)
         self.current_cli = Client(new)
         self.has_upgrade = True
-        self.rounds: list[WritesV3] = []
+        self.rounds: list[WritesV6] = []
         self.tokens: dict[str, str] = {}
         self.backup: dict[str, Any] = {}
         # The receiver of all sinks. Nothing reads it: the kernel drops what its buffer cannot hold.
@@ -58,7 +56,7 @@ class Scenario:
         init = f"cluster init --expect 3 --seeds {','.join(node.raft for node in self.nodes)}"
         for node in self.nodes:
             node.start(self.new if node is first else self.old, "livez")
-        self.has_upgrade = first.newest_apply_version() > self.apply_version
+        self.has_upgrade = first.newest_apply_version() > APPLY_VERSION
         if self.has_upgrade:
             self.cli.refused(first, init, "older build", "(n2,", "(n3,")
         first.start(self.old, "livez")
@@ -76,24 +74,19 @@ class Scenario:
         """Send every kind of write that the release accepts to `node`."""
         write_everything(self.cli, node, self.folder)
         syslog = f"127.0.0.1:{self.syslog.getsockname()[1]}"
-        if self.apply_version >= 3:
-            writes = {3: WritesV3, 4: WritesV4, 5: WritesV5}[self.apply_version]
-            self.rounds.append(writes(self.cli, node, self.folder, syslog, f"127.0.0.1:{self.cmms.server_port}"))
-            self.rounds[-1].write_all()
-        elif self.apply_version == 2:
-            Writes(self.cli, node, self.folder, syslog).write_all()
+        self.rounds.append(WritesV6(self.cli, node, self.folder, syslog, f"127.0.0.1:{self.cmms.server_port}"))
+        self.rounds[-1].write_all()
 
-    def back_up(self, apply_version: int) -> None:
-        """Save and verify a backup through a follower, and check that only a cluster that can record it does."""
+    def back_up(self) -> None:
+        """Save and verify a backup through a follower, and check that every node records it."""
         leader = self.nodes[0].get("cluster", consistency="linearizable")["leader"]
         follower = next(node for node in self.nodes if node.name != f"n{leader}")
         file = self.folder / "backup.snapshot"
         size = self.current_cli(follower, "snapshot save", file)["bytes"]
         run(self.new / "wardmesh", "snapshot", "verify", file)
-        if apply_version >= BACKUPS_SINCE:
-            until("the record of a backup", lambda: latest_backup(follower).get("bytes") == size)
-            self.backup = latest_backup(follower)
-            assert self.backup["at"], self.backup
+        until("the record of a backup", lambda: latest_backup(follower).get("bytes") == size)
+        self.backup = latest_backup(follower)
+        assert self.backup["at"], self.backup
         self.check_backup()
 
     def check_backup(self) -> None:
@@ -112,7 +105,7 @@ class Scenario:
         self.write(node)
         for sensor in self.sensors:
             sensor.await_progress()
-        assert self.viewer(node, "devices list")
+        assert self.viewer(node, "list devices")
         check_digests(self.nodes)
 
     def roll(self) -> None:
@@ -140,8 +133,8 @@ class Scenario:
         """Without a newer apply version, `cluster upgrade` changes nothing, and the release can still return."""
         first, _, last = self.nodes
         upgraded = self.cli(first, "cluster upgrade")
-        assert upgraded["was"] == upgraded["apply_version"] == self.apply_version, upgraded
-        self.back_up(self.apply_version)
+        assert upgraded["was"] == upgraded["apply_version"] == APPLY_VERSION, upgraded
+        self.back_up()
         for build in (self.old, self.new):
             self.restart(last, build)
         self.late.start(self.tokens[self.late.site])
@@ -155,14 +148,14 @@ class Scenario:
         self.cli.refused(first, "cluster upgrade", "older build", "(n4,")
         self.cli(first, "cluster remove 4 --yes")
         self.spare.kill()
-        self.back_up(self.apply_version)
+        self.back_up()
         check_digests(self.nodes)
 
         upgraded = self.cli(first, "cluster upgrade")
         print(f"upgraded: {upgraded}")
-        assert upgraded["was"] == self.apply_version < upgraded["apply_version"]
+        assert upgraded["was"] == APPLY_VERSION < upgraded["apply_version"]
         self.check_backup()
-        self.back_up(upgraded["apply_version"])
+        self.back_up()
         check_digests(self.nodes)
 
         print("the released build can neither join nor start on an upgraded volume")
@@ -206,10 +199,10 @@ class Scenario:
         self.cmms.server_close()
 
 
-def main(apply_version: str, old: str, new: str) -> None:
+def main(old: str, new: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="wardmesh-upgrade-") as folder:
-        scenario = Scenario(int(apply_version), Path(old).resolve(), Path(new).resolve(), Path(folder))
+        scenario = Scenario(Path(old).resolve(), Path(new).resolve(), Path(folder))
         try:
             scenario.initialise()
             scenario.roll()

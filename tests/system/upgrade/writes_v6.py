@@ -1,0 +1,17 @@
+"""The writes that need apply version 6, made with the CLI and the API of release 0.6.0."""
+
+from harness.nodes import Node
+from writes_v5 import WritesV5
+
+
+class WritesV6(WritesV5):
+    """One round of writes, with a sink of digests and the removal of a network's devices."""
+
+    def write_all(self) -> None:
+        super().write_all()
+        self.run(f"sinks add {self.tag}-digest --type email --url smtp://127.0.0.1:9 --to soc@example.org --topic digest")
+        self.run(f"devices remove --site {self.tag} --subnet 10.93.0.0/16 --reason {self.tag} --yes")
+
+    def check_stored(self, node: Node) -> None:
+        super().check_stored(node)
+        assert self.row("sinks", name=f"{self.tag}-digest", topics=["digest"]), node.name
