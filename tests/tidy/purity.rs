@@ -29,9 +29,6 @@ const PURE: &[&str] = &[
     "aggregator/domain/src",
 ];
 
-/// Seeds its hash maps at random, because devices choose the keys.
-const RANDOMLY_HASHED: &[&str] = &["aggregator/analysis/src/device_index"];
-
 /// What belongs at the edges.
 const EDGES: &[&str] = &[
     "tokio",
@@ -62,7 +59,7 @@ const DIVERGENT: &[&str] = &["f32", "f64", "HashMap", "HashSet", "DefaultHasher"
 
 /// The paths that these rules name.
 pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
-    PURE.iter().chain(DETERMINISTIC).chain(RANDOMLY_HASHED).copied()
+    PURE.iter().chain(DETERMINISTIC).copied()
 }
 
 fn within(source: &Source, modules: &[&str]) -> bool {
@@ -84,9 +81,7 @@ fn words(source: &Source, modules: &[&str], words: &[&str], why: &str) -> Vec<St
 
 /// I/O, clocks and randomness in a pure module.
 pub(crate) fn io_faults(source: &Source) -> Vec<String> {
-    let is_banned = |word: &&str| *word != "RandomState" || !within(source, RANDOMLY_HASHED);
-    let banned: Vec<_> = EDGES.iter().copied().filter(is_banned).collect();
-    words(source, PURE, &banned, "belongs at the edges")
+    words(source, PURE, EDGES, "belongs at the edges")
 }
 
 /// Floats and unordered maps in the replicated state.

@@ -46,7 +46,7 @@ pub mod advisories;
 pub mod annotations;
 pub mod behaviours;
 pub mod cmms;
-pub mod device_index;
+pub mod device_journal;
 pub mod exposures;
 pub mod feeds;
 pub mod files;

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::device_index::Facets;
+use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::link::receive_buffer_errors;
 use wardmesh_common::space::{Level, Space};
@@ -245,8 +245,8 @@ impl Backend for NodeBackend {
         Arc::clone(self.replica.library())
     }
 
-    fn facets(&self) -> Option<&Facets> {
-        Some(self.replica.facets())
+    fn device_journal(&self) -> Option<&DeviceJournal> {
+        Some(self.replica.device_journal())
     }
 
     fn rollups(&self) -> Option<&Rollups> {

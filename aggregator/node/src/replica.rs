@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
-use wardmesh_analysis::device_index::Facets;
+use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;
@@ -121,7 +121,7 @@ impl Rows for Store {
 /// The state and the store of this node.
 pub struct Replica<R = Store> {
     state: RwLock<State>,
-    facets: Facets,
+    device_journal: DeviceJournal,
     library: Arc<Library>,
     pins: Pins,
     metrics: Option<Arc<Metrics>>,
@@ -135,7 +135,7 @@ impl<R> Replica<R> {
     pub fn new(store: Arc<R>) -> Self {
         Self {
             state: RwLock::new(State::new()),
-            facets: Facets::default(),
+            device_journal: DeviceJournal::default(),
             library: Arc::default(),
             pins: Pins::default(),
             metrics: None,
@@ -176,10 +176,10 @@ impl<R> Replica<R> {
         state
     }
 
-    /// The journal of changed devices, and the device index built from it.
+    /// The journal of changed devices.
     #[must_use]
-    pub fn facets(&self) -> &Facets {
-        &self.facets
+    pub fn device_journal(&self) -> &DeviceJournal {
+        &self.device_journal
     }
 
     pub(crate) const fn library(&self) -> &Arc<Library> {
@@ -213,8 +213,8 @@ impl<R: Rows> Machine for Replica<R> {
         };
         let mut state = self.write();
         let effects = self.recording(&mut state, |state| state.apply(index, command));
-        self.facets.touch(&effects.refaceted);
-        self.facets.lose(effects.forgotten);
+        self.device_journal.touch(&effects.refaceted);
+        self.device_journal.lose(effects.forgotten);
         // Record the rows while the write lock is held. Otherwise the archive task could see the
         // entry as applied before its rows exist.
         self.store.commit(index, effects.batches);
@@ -261,7 +261,7 @@ impl<R: Rows> Machine for Replica<R> {
         }
         self.store.restored(index);
         let mut current = self.write();
-        self.facets.reset();
+        self.device_journal.reset();
         let before = std::mem::replace(&mut *current, state);
         // Unlock before freeing the old state, so that readers can use the new one meanwhile.
         drop(current);

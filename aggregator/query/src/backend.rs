@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::device_index::Facets;
+use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::id::{ClusterId, NodeId, TenantId};
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_connectors::clickhouse::History;
@@ -94,7 +94,7 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// The journal of changed devices. Without one, the search index is built again after every change.
-    fn facets(&self) -> Option<&Facets> {
+    fn device_journal(&self) -> Option<&DeviceJournal> {
         None
     }
 

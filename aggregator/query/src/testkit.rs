@@ -9,7 +9,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use wardmesh_analysis::device_index::Facets;
+use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::event::{Counter, Event};
 use wardmesh_common::id::{ClusterId, TenantId};
 use wardmesh_common::map::HashKey;
@@ -40,7 +40,7 @@ pub struct Fake {
     pub state: Mutex<State>,
     pub stored: Vec<StoredEvent>,
     pub rollups: Option<Rollups>,
-    pub facets: Option<Facets>,
+    pub device_journal: Option<DeviceJournal>,
     /// The derived values that were built anew, in order.
     pub rebuilt: Mutex<Vec<&'static str>>,
     /// The number of pins that were taken.
@@ -98,7 +98,7 @@ pub fn fake() -> Fake {
         state: Mutex::new(fleet.state),
         stored,
         rollups: Some(Rollups::default()),
-        facets: None,
+        device_journal: None,
         pins: Mutex::default(),
         rebuilt: Mutex::default(),
         blocked: Mutex::default(),
@@ -158,14 +158,14 @@ impl Fake {
         let mut state = self.state.lock();
         let (index, at) = (state.applied() + 1, state.at());
         let effects = Profiler::following(&state).apply(&mut state, &Command::new(at, action));
-        self.facets.iter().for_each(|facets| facets.touch(&effects.refaceted));
+        self.device_journal.iter().for_each(|journal| journal.touch(&effects.refaceted));
         (effects.receipt, index)
     }
 }
 
 impl Backend for Fake {
-    fn facets(&self) -> Option<&Facets> {
-        self.facets.as_ref()
+    fn device_journal(&self) -> Option<&DeviceJournal> {
+        self.device_journal.as_ref()
     }
 
     fn pinned(&self) -> Arc<State> {

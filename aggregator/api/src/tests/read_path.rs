@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use wardmesh_analysis::device_index::Facets;
+use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Intent;
@@ -348,8 +348,11 @@ async fn the_reads_of_a_page_share_one_pin() {
 async fn a_campaign_is_never_read_under_the_lock() {
     let fleet = Fleet::at(&["a", "b", "c", "d"]);
     let mut feeds = [1, 2, 3, 4].map(|sensor| fleet.feed(sensor));
-    let (client, node) =
-        Client::of(Fake { state: fleet.state.into(), facets: Some(Facets::default()), ..fake() });
+    let (client, node) = Client::of(Fake {
+        state: fleet.state.into(),
+        device_journal: Some(DeviceJournal::default()),
+        ..fake()
+    });
     let mut scan = |site: usize| {
         let scan = event(site as u64 + 1, 5, &["signal.name=host-scan"]);
         let frame = feeds[site].batch(&[Event { kind: EventKind::Signal, ..scan }]);
@@ -418,8 +421,11 @@ async fn a_rare_filter_pages_through_all_of_its_devices_in_order() {
         };
         fleet.hear(&mut feed, &Vec::from_iter((0..250).map(|at| says(&mac(at), 5, &[name(at)]))));
     }
-    let (client, _) =
-        Client::of(Fake { state: fleet.state.into(), facets: Some(Facets::default()), ..fake() });
+    let (client, _) = Client::of(Fake {
+        state: fleet.state.into(),
+        device_journal: Some(DeviceJournal::default()),
+        ..fake()
+    });
     let mut expected = rows(&client, "devices?limit=1000").await;
     expected.retain(|row| row["class"] == "printer");
     assert_eq!(expected.len(), 6);

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use wardmesh_analysis::device_index::Facets;
+use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::event::{Event, Peer};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::testkit::{Dice, Feed, Fleet, from_ip, says};
 
 use super::fake::{Answer, Client, Fake, fake};
 
-/// The sites `north` and `south` behind an API with facets.
+/// The sites `north` and `south` behind an API with a device journal.
 pub(super) struct Hospital {
     pub(super) client: Client,
     pub(super) node: Arc<Fake>,
@@ -41,7 +41,7 @@ impl Hospital {
         let feeds = [fleet.feed(1), fleet.feed(2)];
         let (client, node) = Client::of(Fake {
             state: fleet.state.into(),
-            facets: Some(Facets::default()),
+            device_journal: Some(DeviceJournal::default()),
             ..fake()
         });
         Self { client, node, feeds }

@@ -33,7 +33,7 @@ impl Classify {
 impl LeaderTask for Classify {
     async fn step(&mut self) -> Duration {
         let Node { replica, consensus } = &self.node;
-        let changed = replica.facets().changes(&mut self.cursor);
+        let changed = replica.device_journal().changes(&mut self.cursor);
         let following = self.profiler.take().zip(changed);
         let (mut profiler, changed) =
             following.unwrap_or_else(|| (Profiler::new(Arc::clone(replica.library())), Vec::new()));

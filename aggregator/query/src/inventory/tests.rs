@@ -55,7 +55,7 @@ impl World {
         let feeds = (1..=3).map(|number| fleet.feed(number)).collect();
         let node = Arc::new(Fake {
             state: fleet.state.into(),
-            facets: Some(Default::default()),
+            device_journal: Some(Default::default()),
             ..fake()
         });
         Self {

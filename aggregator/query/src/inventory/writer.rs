@@ -157,7 +157,7 @@ impl Writer {
 
     /// The tenant's devices that changed since the last call; `None` if the journal lacks some.
     pub(super) fn read_journal(&mut self, api: &QueryApi) -> Option<Vec<DeviceId>> {
-        let changes = api.backend.facets()?.changes(&mut self.journal)?;
+        let changes = api.backend.device_journal()?.changes(&mut self.journal)?;
         Some(
             changes
                 .into_iter()

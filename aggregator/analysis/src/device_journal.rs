@@ -4,13 +4,41 @@
 
 use std::collections::VecDeque;
 
+use parking_lot::Mutex;
 use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_domain::state::inventory::devices::Device;
 
 /// A reader that has missed more changes rebuilds, which then costs about as much.
 const CHANGES_MAX: usize = 1 << 18;
 
+/// The journal of one node, shared by `apply` and its readers.
 #[derive(Debug, Default)]
-pub(super) struct Journal {
+pub struct DeviceJournal(Mutex<Journal>);
+
+impl DeviceJournal {
+    /// Records changed devices. Call it before anything can read the new state.
+    pub fn touch(&self, devices: &[(TenantId, DeviceId)]) {
+        self.0.lock().record(devices.iter().cloned());
+    }
+
+    /// Records removed devices.
+    pub fn lose(&self, devices: Vec<Device>) {
+        self.0.lock().record(devices.into_iter().map(|one| (one.tenant, one.id)));
+    }
+
+    /// Advances a cursor and returns the devices that were touched or lost meanwhile; `None` if that is unknown.
+    pub fn changes(&self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
+        self.0.lock().read(cursor)
+    }
+
+    /// Records that the state was replaced.
+    pub fn reset(&self) {
+        self.0.lock().reset();
+    }
+}
+
+#[derive(Debug, Default)]
+struct Journal {
     changes: VecDeque<(TenantId, DeviceId)>,
     /// The sequence number of the first change.
     start: u64,
@@ -19,7 +47,7 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub(super) fn record(&mut self, devices: impl Iterator<Item = (TenantId, DeviceId)>) {
+    fn record(&mut self, devices: impl Iterator<Item = (TenantId, DeviceId)>) {
         let Some(read) = self.read else { return };
         self.changes.extend(devices);
         let excess = self.changes.len().saturating_sub(CHANGES_MAX);
@@ -31,16 +59,12 @@ impl Journal {
     }
 
     /// Stops recording and invalidates every cursor.
-    pub(super) fn reset(&mut self) {
+    fn reset(&mut self) {
         *self = Self { start: self.start + self.changes.len() as u64 + 1, ..Self::default() };
     }
 
-    pub(super) fn ends_at(&self, cursor: Option<u64>) -> bool {
-        cursor == Some(self.start + self.changes.len() as u64)
-    }
-
     /// Advances a cursor and returns the changes that it passed; `None` if some are missing.
-    pub(super) fn read(&mut self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
+    fn read(&mut self, cursor: &mut Option<u64>) -> Option<Vec<(TenantId, DeviceId)>> {
         let end = self.start + self.changes.len() as u64;
         self.read = Some(end);
         let known = cursor.replace(end)?.checked_sub(self.start)?;
