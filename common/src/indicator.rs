@@ -1,12 +1,10 @@
 //! Indicators of compromise (IOCs): IP addresses, domains, TLS clients and certificates, parsed
-//! from text or STIX 2.1.
+//! from text.
 
 use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
-
-use serde_json::Value;
 
 use crate::event::Event;
 
@@ -109,26 +107,6 @@ impl Indicator {
         }
         all
     }
-
-    /// Reads the indicator objects (STIX 2.1, section 4.7) of a bundle, skipping revoked ones.
-    /// Returns the distinct indicators, and the first 200 characters of each unsupported pattern.
-    #[must_use]
-    pub fn of_stix(bundle: &Value) -> (Vec<Self>, Vec<String>) {
-        let (mut found, mut left_out) = (Vec::new(), Vec::new());
-        for object in bundle["objects"].as_array().into_iter().flatten() {
-            if object["type"] != "indicator" || object["revoked"] == true {
-                continue;
-            }
-            let pattern = object["pattern"].as_str().unwrap_or_default();
-            match of_pattern(pattern) {
-                Some(indicators) => found.extend(indicators),
-                None => left_out.push(pattern.chars().take(200).collect()),
-            }
-        }
-        found.sort_unstable();
-        found.dedup();
-        (found, left_out)
-    }
 }
 
 /// Yields a host name and each parent domain that has at least two labels. Strips a port, which
@@ -144,34 +122,9 @@ fn domains(name: &str) -> impl Iterator<Item = Indicator> {
     })
 }
 
-/// Parses a STIX 2.1 pattern (section 9) whose comparisons are joined only by `OR`, such as
-/// `[ipv4-addr:value = '203.0.113.7' OR domain-name:value = 'x.example']`.
-fn of_pattern(pattern: &str) -> Option<Vec<Indicator>> {
-    let inner = pattern.trim().strip_circumfix('[', ']')?;
-    if inner.contains('[') {
-        return None;
-    }
-    inner.split(" OR ").map(of_comparison).collect()
-}
-
-fn of_comparison(text: &str) -> Option<Indicator> {
-    let (path, value) = text.split_once('=')?;
-    let value = value.trim().strip_circumfix('\'', '\'')?;
-    let path = path.trim();
-    let is_known = ["ipv4-addr:value", "ipv6-addr:value", "domain-name:value"].contains(&path)
-        || (path.starts_with("x509-certificate:hashes") && path.contains("SHA-256"))
-        || path.ends_with("ja4");
-    // The text was split at `=`, so for `!=`, `<=`, `>=` and `NOT =`, `path` ends with the start of
-    // the operator.
-    let is_equality = !path.ends_with(['!', '<', '>']) && !path.ends_with(" NOT");
-    if is_known && is_equality && !value.contains('\'') { value.parse().ok() } else { None }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-
-    use serde_json::json;
 
     use super::*;
     use crate::event::{Attribute, Peer};
@@ -210,32 +163,6 @@ mod tests {
         }
         for text in ["", "x", "a b.c", "..", &"x.".repeat(200)] {
             assert!(text.parse::<Indicator>().is_err(), "{text}");
-        }
-    }
-
-    #[test]
-    fn a_bundle_gives_what_can_be_looked_for() {
-        let indicator = |pattern: &str| json!({"type": "indicator", "pattern": pattern});
-        let bundle = json!({"type": "bundle", "objects": [
-            indicator("[ipv4-addr:value = '203.0.113.7' OR domain-name:value = 'evil.example']"),
-            indicator("[ipv4-addr:value = '203.0.113.9'] FOLLOWEDBY [domain-name:value = 'x.example']"),
-            indicator("[file:name = 'x.exe']"),
-            {"type": "indicator", "pattern": "[ipv4-addr:value = '203.0.113.1']", "revoked": true},
-            {"type": "malware"}]});
-        let (found, left_out) = Indicator::of_stix(&bundle);
-        assert_eq!(
-            found.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            ["203.0.113.7", "evil.example"]
-        );
-        assert_eq!(left_out.len(), 2);
-    }
-
-    #[test]
-    fn only_an_equality_is_an_indicator() {
-        let hash = "0a".repeat(32);
-        for operator in ["=", "!=", "<=", ">=", "NOT ="] {
-            let pattern = format!("[x509-certificate:hashes.'SHA-256' {operator} '{hash}']");
-            assert_eq!(of_pattern(&pattern).is_some(), operator == "=", "{pattern}");
         }
     }
 }

@@ -9,7 +9,6 @@ use wardmesh_domain::correlate::Spell;
 use wardmesh_domain::state::detection::hunts::{Gap, Search, SearchReport};
 use wardmesh_domain::state::detection::indicator_hits::{IndicatorHit, spanning};
 use wardmesh_domain::state::detection::indicator_terms::Terms;
-use wardmesh_domain::state::detection::v1::hunts::{HITS_MAX, Progress};
 use wardmesh_store::{EventPage, EventRef, StoredEvent};
 
 use super::indicators::{Ioc, Matcher, observables};
@@ -211,13 +210,6 @@ impl Scan {
             hits: hits.collect(),
             ..std::mem::replace(&mut self.report, next)
         }
-    }
-
-    /// All results so far, as apply version 1 takes them.
-    pub fn progress(&mut self, done: bool) -> Progress {
-        self.size = 0;
-        let hits = self.hits.values().filter_map(IndicatorHit::to_v1).take(HITS_MAX).collect();
-        Progress { hunt: self.search.id, events: self.report.events, hits, done }
     }
 }
 

@@ -41,4 +41,5 @@ mod setup;
 mod tls;
 mod traffic;
 mod trend;
+mod upgrade;
 mod writes;

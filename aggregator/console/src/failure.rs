@@ -22,20 +22,12 @@ pub(crate) struct Failure {
     /// The API's error code; empty for the console's own errors.
     pub(crate) code: String,
     pub(crate) detail: String,
-    /// Whether the request needs a newer apply version.
-    pub(crate) needs_upgrade: bool,
     hints: Vec<String>,
 }
 
 impl Failure {
     pub(crate) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
-        Self {
-            status,
-            code: String::new(),
-            detail: detail.into(),
-            needs_upgrade: false,
-            hints: Vec::new(),
-        }
+        Self { status, code: String::new(), detail: detail.into(), hints: Vec::new() }
     }
 
     pub(crate) fn invalid(detail: impl Into<String>) -> Self {
@@ -64,8 +56,7 @@ impl Failure {
             Some(member) => detail.replace(&format!("'/{member}'"), &ui::label(member)),
             None => detail.to_owned(),
         };
-        let needs_upgrade = problem["needs_upgrade"] == true;
-        Self { status, code: problem["code"].text().into(), detail, needs_upgrade, hints }
+        Self { status, code: problem["code"].text().into(), detail, hints }
     }
 
     /// Whether the node has no leader, or did not catch up with it in time.

@@ -60,12 +60,6 @@ impl FakeApi {
         self
     }
 
-    pub(crate) fn needing_upgrade(mut self, request: &str) -> Self {
-        let problem = json!({ "detail": "The cluster is too old.", "needs_upgrade": true });
-        self.answers.push((request.to_owned(), 409, problem));
-        self
-    }
-
     pub(crate) fn failing(mut self, request: &str, status: u16, detail: &str) -> Self {
         let hint = (status == 503).then_some(wardmesh_common::wording::LOCAL_READ_HINT);
         self.answers.push((request.to_owned(), status, json!({ "detail": detail, "hint": hint })));

@@ -32,14 +32,12 @@ async fn changes_need_the_csrf_token() {
 
 #[tokio::test]
 async fn a_change_returns_to_the_console_with_a_notice_that_cannot_be_edited() {
-    let api = FakeApi::new()
-        .needing_upgrade("POST /devices/labels")
-        .on("PATCH /devices/dev_1", json!({}));
+    let api = FakeApi::new().on("POST /devices/labels", json!({}));
     let fields = [("device", "dev_1"), ("owner", "ICU"), ("return_to", "//example.org/console")];
     let location = api.post("/console/devices/labels", &fields).await.location;
     assert!(location.starts_with("/console?done="), "{location}");
-    api.get(&location).await.assert_has("Labelled 1 device.");
-    assert!(!api.get(&location.replace("Labelled", "Deleted")).await.body.contains("Deleted"));
+    api.get(&location).await.assert_has("The devices already had these labels.");
+    assert!(!api.get(&location.replace("already", "Deleted")).await.body.contains("Deleted"));
 }
 
 #[tokio::test]

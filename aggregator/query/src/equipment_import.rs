@@ -16,7 +16,7 @@ use wardmesh_analysis::cmms::keys;
 use wardmesh_analysis::cmms::list::{Line, Reader, Reading};
 use wardmesh_analysis::cmms::mapping::{self, Meanings, Usage};
 use wardmesh_analysis::cmms::matching::Known;
-use wardmesh_analysis::cmms::supplement::{Dates, Details, Versions, drop_supplements};
+use wardmesh_analysis::cmms::supplement::{Dates, Details, Versions};
 use wardmesh_analysis::cmms::units::Units;
 use wardmesh_analysis::files::Choices;
 use wardmesh_common::id::SiteId;
@@ -28,8 +28,7 @@ use wardmesh_domain::state::intents::Decision;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::annotations::Values;
 use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
-use wardmesh_domain::state::inventory::cmms::Lists;
-use wardmesh_domain::state::inventory::cmms::{DEFAULT_LIST, ListChange};
+use wardmesh_domain::state::inventory::cmms::{ListChange, Lists};
 use wardmesh_domain::state::resources::documents::Change;
 
 /// Result of a CMMS inventory import.
@@ -132,9 +131,8 @@ pub async fn run(
     // This node may not have the latest list yet, or the latest devices.
     let current = api.backend.ready_to_read(Consistency::Linearizable).await;
     current.map_err(|cause| api.unready(&cause))?;
-    if request.list != DEFAULT_LIST {
-        api.check_version(asked, Intent::ChangeList(ListChange::default()))?;
-    }
+    // The documents are committed last, and need the newest apply version of all parts.
+    api.check_version(asked, asked.principal.write_documents(Vec::new()))?;
     let units = api.units(asked).await?;
     let (packs, reader, principal) =
         (api.packs(asked).await?, api.clone(), asked.principal.clone());
@@ -182,8 +180,7 @@ impl Request {
             return Err(Error::no_such("site", site)
                 .hint("Add it with 'wardmesh sites add', or use --list."));
         }
-        let has_fields = state().apply_version() >= 3;
-        let custom = has_fields.then(|| state().custom_fields());
+        let custom = state().custom_fields();
         let stored = state().document::<ListMapping>(&self.list)?.map(|typed| typed.value);
         let stored = stored.unwrap_or_default();
         let mut mapping = stored.clone();
@@ -195,13 +192,12 @@ impl Request {
             knowledge,
             sites: &sites,
             site: self.site.as_ref(),
-            custom: custom.as_deref(),
+            custom: &custom,
             mapping: &mapping,
         };
         let Reading { mut lines, mut layout, statuses, descriptions } =
             reader.read(bytes, &self.choices).map_err(|faults| Error::field("", faults))?;
         let lists = state().lists();
-        let is_v1 = state().apply_version() < 2;
         keys::inherit(lists.entries(tenant, &self.list), &mut lines);
         Known::new(visible_devices(api, principal), lists.items(tenant), |id| state().whole_of(id))
             .assign(&self.list, &mut lines);
@@ -214,12 +210,7 @@ impl Request {
         versions.carry_over(&lists, tenant, &self.list, &mut lines);
         let mut supplements = Vec::new();
         let mut firmware_dates = Vec::new();
-        if state().needs_upgrade(principal.write_documents(Vec::new())).is_some() {
-            layout.remarks.extend(drop_supplements(&mut lines));
-            layout.remarks.extend((mapping != stored).then(|| {
-                "until 'wardmesh cluster upgrade', the mapping is not remembered".to_owned()
-            }));
-        } else if lines.iter().any(Line::is_accepted) {
+        if lines.iter().any(Line::is_accepted) {
             firmware_dates = versions.changes(&self.list, &lines);
             let remembered =
                 (mapping != stored).then(|| Change::put(&self.list, Vec::new(), &mapping));
@@ -244,22 +235,12 @@ impl Request {
             }
             layout.remarks.push(format!("{lost}: the import removes the stored values"));
         }
-        if is_v1 && lines.iter().any(|line| line.shares_name) {
-            layout.remarks.push(
-                "until 'wardmesh cluster upgrade', only the last row with each tag is listed"
-                    .to_owned(),
-            );
-        }
         let [matched, unmatched, refused] = ["matched", "unmatched", "refused"]
             .map(|status| lines.iter().filter(|line| line.status() == status).count());
         let remarked = lines.iter().filter(|line| !line.remarks.is_empty()).count();
         let rows = RowView::select(&lines, self.max_rows);
         let (annotated, values) = changed_values(&lines, |key| state().listed_values(key));
-        let mut plan = if is_v1 {
-            Plan::version_1(&lists, tenant, lines)
-        } else {
-            Plan::new(&lists, tenant, &self.list, lines)
-        };
+        let mut plan = Plan::new(&lists, tenant, &self.list, lines);
         let missing = plan.removed.len();
         let may_remove = match removals {
             Removals::All => true,
@@ -304,23 +285,12 @@ impl Request {
             descriptions: descriptions.into_iter().map(UsageView::from).collect(),
             rows,
         };
-        let intents = match (self.dry_run, is_v1) {
-            (true, _) => Vec::new(),
-            (false, true) => plan.version_1_intents(state().next_list()),
-            (false, false) => plan.intents(
-                &ListChange { site: self.site, ..template(&lists, tenant, &view.list) },
-                room,
-            ),
-        };
-        Ok((
-            view,
-            intents
-                .into_iter()
-                .chain(
-                    [cleared, values, supplements].into_iter().flatten().filter(|_| !self.dry_run),
-                )
-                .collect(),
-        ))
+        if self.dry_run {
+            return Ok((view, Vec::new()));
+        }
+        let change = ListChange { site: self.site, ..template(&lists, tenant, &view.list) };
+        let intents = [plan.intents(&change, room), cleared, values, supplements];
+        Ok((view, intents.into_iter().flatten().collect()))
     }
 }
 

@@ -38,8 +38,6 @@ pub struct Runner {
     pub api: QueryApi,
     /// The caller, limited to the hunt's sites.
     pub principal: Principal,
-    /// The hunt was started under apply version 1.
-    pub is_v1: bool,
     /// Lets ClickHouse preselect events.
     pub keys: Option<Arc<KeyFilter>>,
 }
@@ -57,7 +55,7 @@ impl Runner {
         let api = api.clone();
         aside(move || {
             let keys = api.backend.history().map(|_| KeyFilter::new(&list).into());
-            (Self { api, principal, is_v1: false, keys }, Scan::of_archive(hunt, &list))
+            (Self { api, principal, keys }, Scan::of_archive(hunt, &list))
         })
         .await
     }
@@ -152,10 +150,7 @@ impl Runner {
     }
 
     async fn report(&self, scan: &mut Scan, is_done: bool) -> Result<(), Error> {
-        let intent = match self.is_v1 {
-            true => Intent::Report(scan.progress(is_done)),
-            false => Intent::ReportSearch(scan.take_report(is_done)),
-        };
+        let intent = Intent::ReportSearch(scan.take_report(is_done));
         let (tenant, by) = (self.principal.tenant.clone(), self.principal.name.clone());
         let action = Action::Decide(Decision { tenant, by, reason: String::new(), intent });
         retried(|| self.api.agree(&self.principal, action.clone())).await.map(drop)

@@ -261,10 +261,6 @@ impl View<'_> {
         self.state.treatments()
     }
 
-    pub(crate) fn next_list(&self) -> u64 {
-        self.state.next_list(self.tenant())
-    }
-
     pub fn newer_blocks(&self, blocks: Vec<Block>) -> Vec<Block> {
         self.state.newer_blocks(self.tenant(), blocks)
     }

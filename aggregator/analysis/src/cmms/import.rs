@@ -1,13 +1,12 @@
 //! Compares matched rows with the stored list, and turns the difference into commands.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::annotations::{LISTED_PER_COMMAND_MAX, Values, listed_key};
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::cmms::{DEFAULT_LIST, Item, ListChange, Lists, Locator};
-use wardmesh_domain::state::inventory::v1::assets::{ASSETS_PER_COMMAND_MAX, Listing};
 
 use super::list::Line;
 
@@ -142,38 +141,6 @@ impl Plan {
             true => set.chain(remove).map(Intent::ChangeList).collect(),
             false => remove.chain(set).map(Intent::ChangeList).collect(),
         }
-    }
-
-    /// The plan at apply version 1, which keeps one entry for each name and rewrites the whole list.
-    pub fn version_1(lists: &Lists, tenant: &TenantId, lines: Vec<Line>) -> Self {
-        let mut plan = Self::default();
-        let mut rows = HashMap::new();
-        for line in lines.iter().filter(|line| line.is_accepted()) {
-            rows.insert(line.listed.name(), &line.listed);
-        }
-        for old in lists.items(tenant).filter(|_| !rows.is_empty()) {
-            match rows.get(old.key.as_ref()) {
-                Some(new) if is_same(old.listed, new) => plan.unchanged += 1,
-                Some(_) => plan.updated += 1,
-                None => plan.removed.push(old.key.into_owned()),
-            }
-        }
-        plan.added = rows.len() - plan.unchanged - plan.updated;
-        if plan.added + plan.updated + plan.removed.len() > 0 {
-            plan.set = lines
-                .into_iter()
-                .filter(Line::is_accepted)
-                .map(|line| (line.locator, line.listed))
-                .collect();
-        }
-        plan
-    }
-
-    pub fn version_1_intents(self, list: u64) -> Vec<Intent> {
-        let assets = self.set.into_iter().map(|(_, listed)| listed).collect();
-        chunks(assets, ASSETS_PER_COMMAND_MAX)
-            .map(|assets| Intent::List(Listing { list, assets }))
-            .collect()
     }
 }
 

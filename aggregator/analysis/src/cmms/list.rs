@@ -91,8 +91,7 @@ pub struct Reader<'a> {
     pub sites: &'a [(SiteId, String)],
     /// The site of rows that name none.
     pub site: Option<&'a SiteId>,
-    /// The custom fields; `None` before apply version 3, which has no tags either.
-    pub custom: Option<&'a [CustomField]>,
+    pub custom: &'a [CustomField],
     pub mapping: &'a ListMapping,
 }
 
@@ -117,16 +116,13 @@ struct Seen {
 
 impl Reader<'_> {
     pub fn read(&self, bytes: &[u8], choices: &Choices) -> Result<Reading, Faults> {
-        let names = self.custom.map(|fields| {
-            std::iter::once("tags").chain(fields.iter().map(|field| field.name.as_str()))
-        });
-        let names = Vec::from_iter(names.into_iter().flatten());
+        let custom = self.custom.iter().map(|field| field.name.as_str());
+        let names = Vec::from_iter(std::iter::once("tags").chain(custom));
         let (sheet, columns) = columns::open(bytes, choices, &self.mapping.columns, &names)?;
         let sheet = sheet.at_most(ASSETS_MAX)?;
         let sites = self.sites_by_name();
         let has_class = sheet.has(&["class"]);
-        // Apply versions before 3 cannot store a row without an identifier.
-        let fillers = self.custom.map(|_| shared_words(&sheet, &columns)).unwrap_or_default();
+        let fillers = shared_words(&sheet, &columns);
         let notations: Vec<_> = columns
             .iter()
             .map(|(column, at)| match column {
@@ -243,7 +239,7 @@ impl Reader<'_> {
         } else {
             line.host_name.split('.').next().unwrap_or_default().to_uppercase()
         };
-        if name.is_empty() || self.custom.is_none() {
+        if name.is_empty() {
             return line.errors.push(
                 "a serial number, asset tag, MAC address or host name is required".to_owned(),
             );
@@ -349,7 +345,7 @@ impl Reader<'_> {
 
     fn take_custom(&self, line: &mut Line, (number, notation): (usize, Notation), cell: &str) {
         let own = line.values.get_or_insert_default();
-        let taken = match number.checked_sub(1).and_then(|at| self.custom?.get(at)) {
+        let taken = match number.checked_sub(1).and_then(|at| self.custom.get(at)) {
             None => annotations::tags(cell.split([',', ';', '|'])).map(|tags| own.tags = tags),
             Some(_) if values::is_placeholder(cell) => Ok(()),
             Some(field) => {

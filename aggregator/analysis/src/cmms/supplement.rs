@@ -163,17 +163,3 @@ impl Versions<'_> {
         }
     }
 }
-
-/// For a cluster that cannot store documents yet. Returns remarks on the values that are lost.
-pub fn drop_supplements(lines: &mut [Line]) -> Vec<String> {
-    let lost = [
-        ("dates", lines.iter().any(|line| line.is_accepted() && line.day.is_some())),
-        ("service states", lines.iter().any(|line| line.has_new_status)),
-    ];
-    lines.iter_mut().for_each(|line| line.has_new_status = false);
-    let lost = lost.into_iter().filter(|(_, is_lost)| *is_lost);
-    lost.map(|(what, _)| {
-        format!("until 'wardmesh cluster upgrade', the rows' {what} are not stored")
-    })
-    .collect()
-}

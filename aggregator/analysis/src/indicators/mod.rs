@@ -237,22 +237,11 @@ impl IndicatorList {
             terms.unseen.is_empty()
                 && (terms.port.is_some() || terms.is_exact || terms.severity() < Severity::High)
         };
-        let how = "matches every port and subdomain, and is high: upgrade the cluster";
-        self.forget(Terms::period_only, is_lost, how);
-    }
-
-    /// Drops the valid periods too.
-    pub fn forget_periods(&mut self) {
-        self.forget_terms();
-        let how = "matches after valid_until too: upgrade the cluster";
-        self.forget(|_| Terms::default(), |terms| terms.period.is_some(), how);
-    }
-
-    fn forget(&mut self, keep: fn(&Terms) -> Terms, is_lost: fn(&Terms) -> bool, how: &str) {
         let widened = self.entries.iter_mut().filter_map(|(ioc, listing)| {
-            let before = std::mem::replace(listing, listing.map(keep));
+            let before = std::mem::replace(listing, listing.map(Terms::period_only));
             before.terms().any(is_lost).then(|| ioc.to_string())
         });
+        let how = "matches every port and subdomain, and is high: upgrade the cluster";
         for indicator in Vec::from_iter(widened) {
             self.widen(&indicator, how);
         }

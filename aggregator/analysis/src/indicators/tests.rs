@@ -221,8 +221,6 @@ fn an_expired_indicator_matches_only_its_valid_periods() {
     assert_eq!(days("a.example", 25), [5, 9, 15]);
     assert_eq!(days("a.example", 9), [4, 5, 9], "until it expires, it matches earlier events");
     assert_eq!(days("b.example", 25).len(), 6);
-    sent.forget_periods();
-    assert_eq!((sent.lines(), sent.remarks.widened_count), (sent.values(), 1));
 }
 
 #[test]

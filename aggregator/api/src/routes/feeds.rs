@@ -2,7 +2,7 @@
 
 use wardmesh_analysis::files::json;
 use wardmesh_common::advisory::cve;
-use wardmesh_domain::state::vulnerabilities::feeds::{Check, Feed, Progress};
+use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 
 use crate::http::body::Upload;
@@ -63,12 +63,16 @@ async fn status(api: Api, asked: Asked) -> Reply {
     let with_cursors = parameters.read("cursors")?.unwrap_or(false);
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
+    let has_documents = state.needs_upgrade(asked.principal.write_documents(Vec::new())).is_none();
     let feeds = Feed::ALL.iter().map(|feed| {
         let (freshness, position) = (state.freshness(*feed), state.feed_position(*feed));
         FeedStatus {
             feed: feed.as_str(),
             state: freshness.state(),
-            available: feed.since() <= state.apply_version().max(2),
+            available: match feed {
+                Feed::Recalls => feed.since() <= state.apply_version(),
+                _ => has_documents,
+            },
             left: freshness.left.filter(|left| *left > 0),
             version: freshness.version,
             entries: freshness.entries,
@@ -98,7 +102,7 @@ struct FeedCheck {
 
 /// Record a check of a feed
 ///
-/// Used by `wardmesh advisories update`. Returns 409 at apply version 1.
+/// Used by `wardmesh advisories update`. Returns 409 before apply version 3.
 #[describe(tag = "advisories", operation_id = "record_feed_check",
     params(("name" = String, Path, description = "Feed, as in `GET /feeds`.")),
     request_body = FeedCheck,
@@ -106,16 +110,8 @@ struct FeedCheck {
 async fn record(api: Api, Path(name): Path<String>, asked: Asked, Upload(bytes): Upload) -> Reply {
     let feed = find(&name)?;
     let body: FeedCheck = json(&bytes).map_err(|cause| Problem::field("", cause))?;
-    let intent = match body.cursor.clone() {
-        Some(cursor) if feed.since() < 3 && api.view(&asked).apply_version() < 3 => {
-            Intent::CheckFeed(Check { feed, cursor, complete: body.complete })
-        }
-        cursor => Intent::UpdateFeed(Progress {
-            feed,
-            cursor,
-            left: (!body.complete).then_some(body.left.unwrap_or(0)),
-        }),
-    };
+    let left = (!body.complete).then_some(body.left.unwrap_or(0));
+    let intent = Intent::UpdateFeed(Progress { feed, cursor: body.cursor.clone(), left });
     Ok(applied_at(commit(&api, &asked, intent).await?, Json(body).into_response()))
 }
 

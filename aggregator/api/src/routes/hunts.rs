@@ -1,7 +1,6 @@
 //! `/hunts`: searches of archived and new events for indicators of compromise (IOCs).
 
 use wardmesh_analysis::files;
-use wardmesh_analysis::indicators::IndicatorList;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::hunts::{NewSearch, Search};
 
@@ -13,7 +12,7 @@ mod request;
 mod view;
 
 use crate::query::hunts::Runner;
-use request::NewHunt;
+use request::{Indicators, NewHunt};
 use view::HuntView;
 
 operations! {
@@ -57,30 +56,24 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// Start a hunt for indicators of compromise (IOCs)
 ///
 /// Searches the archive and any ClickHouse history, in the background. Unless it is a lookup, each
-/// matched indicator raises a finding.
+/// matched indicator raises a finding. Returns 409 at apply version 1, and before 6 if an indicator has
+/// a port, a confidence, a valid period or another term.
 #[describe(tag = "findings", operation_id = "start",
     request_body = NewHunt,
     responses((status = 202, body = HuntView)))]
 async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let permit = crate::query::hunts::permit(&api)?;
-    let has = |feature| api.view(&asked).needs_feature(feature).is_none();
-    let forget: fn(&mut IndicatorList) = match () {
-        () if has(Feature::IndicatorTerms) => |_| {},
-        () if has(Feature::FeedsAndTickets) => IndicatorList::forget_terms,
-        () => IndicatorList::forget_periods,
-    };
     let read = aside(move || {
         let request: NewHunt = files::json(&bytes)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
-        request.list(forget).map(|list| (request, list, permit))
+        request.list().map(|list| (request, list, permit))
     });
-    let (request, (list, mut remarks), permit) = read.await??;
+    let (request, Indicators { list, has_terms, remarks }, permit) = read.await??;
+    if has_terms && let Some(refusal) = api.view(&asked).needs_feature(Feature::IndicatorTerms) {
+        return Err(refusal.into());
+    }
     let options = request.options(&api.view(&asked), asked.principal.sites.as_deref())?;
-    let new = NewSearch { options, list };
-    let is_v1 = api.view(&asked).apply_version() < 2;
-    let quarry = is_v1.then(|| request.quarry(&new, &mut remarks)).flatten();
-    let is_v1 = quarry.is_some();
-    let intent = quarry.map_or(Intent::StartSearch(new), Intent::Hunt);
+    let intent = Intent::StartSearch(NewSearch { options, list });
     let (receipt, id) = api.decide(&asked, reason(&request.reason, false)?, intent).await?;
     decided(receipt, "hunt", id)?;
     api.applied_here(id, WAIT_DEFAULT).await?;
@@ -89,7 +82,7 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let view = HuntView::of(&api.view(&asked), &hunt).with(remarks);
     let list = api.view(&asked).indicators_of(&hunt).into_owned();
     let (runner, scan) = Runner::prepare(&api, &asked.principal, hunt, list).await?;
-    tokio::spawn(Runner { is_v1, ..runner }.run(scan, permit));
+    tokio::spawn(runner.run(scan, permit));
     Ok(applied_at(id, (StatusCode::ACCEPTED, Json(view)).into_response()))
 }
 

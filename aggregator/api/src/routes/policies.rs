@@ -1,7 +1,6 @@
 //! `/policies` and `/patches`: segmentation policies, virtual patches and blocks.
 
 use wardmesh_domain::state::resources::segmentation::{Draft, Step};
-use wardmesh_domain::state::resources::v1::policies::Policy;
 
 use self::view::PolicyView;
 
@@ -93,20 +92,13 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 
 /// Delete a segmentation policy
 ///
-/// A deployed policy must be withdrawn first.
+/// A deployed policy must be withdrawn first. Returns 409 at apply version 1.
 #[describe(tag = "policies", operation_id = "delete_policy",
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 204, description = "The policy is deleted.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
-    api.catch_up().await?;
-    let index = if api.view(&asked).apply_version() > 1 {
-        let index = api.change_policy(&asked, (&name, None), Step::Save(None), "").await?;
-        api.forget_policy(&asked, &name).await?;
-        index
-    } else {
-        let policy = Policy { name: name.clone(), applies: Vec::new(), allowed: Vec::new() };
-        let (receipt, index) = api.decide(&asked, String::new(), Intent::Allow(policy)).await?;
-        decided(receipt, "policy", name).map(|()| index)?
-    };
+    api.prepare_policies(&asked).await?;
+    let index = api.change_policy(&asked, (&name, None), Step::Save(None), "").await?;
+    api.forget_policy(&asked, &name).await?;
     Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
 }

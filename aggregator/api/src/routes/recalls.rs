@@ -191,13 +191,16 @@ async fn devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Repl
 /// Import openFDA recalls
 ///
 /// Accepts a response of `device/recall.json` or `device/enforcement.json`. Records with the same
-/// recall number are combined.
+/// recall number are combined. Returns 409 before apply version 3.
 #[describe(tag = "advisories", operation_id = "import_recalls",
     params(("update" = Option<bool>, Query, description = "The page is part of an update, which \
         records the state of the feed itself.")),
     request_body(description = "The response, at most 50 MiB.", content((Object = "application/json"))),
     responses((status = 200, body = RecallsImported)))]
 async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+    // The feed's state is committed last, and needs a newer apply version than the recalls.
+    let progress = Progress { feed: Feed::Recalls, cursor: None, left: None };
+    api.check_version(&asked, Intent::UpdateFeed(progress))?;
     let is_update = asked.parameters().read("update")? == Some(true);
     let page = aside(move || recalls::read(&bytes)).await?;
     let recalls::Page { records, total: stated, .. } =
@@ -217,7 +220,7 @@ async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
         last = index;
     }
     let (imported, skipped) = (recalls.len(), total - recalls.len());
-    if !is_update && api.view(&asked).apply_version() >= Feed::Recalls.since() {
+    if !is_update {
         api.applied_here(last, WAIT_DEFAULT).await?;
         last =
             record_import(&api, &asked, stated.unwrap_or(0).saturating_sub(skipped as u64)).await?;

@@ -32,8 +32,8 @@ fn document(name: &str) -> Value {
 struct Ward(Client, Arc<Fake>);
 
 impl Ward {
-    fn new(apply_version: u16) -> Self {
-        let mut fleet = Fleet::of_version(apply_version, &["north", "south"]);
+    fn new() -> Self {
+        let mut fleet = Fleet::at(&["north", "south"]);
         let ventilators = [(OLD, "hl7.software=2.4.1"), (NEW, "hl7.software=3.1.0")];
         let events = ventilators.map(|(mac, version)| {
             says(mac, 1, &["hl7.manufacturer=Example Medical", "hl7.model=Aerolo", version])

@@ -286,24 +286,6 @@ async fn a_site_analyst_sees_and_hunts_only_that_site() {
 }
 
 #[tokio::test]
-async fn released_hunts_work_before_the_upgrade_and_new_ones_are_refused() {
-    let client = hospitals(1, beacons);
-    let objects = ["[domain-name:value = 'evil.example']", "[ipv4-addr:value = '192.0.2.0/24']"]
-        .map(|pattern| json!({"type": "indicator", "pattern": pattern}));
-    assert_eq!(hunt(&client, json!({"stix": {"objects": objects}})).await["met"], 3);
-    for body in
-        [r#"{"indicators":["192.0.2.0/24"]}"#, r#"{"indicators":["a.example"],"lookup":true}"#]
-    {
-        let refusal = client.post("/api/v1/hunts", body).await;
-        assert!(
-            refusal.status == 409 && refusal.text.contains("cluster upgrade"),
-            "{}",
-            refusal.text
-        );
-    }
-}
-
-#[tokio::test]
 async fn summaries_of_a_large_campaign_give_the_same_answers() {
     let mut fleet = Fleet::at(&["north", "north-2", "south"]);
     for place in 1..=3 {

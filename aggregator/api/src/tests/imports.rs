@@ -6,12 +6,14 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_analysis::cmms::join;
+use wardmesh_domain::state::command::newest_version;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
+use wardmesh_domain::state::inventory::assets::{ASSETS_MAX, Listed};
 use wardmesh_domain::state::inventory::cmms::ListChange;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::v1::assets::Listing;
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::testkit::{Fleet, from_ip, says, tenant};
+use wardmesh_domain::state::testkit::{Fleet, from_ip, mac, says, tenant};
 
 use super::fake::{Answer, Client, Fake, fake};
 
@@ -53,16 +55,17 @@ fn appear(fleet: &mut Fleet) {
 struct Hospital(Client, Arc<Fake>);
 
 impl Hospital {
-    fn empty(version: u16) -> Self {
-        let (client, fake) = Client::of(Fake {
-            state: Fleet::of_version(version, &["east", "west"]).state.into(),
-            ..fake()
-        });
+    fn empty() -> Self {
+        Self::of(Fleet::at(&["east", "west"]))
+    }
+
+    fn of(fleet: Fleet) -> Self {
+        let (client, fake) = Client::of(Fake { state: fleet.state.into(), ..fake() });
         Self(client, fake)
     }
 
-    fn seen(version: u16) -> Self {
-        let hospital = Self::empty(version);
+    fn seen() -> Self {
+        let hospital = Self::empty();
         hospital.with(appear);
         hospital
     }
@@ -142,27 +145,23 @@ const CASES: &[Case] = {
 
 #[tokio::test]
 async fn every_export_is_read_right_and_a_second_import_changes_nothing() {
-    for (version, (name, [matched, unmatched], words, labels)) in
-        CASES.iter().flat_map(|case| [(1, case), (2, case)])
-    {
-        let hospital = Hospital::seen(version);
+    for (name, [matched, unmatched], words, labels) in CASES {
+        let hospital = Hospital::seen();
         let mut indexes = Vec::new();
         for _ in 0..2 {
             let answer = hospital.import("", file(name)).await;
             let counts =
                 ["matched", "unmatched", "refused"].map(|member| answer.json()[member].clone());
-            assert_eq!(counts, [*matched, *unmatched, 0], "{name} at {version}: {}", answer.text);
+            assert_eq!(counts, [*matched, *unmatched, 0], "{name}: {}", answer.text);
             assert!(answer.text.contains(words), "{name}: {}", answer.text);
             assert_eq!(hospital.join(), 0, "{name}");
             indexes.push(hospital.with(|fleet| fleet.state.applied()));
         }
-        assert_eq!(indexes[0], indexes[1], "{name} at {version}");
+        assert_eq!(indexes[0], indexes[1], "{name}");
         for (device, field, value) in *labels {
-            assert_eq!(hospital.label(*device, *field), *value, "{name} at {version}");
+            assert_eq!(hospital.label(*device, *field), *value, "{name}");
         }
-        if version == 2 {
-            assert_eq!(reconciled(&hospital.0, "kind=unseen").await.len(), *unmatched, "{name}");
-        }
+        assert_eq!(reconciled(&hospital.0, "kind=unseen").await.len(), *unmatched, "{name}");
     }
 }
 
@@ -170,7 +169,7 @@ async fn every_export_is_read_right_and_a_second_import_changes_nothing() {
 async fn entries_join_devices_that_appear_later() {
     // That file finds one device by its IP address, which counts only during an import.
     for (name, [matched, _], _, labels) in CASES.iter().filter(|case| case.0 != "netbox.csv") {
-        let hospital = Hospital::empty(2);
+        let hospital = Hospital::empty();
         hospital.import("", file(name)).await;
         hospital.with(appear);
         assert_eq!([hospital.join(), hospital.join()], [1.min(*matched), 0], "{name}");
@@ -184,7 +183,7 @@ async fn entries_join_devices_that_appear_later() {
 
 #[tokio::test]
 async fn each_site_has_its_list_and_removals_are_announced() {
-    let hospital = Hospital::seen(2);
+    let hospital = Hospital::seen();
     hospital.import("", file("first-hospital.csv")).await;
     for (query, left) in [("dry_run=true", "E-1001"), ("", "W-2001")] {
         let answer = hospital.import(query, file("second-hospital.csv")).await.json();
@@ -214,7 +213,7 @@ async fn each_site_has_its_list_and_removals_are_announced() {
 
 #[tokio::test]
 async fn a_tag_in_another_list_matches_only_the_same_equipment() {
-    let hospital = Hospital::seen(2);
+    let hospital = Hospital::seen();
     hospital.import("list=biomed", format!("tag,mac,model\n1,{},Evita", station(1))).await;
     assert_eq!(hospital.import("list=kitchen", "tag,model\n1,Scale").await.json()["matched"], 0);
     hospital.import("list=service", "tag,firmware\n1,2.60").await;
@@ -227,7 +226,7 @@ async fn a_tag_in_another_list_matches_only_the_same_equipment() {
 
 #[tokio::test]
 async fn a_reused_tag_does_not_relabel_a_device_that_reports_another_serial() {
-    let hospital = Hospital::seen(2);
+    let hospital = Hospital::seen();
     hospital.import("", "tag,serial,model\n1,0014021877,Aerolo").await;
     let reused = hospital.import("", "tag,serial,model\n1,BED77777,InTouch").await;
     assert!(reused.text.contains("left unmatched: its asset_tag leads to"), "{}", reused.text);
@@ -253,7 +252,7 @@ async fn several_columns_for_one_field_are_combined_or_named() {
         ("Model Name,Model Number", "Infusion pump,8015", Model, "8015", ""),
         ("Model Name,Model Number", "MX450,866062", Model, "MX450", ""),
     ] {
-        let hospital = Hospital::seen(2);
+        let hospital = Hospital::seen();
         // The second row fills every column.
         let file = format!("mac,{headings}\n{},{cells}\n{},1.0,1.0", station(1), station(2));
         let answer = hospital.import("", file).await;
@@ -264,14 +263,14 @@ async fn several_columns_for_one_field_are_combined_or_named() {
 
 #[tokio::test]
 async fn a_row_that_lacks_a_cell_is_named() {
-    let answer = Hospital::seen(2).import("", "tag,make,model\nA,BD,8015\nB,8015\nC,BD,").await;
+    let answer = Hospital::seen().import("", "tag,make,model\nA,BD,8015\nB,8015\nC,BD,").await;
     let remark = "line 3: fewer cells than the header has: check that no value has shifted";
     assert_eq!(answer.json()["remarks"], serde_json::json!([remark]));
 }
 
 #[tokio::test]
 async fn bad_files_lose_nothing() {
-    let hospital = Hospital::seen(2);
+    let hospital = Hospital::seen();
     hospital.import("", "tag,model\nA,x\nB,y").await;
     let open = hospital.import("", file("open-quote.csv")).await;
     assert!(
@@ -294,7 +293,7 @@ async fn bad_files_lose_nothing() {
 
 #[tokio::test]
 async fn a_device_has_one_row_and_labels_follow_a_corrected_address() {
-    let hospital = Hospital::seen(2);
+    let hospital = Hospital::seen();
     let query = "column=asset_tag=Code&column=vendor=By";
     for (a, b, tags) in [
         (1, 1, ["A", "", ""]),
@@ -313,14 +312,21 @@ async fn a_device_has_one_row_and_labels_follow_a_corrected_address() {
 
 #[tokio::test]
 async fn the_upgrade_keeps_the_latest_list() {
-    let hospital = Hospital::empty(1);
-    assert_eq!(hospital.import("site=east", "tag\nA").await.status, 409);
-    hospital.import("", "tag\nA").await;
-    assert_eq!(hospital.import("", file("macs-usual.csv")).await.json()["removed"], 1);
+    let mut fleet = Fleet::of_version(1, &["east", "west"]);
+    let former = vec![Listed { asset_tag: "A".into(), ..Listed::default() }];
+    let latest = (1..=3).map(|number| Listed {
+        asset_tag: format!("CE-100{number}"),
+        mac: Some(mac(&station(number))),
+        ..Listed::default()
+    });
+    for (list, assets) in [(1, former), (2, latest.collect())] {
+        fleet.decide(Intent::List(Listing { list, assets }));
+    }
+    let hospital = Hospital::of(fleet);
     assert_eq!(reconciled(&hospital.0, "").await, ["CE-1001", "CE-1002", "CE-1003"]);
     hospital.with(|fleet| {
         let before: Vec<_> = fleet.state.assets(&tenant()).into_iter().cloned().collect();
-        fleet.decide(Intent::Upgrade(2));
+        fleet.decide(Intent::Upgrade(newest_version()));
         fleet.restart();
         assert!(fleet.state.assets(&tenant()).into_iter().eq(&before));
         appear(fleet);
@@ -331,7 +337,7 @@ async fn the_upgrade_keeps_the_latest_list() {
 
 #[tokio::test]
 async fn a_report_of_unknown_length_counts_only_if_it_arrives_whole() {
-    let hospital = Hospital::empty(4);
+    let hospital = Hospital::empty();
     hospital.import("", "Asset Tag,IP\nCE-1,10.9.0.2\n").await;
     let upload = async |parts: Vec<std::io::Result<&'static str>>| {
         let request = Request::post("/api/v1/scans/import").header("content-type", "text/csv");

@@ -62,19 +62,7 @@ impl Start {
             (body["sites"], body["lookup"]) = (json!(self.site), json!(self.lookup));
             (body["watch"], body["expires"]) = (json!(self.watch), json!(self.expires));
         }
-        let mut answer = client.post("/api/v1/hunts", &body);
-        // An older node cannot read an indicator with its terms.
-        for forget in [IndicatorList::forget_terms, IndicatorList::forget_periods] {
-            if answer
-                .as_ref()
-                .is_err_and(|cause| cause.to_string().contains("is not an IP address"))
-            {
-                forget(&mut list);
-                body["indicators"] = json!(list.lines());
-                answer = client.post("/api/v1/hunts", &body);
-            }
-        }
-        let mut hunt = answer?;
+        let mut hunt = client.post("/api/v1/hunts", &body)?;
         let sources = [&json!(list.remarks), &hunt["remarks"]];
         let remarks = ["skipped", "widened"].map(|kind| (kind, report(kind, sources)));
         while (self.wait || (self.lookup && access.output == Format::Table))

@@ -64,7 +64,7 @@ impl Imported {
 ///
 /// Accepts CSAF 2.0 and 2.1, NVD 2.0 feeds and API pages, CVE JSON 5 and OSV records, each alone
 /// or in an archive, CISA's Known Exploited Vulnerabilities catalogue, or FIRST's EPSS scores.
-/// Replaces the publisher's document with the same ID, unless that is newer.
+/// Replaces the publisher's document with the same ID, unless that is newer. Returns 409 before apply version 4.
 #[describe(tag = "advisories", operation_id = "import_advisories",
     params(("force" = Option<bool>, Query, description = "Replace KEV or EPSS data even with an \
         older version."),
@@ -75,6 +75,8 @@ impl Imported {
         content((Object = "application/json"), (String = "text/csv"))),
     responses((status = 200, body = Imported)))]
 async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+    // An import commits several intents. Its documents need the newest apply version of them.
+    api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
     let parameters = asked.parameters();
     let force = parameters.read("force")?.unwrap_or(false);
     let filter =
@@ -86,16 +88,12 @@ async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     if let Some(response) = feeds::import(&api, &asked, &bytes, force).await? {
         return Ok(response);
     }
-    let (is_upgraded, document) = (api.view(&asked).apply_version() > 1, bytes.clone());
+    let document = bytes.clone();
     let (notice, cause) = match aside(move || advisories::read_described(&document)).await? {
-        Ok(described) if is_upgraded => {
+        Ok(described) => {
             let (index, imported) = publish(&api, &asked, described).await?;
             return Ok(applied_at(index, Json(imported).into_response()));
         }
-        Ok((publication, _)) => (
-            publication.into_version_1(),
-            "run 'wardmesh cluster upgrade' and import it again".to_owned(),
-        ),
         Err(cause) => {
             // The first reader skips more members, and its documents are still accepted.
             let notice = aside(move || Notice::of(Advisory::read(&bytes).ok()?).ok()).await?;
@@ -128,7 +126,7 @@ pub(super) async fn publish(
     imported.remarks.extend(
         (!fits).then(|| "stored without its descriptions, which exceed the size limit".to_owned()),
     );
-    let intent = match fits && api.view(asked).apply_version() >= 3 {
+    let intent = match fits {
         true => Intent::PublishDescribed(Box::new((publication, descriptions))),
         false => Intent::PublishAdvisory(Box::new(publication)),
     };

@@ -93,6 +93,7 @@ impl NewLetter {
 /// Record a manufacturer's letter
 ///
 /// For a flaw that has no published advisory. The letter gets an ID that starts with `LETTER-`, and then acts as any advisory.
+/// Returns 409 before apply version 3.
 #[describe(tag = "advisories", operation_id = "record_letter",
     request_body = NewLetter, responses((status = 201, body = Imported)))]
 async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply {

@@ -33,9 +33,6 @@ const FAULTS_MAX: usize = 100;
 /// Keys in one command: 4 MiB at their greatest length.
 const KEYS_PER_COMMAND: usize = 512;
 
-/// The apply version that stores documents.
-const DOCUMENTS_SINCE: u16 = 4;
-
 operations! {
     POST "/api/v1/advisories/watch-list" => watch_list: RUN, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/advisories/products" => add_products: RUN, Tenant, Page, Seconds, Never, Bearer;
@@ -45,10 +42,12 @@ operations! {
 ///
 /// Adds the products of the inventory and of all SBOMs to the list that filters imports of CVE
 /// records. `wardmesh advisories update` applies it locally, and sends it to no provider.
+/// Returns 409 before apply version 4.
 #[describe(tag = "advisories", operation_id = "update_watch_list",
     responses((status = 200, body = Object, description = "`products` (pairs of key and generation), \
         `exploited` (CVEs in KEV), `stored` (record IDs) and `overdue` (CVEs in KEV that were filtered out).")))]
 async fn watch_list(api: Api, asked: Asked) -> Reply {
+    api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
     extend(&api, &asked).await?;
     Ok(Json(stored(&api, &asked).await?).into_response())
 }
@@ -58,11 +57,8 @@ async fn extend(api: &Api, asked: &Asked) -> Result<(), Problem> {
     api.backend.ready_to_read(Consistency::Leader).await.map_err(|cause| api.unready(&cause))?;
     let survey = api.survey(asked).await?;
     let mut keys = aside(move || survey.unwatched()).await?;
-    let (apply_version, imports) = {
-        let view = api.view(asked);
-        (view.apply_version(), view.published().imports(&asked.principal.tenant))
-    };
-    if apply_version >= DOCUMENTS_SINCE && imports.generation_of(PRODUCT_LIST_KEY).is_none() {
+    let imports = api.view(asked).published().imports(&asked.principal.tenant);
+    if imports.generation_of(PRODUCT_LIST_KEY).is_none() {
         keys.push(PRODUCT_LIST_KEY.to_owned());
     }
     // Such a product stays "not yet assessed".

@@ -18,7 +18,7 @@ operations! {
 /// `class`, `manufacturer`, `model`, `firmware`, `os`, `os_version`, `as_of`, `owner`, `location`, `care_area`,
 /// `criticality`, `life_support`. Rows are matched by observed serial number, then MAC address, then
 /// assigned serial number, asset tag, host name and IP address. Matched devices take the row's values. Replaces
-/// the list that `site` and `list` select, or else the default list. Both return 409 at apply version 1.
+/// the list that `site` and `list` select, or else the default list. Returns 409 before apply version 4.
 /// The list remembers `column`, `status` and `class` for its later imports.
 #[describe(tag = "devices", operation_id = "import_devices",
     request_body(content = String, content_type = "text/csv", description = "CMMS inventory as \

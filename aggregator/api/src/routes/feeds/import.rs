@@ -49,10 +49,7 @@ pub(in crate::routes) async fn import(
             Some(Document::Advisory(_)) | None => return Ok(None),
         };
     // The feed is this one file, so an update that failed has nothing left to fetch.
-    let is_partial = {
-        let view = api.view(asked);
-        view.apply_version() >= 3 && view.freshness(feed).left.is_some()
-    };
+    let is_partial = api.view(asked).freshness(feed).left.is_some();
     if is_partial && imported.skipped.is_none() {
         index = super::commit(
             api,
@@ -125,9 +122,6 @@ async fn kev(
 
 /// Stores the years whose required actions have changed. A catalogue without them removes none.
 async fn store_actions(api: &Api, asked: &Asked, file: Bytes) -> Result<Option<u64>, Problem> {
-    if api.view(asked).apply_version() < 4 {
-        return Ok(None);
-    }
     let mut changes = Vec::new();
     for (year, mut new) in aside(move || required_actions(&file)).await? {
         let key = year.to_string();

@@ -4,10 +4,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 use wardmesh_analysis::indicators::{IndicatorList, Remarks};
-use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::span;
-use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, NewSearch, Options};
-use wardmesh_domain::state::detection::v1::hunts::{INDICATORS_MAX, Quarry};
+use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, Options};
 
 use crate::query::parameters::moment_of;
 use crate::routes::prelude::*;
@@ -51,12 +49,16 @@ pub(super) struct NewHunt {
     pub(super) reason: String,
 }
 
+/// The indicators of a request.
+pub(super) struct Indicators {
+    /// The canonical indicators with their terms, one a line.
+    pub(super) list: String,
+    pub(super) has_terms: bool,
+    pub(super) remarks: Remarks,
+}
+
 impl NewHunt {
-    /// The canonical indicators, one a line. `forget` removes what the cluster cannot store.
-    pub(super) fn list(
-        &self,
-        forget: fn(&mut IndicatorList),
-    ) -> Result<(String, Remarks), Problem> {
+    pub(super) fn list(&self) -> Result<Indicators, Problem> {
         let invalid = |cause: String| Problem::field("/indicators", cause);
         let mut list = IndicatorList::default();
         self.indicators.iter().try_for_each(|text| list.add(text)).map_err(invalid)?;
@@ -68,12 +70,13 @@ impl NewHunt {
             .iter()
             .try_for_each(|text| list.add_file(text.as_bytes()))
             .map_err(|cause| Problem::field("/file", cause))?;
-        forget(&mut list);
         list.fit();
-        let text = list.lines().join("\n");
+        let lines = list.lines();
+        let has_terms = lines != list.values();
+        let text = lines.join("\n");
         match text.len() {
             0 => Err(invalid("at least one indicator is required".to_owned())),
-            1..=LIST_BYTES_MAX => Ok((text, list.remarks)),
+            1..=LIST_BYTES_MAX => Ok(Indicators { list: text, has_terms, remarks: list.remarks }),
             bytes => Err(invalid(format!(
                 "the indicators take {bytes} bytes and the limit is {LIST_BYTES_MAX}; split the list"
             ))),
@@ -125,32 +128,5 @@ impl NewHunt {
                 )
             },
         )
-    }
-
-    /// The hunt as apply version 1 takes it; `None` if it needs an upgrade.
-    pub(super) fn quarry(&self, new: &NewSearch, remarks: &mut Remarks) -> Option<Quarry> {
-        let since = new.options.since;
-        if new.options != (Options { since, ..Options::default() }) {
-            return None;
-        }
-        let fits = |all: &Vec<Indicator>| (1..=INDICATORS_MAX).contains(&all.len());
-        let all = new.list.lines().map(|line| line.parse().ok()).collect::<Option<Vec<_>>>();
-        // That version accepts any bundle with a pattern that it understands.
-        let understood = || {
-            let (mut found, skipped) =
-                Indicator::of_stix(self.stix.as_ref().filter(|_| self.file.is_none())?);
-            found.extend(
-                self.indicators
-                    .iter()
-                    .map(|text| text.parse().ok())
-                    .collect::<Option<Vec<Indicator>>>()?,
-            );
-            found.sort_unstable();
-            found.dedup();
-            *remarks = Remarks::default();
-            (remarks.skipped_count, remarks.skipped) = (skipped.len(), skipped);
-            Some(found)
-        };
-        Some(Quarry { indicators: all.filter(fits).or_else(understood).filter(fits)?, since })
     }
 }

@@ -3,13 +3,12 @@
 use serde_json::Value;
 use wardmesh_analysis::files;
 use wardmesh_analysis::segmentation::{mud, networks};
-use wardmesh_common::mud::Usage;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{Definition, Draft};
-use wardmesh_domain::state::resources::v1::policies::{ALLOWED_MAX, NAME_LENGTH_MAX, Policy};
+use wardmesh_domain::state::resources::v1::policies::NAME_LENGTH_MAX;
 
 use super::save;
-use super::view::{PolicyView, services};
+use super::view::PolicyView;
 use crate::http::body::LargeBody;
 use crate::query::long_reads::visible_devices;
 use crate::routes::prelude::*;
@@ -115,8 +114,7 @@ pub(super) async fn check_selector(
             "at least one of 'class', 'vendor' or 'model' is required, or networks to cover",
         ));
     }
-    let Some(class) = definition.class.clone().filter(|_| api.view(asked).apply_version() > 1)
-    else {
+    let Some(class) = definition.class.clone() else {
         return Ok(());
     };
     if api.packs(asked).await?.knowledge.class(&class.to_lowercase()).category.is_some() {
@@ -136,7 +134,7 @@ pub(super) async fn check_selector(
 
 /// Create a segmentation policy or save its next revision
 ///
-/// Violations raise findings. Wardmesh does not block traffic.
+/// Violations raise findings. Wardmesh does not block traffic. Returns 409 at apply version 1.
 #[describe(tag = "policies", operation_id = "set",
     request_body = NewPolicy,
     params(("name" = String, Path, description = "Policy name, at most 80 bytes.")),
@@ -153,7 +151,7 @@ async fn set(
             format!("must be 1 to {NAME_LENGTH_MAX} bytes long"),
         ));
     }
-    api.catch_up().await?;
+    api.prepare_policies(&asked).await?;
     let known =
         api.policy(&asked, &name, None).map(|known| known.content.clone()).unwrap_or_default();
     let (draft, new) = aside(move || (new.draft(known), new)).await?;
@@ -169,41 +167,5 @@ async fn set(
     for site in draft.definition.bindings.keys() {
         api.site_named(&asked, site)?;
     }
-    let is_v1 = api.view(&asked).apply_version() <= 1;
-    match &new.mud {
-        Some(mud) if is_v1 => set_v1(&api, &asked, name, (mud, draft), &new.reason).await,
-        _ => save(&api, &asked, (&name, new.expected_revision), draft, &new.reason).await,
-    }
-}
-
-/// Stores a MUD file as closely as apply version 1 can.
-async fn set_v1(
-    api: &Api,
-    asked: &Asked,
-    name: String,
-    (mud, draft): (&Value, Draft),
-    why: &str,
-) -> Reply {
-    let mut allowed = services(&api.view(asked), &draft.definition);
-    if !(1..=ALLOWED_MAX).contains(&allowed.len()) {
-        allowed = Usage::read(mud.to_string().as_bytes())
-            .map_err(|cause| Problem::field("/mud", cause))?
-            .allowed;
-    }
-    let applies =
-        draft.definition.selectors().map(|(field, value)| (field, value.to_owned())).collect();
-    let (receipt, index) = api
-        .decide(
-            asked,
-            reason(why, false)?,
-            Intent::Allow(Policy { name: name.clone(), applies, allowed }),
-        )
-        .await?;
-    decided(receipt, "policy", &name)?;
-    api.applied_here(index, WAIT_DEFAULT).await?;
-    let policy = api.policy(asked, &name, None)?;
-    let mut view = PolicyView::whole(&api.view(asked), &policy);
-    view.warnings = draft.warnings;
-    view.warnings.push("The policy is widened: apply version 1 stores no peers, direction, denials or long port ranges. Run 'wardmesh cluster upgrade' and set it again.".to_owned());
-    Ok(applied_at(index, Json(view).into_response()))
+    save(&api, &asked, (&name, new.expected_revision), draft, &new.reason).await
 }

@@ -264,7 +264,7 @@ impl RolloutView {
 }
 
 /// The allowing entries in the coarser form of apply version 1.
-pub(super) fn services(state: &View<'_>, definition: &Definition) -> Vec<Allowed> {
+fn services(state: &View<'_>, definition: &Definition) -> Vec<Allowed> {
     let mut all = BTreeSet::new();
     for entry in definition.entries.iter().filter(|entry| entry.action == Verdict::Allow) {
         let outside = match &entry.peer {

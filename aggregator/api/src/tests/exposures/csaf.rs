@@ -27,16 +27,15 @@ async fn every_form_of_one_advisory_gives_one_result() {
     flat["document"]["publisher"] = json!({"category": "coordinator", "name": "CERT"});
     flat["product_tree"] = json!({"full_product_names": [{"name": "Example Medical Aerolo before 3.0.0", "product_id": "P1"}]});
     for text in names.split(' ').map(file).chain([paths.to_string(), flat.to_string()]) {
-        for ward in [1, 2].map(Ward::new) {
-            ward.import(&text).await;
-            assert_eq!(ward.states().await, json!(["affected", "not_affected"]), "{text}");
-        }
+        let ward = Ward::new();
+        ward.import(&text).await;
+        assert_eq!(ward.states().await, json!(["affected", "not_affected"]), "{text}");
     }
 }
 
 #[tokio::test]
 async fn rows_of_the_first_reader_match_and_keep_dispositions_when_imported_again() {
-    let (ward, text) = (Ward::new(2), file("range-in-words"));
+    let (ward, text) = (Ward::new(), file("range-in-words"));
     let notice = Notice::of(Advisory::read(text.as_bytes()).unwrap()).unwrap();
     assert!(!notice.products[0].understood);
     ward.change(|fleet| drop(fleet.apply(Action::Publish { tenant: tenant(), notice })));
@@ -55,7 +54,7 @@ async fn rows_of_the_first_reader_match_and_keep_dispositions_when_imported_agai
 
 #[tokio::test]
 async fn older_revisions_and_other_publishers_replace_nothing() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("revision-2")).await;
     let skipped = "revision 1 of EX-02 is older than the stored revision 2, which stays";
     assert_eq!(ward.import(file("revision-1")).await["skipped"], skipped);
@@ -71,7 +70,7 @@ async fn older_revisions_and_other_publishers_replace_nothing() {
 
 #[tokio::test]
 async fn scores_and_remediations_reach_the_exposure() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("remedy")).await;
     let advisory = ward.get("advisories/cve-2099-0001").await;
     assert_eq!(
@@ -89,7 +88,7 @@ async fn scores_and_remediations_reach_the_exposure() {
 
 #[tokio::test]
 async fn cves_and_scores_belong_to_products() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     let vulnerability = |cve, product, score| {
         json!({"cve": cve, "product_status": {"known_affected": [product]},
         "metrics": [{"products": [product], "content": {"cvss_v4": {"baseScore": score}}}]})
@@ -127,7 +126,7 @@ async fn statuses_decide_no_more_than_they_say() {
         (["2.4.1", "3.1.0"], json!({"under_investigation": ["2.4.1"]}), ["unknown", "unknown"]),
     ];
     for (versions, status, expected) in cases {
-        let ward = Ward::new(2);
+        let ward = Ward::new();
         ward.import(with_versions(&versions, json!([{"product_status": status}]))).await;
         assert_eq!(ward.states().await, json!(expected), "{status}");
     }
@@ -135,7 +134,7 @@ async fn statuses_decide_no_more_than_they_say() {
 
 #[tokio::test]
 async fn the_range_of_a_part_clears_no_device() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("firmware-on-hardware").replace("Firmware", "Battery firmware")).await;
     assert_eq!(ward.states().await, json!(["unknown", "unknown"]));
     assert_eq!(

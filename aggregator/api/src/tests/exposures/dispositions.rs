@@ -16,7 +16,7 @@ fn accept(more: Value) -> Value {
 
 #[tokio::test]
 async fn a_model_disposition_covers_later_units_and_yields_to_their_own() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("remedy")).await;
     assert_eq!(
         ward.post("dispositions", accept(json!({"until": "2099-06-30"}))).await["devices"],
@@ -42,7 +42,7 @@ async fn a_model_disposition_covers_later_units_and_yields_to_their_own() {
 
 #[tokio::test]
 async fn a_model_disposition_covers_only_its_selection() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("remedy")).await;
     ward.post("devices/import", LIST).await;
     for other in
@@ -58,7 +58,7 @@ async fn a_model_disposition_covers_only_its_selection() {
 
 #[tokio::test]
 async fn a_site_sees_only_exposures_that_follow_from_its_own_data() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.change(|fleet| fleet.hear(&mut fleet.feed(2), &[sighting(OLD, 4_000)]));
     ward.import(file("remedy")).await;
     ward.post("devices/import?site=north", LIST).await;

@@ -18,7 +18,7 @@ fn vex(cve: &str, state: &str, target: &str) -> Value {
 
 #[tokio::test]
 async fn a_component_advisory_reaches_its_firmware_until_vex_clears_it() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("plain").replace("Example Medical", "Libraries").replace("Aerolo", "Parser"))
         .await;
     ward.post("devices/import", "Asset Tag,Manufacturer,Model\nCE-1,Example Medical,Aerolo\n")
@@ -55,7 +55,7 @@ fn recalls() -> Value {
 
 #[tokio::test]
 async fn recalls_are_combined_and_matched_by_firm_and_product() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     let reasons = ["record 4 Z-3: no recalling_firm or no product_description"];
     assert_eq!(
         ward.post("recalls/import", recalls()).await,
@@ -74,21 +74,8 @@ async fn recalls_are_combined_and_matched_by_firm_and_product() {
 }
 
 #[tokio::test]
-async fn new_documents_wait_for_the_cluster_upgrade() {
-    let ward = Ward::new(1);
-    assert!(
-        ward.import(file("plain")).await["remarks"][0]
-            .as_str()
-            .unwrap()
-            .contains("cluster upgrade")
-    );
-    assert_eq!(ward.send("POST", ATTACH, sbom()).await.status, 409);
-    assert_eq!(ward.send("POST", "recalls/import", recalls()).await.status, 409);
-}
-
-#[tokio::test]
 async fn an_imported_pack_teaches_a_part_number() {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(file("plain").replace("Aerolo", "PN-4711")).await;
     assert_eq!(ward.states().await, json!([]));
     let pack = "version = 2\n[[product]]\nvendor = 'Example Medical'\nname = 'Aerolo'\nclass = 'ventilator'\n\
@@ -102,7 +89,7 @@ async fn an_imported_pack_teaches_a_part_number() {
 #[tokio::test]
 async fn a_listed_version_never_clears_a_device_that_reports_an_affected_one() {
     for (model, has_conflict) in [("AEROLO ventilator", true), ("Sigma Spectrum", false)] {
-        let ward = Ward::new(2);
+        let ward = Ward::new();
         ward.import(file("plain")).await;
         ward.post("devices/import", format!("MAC Address,Model,Firmware\n{OLD},{model},8.0.1\n"))
             .await;
@@ -119,7 +106,7 @@ async fn a_listed_version_never_clears_a_device_that_reports_an_affected_one() {
 
 /// A ward with an advisory about BD's Alaris 8015, and a list of unseen equipment at version 2.4.1.
 async fn alaris(products: &[&str]) -> Ward {
-    let ward = Ward::new(2);
+    let ward = Ward::new();
     ward.import(
         file("plain")
             .replace("Example Medical", "BD")

@@ -118,14 +118,11 @@ fn changes(form: &Form) -> Result<Value, Failure> {
     Ok(patch)
 }
 
-async fn send(page: &Page, id: &str, version: &str, patch: &Value) -> Result<Value, Failure> {
-    let headers = [("content-type", "application/json"), ("if-match", version)];
-    page.send_bytes("PATCH", Link::api("/devices").join(id), &headers, patch.to_string().into())
-        .await
-}
-
 pub(super) async fn save(page: Page, Path(id): Path<String>, form: Form) -> Reply {
-    send(&page, &id, &format!("\"{}\"", form.get("revision")), &changes(&form)?).await?;
+    let version = format!("\"{}\"", form.get("revision"));
+    let headers = [("content-type", "application/json"), ("if-match", &version)];
+    let patch = changes(&form)?.to_string();
+    page.send_bytes("PATCH", Link::api("/devices").join(&id), &headers, patch.into()).await?;
     page.changed(page.link("/devices").join(id), "Labels saved.").await
 }
 
@@ -181,23 +178,6 @@ pub(super) async fn save_many(page: Page, form: Form) -> Reply {
         None if ids.is_empty() => return Err(Failure::invalid("Select at least one device.")),
         None => json!({ "ids": ids, "labels": labels }),
     };
-    match page.send("POST", target, &body).await {
-        // A cluster that has not been upgraded labels one device at a time.
-        Err(failure) if failure.needs_upgrade && body["ids"].is_array() => {
-            for (done, id) in ids.iter().enumerate() {
-                let failed = |mut failure: Failure| {
-                    failure.detail = format!(
-                        "Labelled {done} of {}. {}",
-                        ui::plural(ids.len() as u64, "device"),
-                        failure.detail
-                    );
-                    failure
-                };
-                send(&page, id, "*", &labels).await.map_err(failed)?;
-            }
-            page.done(page.back(), &format!("Labelled {}.", ui::plural(ids.len() as u64, "device")))
-        }
-        Err(failure) => Err(failure),
-        Ok(_) => page.changed(page.back(), "The devices already had these labels.").await,
-    }
+    page.send("POST", target, &body).await?;
+    page.changed(page.back(), "The devices already had these labels.").await
 }

@@ -100,12 +100,8 @@ async fn only_edited_labels_are_sent() {
 }
 
 #[tokio::test]
-async fn a_failed_bulk_change_says_how_far_it_came_and_keeps_the_input() {
-    let api = api().needing_upgrade("POST /devices/labels").failing(
-        "PATCH /devices/dev_2",
-        404,
-        "No such device.",
-    );
+async fn a_failed_bulk_change_keeps_the_input() {
+    let api = api().failing("POST /devices/labels", 404, "No such device.");
     let fields = [
         ("device", "dev_1"),
         ("device", "dev_2"),
@@ -115,7 +111,7 @@ async fn a_failed_bulk_change_says_how_far_it_came_and_keeps_the_input() {
     ];
     let answer = api.post("/console/devices/labels", &fields).await;
     assert_eq!(answer.status, 404);
-    for text in ["Labelled 1 of 2 devices. No such device.", "Radiology", "Set labels"] {
+    for text in ["No such device.", "Radiology", "Set labels"] {
         answer.assert_has(text);
     }
     assert!(!answer.body.contains("hush"));

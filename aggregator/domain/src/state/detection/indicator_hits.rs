@@ -112,18 +112,6 @@ impl IndicatorHit {
         }
     }
 
-    pub fn to_v1(&self) -> Option<Hit> {
-        Some(Hit {
-            indicator: self.indicator.parse().ok()?,
-            site: self.site.clone(),
-            count: self.count,
-            first_seen: self.period.from,
-            last_seen: self.period.to,
-            devices: self.devices.iter().copied().take(hunts::DEVICES_MAX).collect(),
-            evidence: self.period.evidence,
-        })
-    }
-
     /// `address`, `network`, `domain`, `client` or `certificate`.
     pub fn kind(&self) -> &'static str {
         self.indicator.parse::<Indicator>().map_or("network", |indicator| indicator.kind())

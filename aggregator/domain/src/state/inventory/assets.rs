@@ -90,13 +90,6 @@ impl Listed {
 }
 
 impl State {
-    /// The number of a tenant's next list: by the agreed time, and after the latest one's.
-    #[must_use]
-    pub fn next_list(&self, tenant: &TenantId) -> u64 {
-        let latest = self.assets(tenant).first().map_or(0, |asset| asset.list);
-        self.core.at.as_nanos().max(latest.saturating_add(1))
-    }
-
     /// The entries of a tenant's default list.
     #[must_use]
     pub fn assets(&self, tenant: &TenantId) -> Vec<&Asset> {

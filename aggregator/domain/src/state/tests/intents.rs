@@ -226,7 +226,7 @@ fn a_list_says_what_is_there_and_the_next_one_takes_its_place() {
 }
 
 #[test]
-fn former_lists_make_room_and_the_next_one_is_the_latest() {
+fn former_lists_make_room() {
     let mut fleet = Fleet::at(&["east"]);
     let entries = |names: std::ops::Range<usize>| {
         names.map(|n| Listed { serial: format!("S-{n}"), ..Listed::default() }).collect()
@@ -235,11 +235,11 @@ fn former_lists_make_room_and_the_next_one_is_the_latest() {
         let listing = Listing { list: number, assets: entries(names) };
         let receipt = decide(&mut fleet, Intent::List(listing));
         let known = fleet.state.assets(&tenant()).len();
-        (receipt == Receipt::Accepted, known, fleet.state.next_list(&tenant()) > number)
+        (receipt == Receipt::Accepted, known)
     };
-    assert_eq!(list(1, 0..ASSETS_MAX), (true, ASSETS_MAX, true));
+    assert_eq!(list(1, 0..ASSETS_MAX), (true, ASSETS_MAX));
     // Numbered by a clock that was ahead by years.
-    assert_eq!(list(u64::MAX / 2, 4..ASSETS_MAX + 4), (true, ASSETS_MAX, true));
+    assert_eq!(list(u64::MAX / 2, 4..ASSETS_MAX + 4), (true, ASSETS_MAX));
     assert!(!list(u64::MAX / 2, ASSETS_MAX + 4..ASSETS_MAX + 5).0, "it has no former entry left");
 }
 

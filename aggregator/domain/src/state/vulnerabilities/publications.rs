@@ -161,16 +161,6 @@ impl Publication {
             )),
         }
     }
-
-    /// The notice alone, for a cluster that has not been upgraded. Entries that need their details decide nothing.
-    pub fn into_version_1(mut self) -> Notice {
-        for (product, more) in self.notice.products.iter_mut().zip(&self.details.products) {
-            product.understood &= more.status == ProductStatus::Affected
-                && more.restriction.is_empty()
-                && more.host.is_none();
-        }
-        self.notice
-    }
 }
 
 impl Details {
