@@ -2,11 +2,11 @@
 //! far as it was before.
 
 use std::collections::BTreeSet;
-use std::fmt::Write;
 use std::fs;
 
+use wardmesh_analysis::{advisories, feeds};
 use wardmesh_cli::advisories::files::documents;
-use wardmesh_common::advisory::{Advisory, KnownExploited, Versions};
+use wardmesh_common::advisory::Document;
 
 use crate::inspected::{committed, shared};
 
@@ -20,15 +20,19 @@ fn each_advisory_is_read_and_each_version_classed() {
     let Some(folder) = shared("csaf", "icsma/2017/icsma-17-017-01.json") else { return };
     let Some(catalogue) = shared("kev", "known_exploited_vulnerabilities.json") else { return };
     let catalogue = fs::read(catalogue.join("known_exploited_vulnerabilities.json")).unwrap();
-    let known = KnownExploited::read(&catalogue).unwrap();
+    let Some(Document::KnownExploited(known)) = feeds::read(&catalogue).unwrap() else {
+        panic!("the file is not read as a KEV catalogue")
+    };
     let paths = documents(&[folder.join("icsma")]).unwrap();
     let (mut classes, mut products, mut cves) = (String::new(), 0, BTreeSet::new());
     for path in &paths {
-        let advisory = Advisory::read(&fs::read(path).unwrap());
-        let advisory = advisory.unwrap_or_else(|cause| panic!("{}: {cause}", path.display()));
+        let csaf = advisories::read(&fs::read(path).unwrap());
+        let csaf = csaf.unwrap_or_else(|cause| panic!("{}: {cause}", path.display()));
+        assert!(csaf.omissions.is_empty(), "{}: {:?}", path.display(), csaf.omissions);
+        let advisory = csaf.publication.notice;
         classes.push_str(&advisory.id);
         for product in &advisory.products {
-            write!(classes, " {}", class(&product.versions)).unwrap();
+            classes.push_str(if product.understood { " understood" } else { " not_understood" });
         }
         classes.push('\n');
         products += advisory.products.len();
@@ -37,13 +41,4 @@ fn each_advisory_is_read_and_each_version_classed() {
     assert_eq!((paths.len(), products), (DOCUMENTS, PRODUCTS));
     assert_eq!((cves.len(), known.cves.intersection(&cves).count()), (428, EXPLOITED));
     committed("advisories.txt", &classes);
-}
-
-fn class(versions: &Versions) -> &'static str {
-    match versions {
-        Versions::All => "all",
-        Versions::Within(_) => "comparator",
-        Versions::Listed(_) => "list",
-        Versions::NotUnderstood => "not_understood",
-    }
 }

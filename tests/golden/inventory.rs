@@ -4,15 +4,14 @@
 use std::fmt::Write as _;
 use std::fs;
 
+use wardmesh_analysis::advisories;
 use wardmesh_analysis::exposures::{Catalogue, Matcher};
 use wardmesh_cli::advisories::files::documents;
-use wardmesh_common::advisory::Advisory;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
-use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 
 use crate::agreed::{Agreed, captures};
 use crate::inspected::{committed, shared, shared_captures};
@@ -76,8 +75,9 @@ fn a_version_on_the_wire_is_held_against_what_is_published() {
     let mut agreed = Agreed::new();
     let tenant = TenantId::default_tenant();
     for path in documents(&[folder.join("icsma")]).unwrap() {
-        let notice = Notice::of(Advisory::read(&fs::read(path).unwrap()).unwrap()).unwrap();
-        agreed.cluster.apply(Action::Publish { tenant: tenant.clone(), notice });
+        let publication = advisories::read(&fs::read(path).unwrap()).unwrap().publication;
+        let intent = Intent::PublishAdvisory(Box::new(publication));
+        agreed.cluster.apply(intent.into_action(tenant.clone()));
     }
     let own = captures.join("peergen/dcmtk_ct_mr_pacs.pcap");
     agreed.hear(&own);

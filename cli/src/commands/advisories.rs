@@ -212,7 +212,7 @@ impl Summary {
             Some(Document::Scored(scored)) => {
                 self.scored += scored.years.values().map(Vec::len).sum::<usize>()
             }
-            _ => self.add(&advisories::read(bytes)?.notice),
+            _ => self.add(&advisories::read(bytes)?.publication.notice),
         }
         Ok(())
     }

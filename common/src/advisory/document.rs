@@ -3,17 +3,15 @@
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::{Advisory, KnownExploited, NotAnAdvisory, Scored};
+use super::{KnownExploited, Scored};
 
 /// Maximum document size: 50 MiB, which CSAF 2.1 appendix C.1 asks every reader to support. Some
 /// vendors exceed the 15 MB of CSAF 2.0.
 pub const DOCUMENT_BYTES_MAX: usize = 50 << 20;
 
-/// A parsed file of vulnerability data.
+/// A parsed KEV or EPSS file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Document {
-    /// A CSAF security advisory.
-    Advisory(Advisory),
     /// CISA's catalogue of known exploited vulnerabilities (KEV).
     KnownExploited(KnownExploited),
     /// Exploit probabilities (EPSS scores).
@@ -28,32 +26,14 @@ struct Members {
 }
 
 impl Document {
-    /// Whether a file does not look like CSAF, KEV or EPSS data, such as an index or a schema in a
+    /// Whether a JSON file does not look like CSAF or KEV data, such as an index or a schema in a
     /// publisher's folder. Returns `false` for a malformed JSON object, which may be a damaged
     /// document.
     #[must_use]
     pub fn is_beside(bytes: &[u8]) -> bool {
         match serde_json::from_slice::<Members>(bytes) {
             Ok(members) => members.catalogue.is_none() && members.document.is_none(),
-            Err(_) => !Scored::begins(bytes) && !bytes.trim_ascii_start().starts_with(b"{"),
+            Err(_) => !bytes.trim_ascii_start().starts_with(b"{"),
         }
-    }
-
-    /// Detects a file's format and parses it.
-    ///
-    /// # Errors
-    /// [`NotAnAdvisory`] if the file is too long, malformed or in an unsupported format.
-    pub fn read(bytes: &[u8]) -> Result<Self, NotAnAdvisory> {
-        if bytes.len() > DOCUMENT_BYTES_MAX {
-            return Err(NotAnAdvisory::TooLong(bytes.len()));
-        }
-        if Scored::begins(bytes) {
-            return Ok(Self::Scored(Scored::read(&String::from_utf8_lossy(bytes))?));
-        }
-        let members: Members = serde_json::from_slice(bytes)?;
-        Ok(match members.catalogue {
-            Some(_) => Self::KnownExploited(KnownExploited::read(bytes)?),
-            None => Self::Advisory(Advisory::read(bytes)?),
-        })
     }
 }

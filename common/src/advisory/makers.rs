@@ -1,7 +1,5 @@
 //! Matches vendor names across spellings, legal forms and acquisitions.
 
-use std::ops::Range;
-
 use super::words::{contains, words};
 
 /// Groups of lower-case names for one vendor: spellings found in advisories and registries, and
@@ -81,18 +79,6 @@ impl Maker {
     pub fn is(&self, other: &Self) -> bool {
         let shares = self.known.iter().any(|known| other.known.contains(known));
         shares || (!self.words.is_empty() && self.words == other.words)
-    }
-
-    /// The position of the vendor's name among a product name's words. Never matches all of
-    /// `words`, because a product may be named after its vendor.
-    pub(super) fn place(&self, words: &[String]) -> Option<Range<usize>> {
-        let known = self.known.iter().filter_map(|at| MAKERS.get(*at)).flat_map(|all| all.iter());
-        let names = known.map(|name| name.split(' ').map(str::to_owned).collect::<Vec<_>>());
-        names.chain([self.words.clone()]).find_map(|name| {
-            let is_part = !name.is_empty() && name.len() < words.len();
-            let at = is_part.then(|| words.windows(name.len()).position(|some| some == name))??;
-            Some(at..at + name.len())
-        })
     }
 }
 

@@ -1,4 +1,4 @@
-//! Parses and tests an advisory's version ranges, in CISA's wording or in the `vers` notation (purl
+//! Parses an advisory's version ranges, in CISA's wording or in the `vers` notation (purl
 //! specification) of CSAF 2.0 section 3.1.2.3.
 
 use std::cmp::Ordering;
@@ -33,23 +33,8 @@ struct Bound {
     included: bool,
 }
 
-/// Whether a device's version is among an advisory's affected versions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
-    /// The version is affected.
-    Affected,
-    /// The version is not affected.
-    NotAffected,
-    /// The result is undetermined, for the given reason.
-    CannotTell(&'static str),
-}
-
 /// Maximum length of one product's version text, in bytes: enough for about a hundred versions.
 const BYTES_MAX: usize = 1_024;
-
-const FINER: &str = "its version says more than the advisory does";
-const COARSER: &str = "its version says less than the advisory does";
-const UNLIKE: &str = "its version and the advisory's are counted in different ways";
 
 impl Versions {
     /// Parses a CSAF version field: all versions, a range, a list or one version. Other or overlong
@@ -73,66 +58,6 @@ impl Versions {
         };
         read.unwrap_or(Self::NotUnderstood)
     }
-
-    /// Tests whether a device's version is affected. `None` stands for an unknown version.
-    #[must_use]
-    pub fn cover(&self, version: Option<&str>) -> Answer {
-        match self {
-            Self::All => Answer::Affected,
-            Self::NotUnderstood => Answer::CannotTell("the advisory's versions are not understood"),
-            Self::Within(intervals) => {
-                judge(version, |version| any(intervals.iter().map(|one| one.covers(version))))
-            }
-            Self::Listed(named) => {
-                judge(version, |version| any(named.iter().map(|one| is_one(version, one))))
-            }
-        }
-    }
-}
-
-/// Applies `by` to a device's version. An unknown or unparsable version gives `CannotTell`.
-fn judge(text: Option<&str>, by: impl FnOnce(&Version) -> Answer) -> Answer {
-    let Some(text) = text else { return Answer::CannotTell("its version is not known") };
-    let version = Version::read(text);
-    version.map_or(Answer::CannotTell("its version is not understood"), |version| by(&version))
-}
-
-/// Three-valued OR: affected if any answer is, and not affected only if all answers are.
-fn any(answers: impl Iterator<Item = Answer>) -> Answer {
-    answers.fold(Answer::NotAffected, |before, answer| match (before, answer) {
-        (Answer::Affected, _) | (_, Answer::Affected) => Answer::Affected,
-        (Answer::CannotTell(why), _) | (_, Answer::CannotTell(why)) => Answer::CannotTell(why),
-        (Answer::NotAffected, Answer::NotAffected) => Answer::NotAffected,
-    })
-}
-
-fn is_one(version: &Version, named: &Version) -> Answer {
-    match version.relation(named) {
-        Relation::Ordered(Ordering::Equal) => Answer::Affected,
-        // Advisories often put a model number in the version field, so a mismatch with a single
-        // number proves nothing.
-        Relation::Ordered(_) if named.is_bare() => {
-            Answer::CannotTell("the advisory's number may be a model")
-        }
-        Relation::Ordered(_) => Answer::NotAffected,
-        Relation::Finer => Answer::CannotTell(FINER),
-        Relation::Coarser => Answer::CannotTell(COARSER),
-        Relation::Unlike => Answer::CannotTell(UNLIKE),
-    }
-}
-
-impl Interval {
-    fn covers(&self, version: &Version) -> Answer {
-        let from = self.from.as_ref().map(|bound| bound.lets_in(version, Ordering::Greater));
-        let to = self.to.as_ref().map(|bound| bound.lets_in(version, Ordering::Less));
-        let sides = [from, to].into_iter().flatten();
-        // Three-valued AND: a version outside either bound is outside the interval.
-        sides.fold(Answer::Affected, |before, answer| match (before, answer) {
-            (Answer::NotAffected, _) | (_, Answer::NotAffected) => Answer::NotAffected,
-            (Answer::CannotTell(why), _) | (_, Answer::CannotTell(why)) => Answer::CannotTell(why),
-            (Answer::Affected, Answer::Affected) => Answer::Affected,
-        })
-    }
 }
 
 impl Bound {
@@ -140,22 +65,6 @@ impl Bound {
         use Ordering::{Equal, Greater};
         let relation = self.version.relation(&other.version);
         matches!(relation, Relation::Ordered(Greater | Equal) | Relation::Finer)
-    }
-
-    /// Whether a version satisfies this bound. `side` is `Greater` for a lower bound and `Less` for
-    /// an upper one.
-    fn lets_in(&self, version: &Version, side: Ordering) -> Answer {
-        let inside = match version.relation(&self.version) {
-            Relation::Ordered(Ordering::Equal) => self.included,
-            Relation::Ordered(ordering) => ordering == side,
-            // Version 2.3.1 satisfies `>= 2.3` and fails `< 2.3`. Against `<= 2.3` and `> 2.3` it
-            // is undetermined, because `2.3` may stand for all of 2.3.x.
-            Relation::Finer if self.included == (side == Ordering::Greater) => self.included,
-            Relation::Finer => return Answer::CannotTell(FINER),
-            Relation::Coarser => return Answer::CannotTell(COARSER),
-            Relation::Unlike => return Answer::CannotTell(UNLIKE),
-        };
-        if inside { Answer::Affected } else { Answer::NotAffected }
     }
 }
 

@@ -78,12 +78,7 @@ impl Version {
         (!runs.iter().all(is_word)).then_some(Self { runs, is_prefix })
     }
 
-    /// Whether the version is a single number, such as `620`, which could also be a model.
-    pub(super) fn is_bare(&self) -> bool {
-        matches!(self.runs[..], [Run::Number { .. }]) && !self.is_prefix
-    }
-
-    /// Compares a device's version, `self`, with one named in an advisory.
+    /// Compares this version with another that an advisory names.
     pub(super) fn relation(&self, named: &Self) -> Relation {
         for (at, theirs) in named.runs.iter().enumerate() {
             let Some(ours) = self.runs.get(at) else { return Relation::Coarser };

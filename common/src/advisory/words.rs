@@ -1,4 +1,4 @@
-//! Splits vendor and product names into normalised words.
+//! Splits vendor names into normalised words.
 
 /// Maximum number of bytes read from a name. The longest product name in CISA's advisories has 130.
 const NAME_BYTES_MAX: usize = 256;
@@ -10,25 +10,20 @@ pub(super) fn contains<'a>(words: &[String], phrase: impl Iterator<Item = &'a st
 }
 
 /// Truncates a name to at most `NAME_BYTES_MAX` bytes.
-pub(super) fn clipped(text: &str) -> &str {
+fn clipped(text: &str) -> &str {
     text.get(..text.floor_char_boundary(NAME_BYTES_MAX)).unwrap_or_default()
 }
 
 /// The words of a [`clipped`] name, in lower case. Common Western European accents are removed.
-pub(super) fn words(text: &str) -> Vec<String> {
-    split(text).into_iter().map(|(word, _)| word).collect()
-}
-
-/// Like `words`, but also returns whether each word follows the previous one without a separator.
 /// Letters and digits form separate words, since `EC 40` is also written `EC40`.
-pub(super) fn split(text: &str) -> Vec<(String, bool)> {
-    let mut words: Vec<(String, bool)> = Vec::new();
+pub(super) fn words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
     let mut before = None;
     for letter in clipped(text).chars().flat_map(char::to_lowercase) {
         let kind = letter.is_alphanumeric().then_some(letter.is_ascii_digit());
         match words.last_mut() {
-            Some((word, _)) if kind.is_some() && kind == before => word.push(plain(letter)),
-            _ if kind.is_some() => words.push((plain(letter).to_string(), before.is_some())),
+            Some(word) if kind.is_some() && kind == before => word.push(plain(letter)),
+            _ if kind.is_some() => words.push(plain(letter).to_string()),
             _ => {}
         }
         before = kind;

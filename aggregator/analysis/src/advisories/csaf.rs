@@ -46,23 +46,55 @@ pub enum CsafError {
     TooLarge(String),
 }
 
-/// Reads a CSAF document.
+/// A CSAF document in the form that the cluster stores.
+#[derive(Debug)]
+pub struct Csaf {
+    pub publication: Publication,
+    /// The summary, and the descriptions of the vulnerabilities.
+    pub descriptions: Descriptions,
+    /// The parts of the document that were left out, each with its reason.
+    pub omissions: Vec<String>,
+}
+
+/// Reads a CSAF document. Malformed or oversized details are left out, so that its affected products still match.
 ///
 /// # Errors
 /// [`CsafError`].
-pub fn read(bytes: &[u8]) -> Result<Publication, CsafError> {
-    read_described(bytes).map(|(publication, _)| publication)
+pub fn read(bytes: &[u8]) -> Result<Csaf, CsafError> {
+    let mut document: Document =
+        files::json(bytes).map_err(|cause| CsafError::Unreadable(cause.to_string()))?;
+    let version = &document.document.csaf_version;
+    if !matches!(version.as_str(), "2.0" | "2.1") {
+        return Err(CsafError::Version(version.clone()));
+    }
+    let malformed = document.malformed_members().into_iter();
+    let mut omissions = Vec::from_iter(malformed.map(|name| format!("the malformed '{name}'")));
+    // Without its restriction, a fixed product would clear more devices than the publisher means.
+    let keeps_unaffected = document.product_tree.malformed_restrictions().next().is_none();
+    if !keeps_unaffected {
+        omissions.push("any unaffected products, whose extent is then unknown".to_owned());
+    }
+    let publication = match convert(&document, keeps_unaffected) {
+        Err(CsafError::TooLarge(cause)) => {
+            for one in &mut document.vulnerabilities {
+                (one.scores, one.metrics, one.remediations) = Default::default();
+            }
+            omissions.push(format!("its scores, remediations and unaffected products: {cause}"));
+            convert(&document, false)?
+        }
+        converted => converted?,
+    };
+    let described = document.vulnerabilities.iter().map(|one| {
+        prose(&one.notes, CVE_DESCRIPTION_MAX).or(one.title.clone()).unwrap_or_default()
+    });
+    let summary = prose(&document.document.notes, SUMMARY_MAX).unwrap_or_default();
+    let descriptions = Descriptions { summary, vulnerabilities: described.collect() };
+    Ok(Csaf { publication, descriptions, omissions })
 }
 
-/// Reads a CSAF document with its summary and the descriptions of its vulnerabilities.
-pub fn read_described(bytes: &[u8]) -> Result<(Publication, Descriptions), CsafError> {
-    let document: Document =
-        files::json(bytes).map_err(|cause| CsafError::Unreadable(cause.to_string()))?;
+fn convert(document: &Document, keeps_unaffected: bool) -> Result<Publication, CsafError> {
     let head = &document.document;
-    if !matches!(head.csaf_version.as_str(), "2.0" | "2.1") {
-        return Err(CsafError::Version(head.csaf_version.clone()));
-    }
-    let statements = Statements::of(&document)?;
+    let statements = Statements::of(document)?;
     let cves = document
         .vulnerabilities
         .iter()
@@ -81,6 +113,10 @@ pub fn read_described(bytes: &[u8]) -> Result<(Publication, Descriptions), CsafE
         let statuses =
             statements.statuses.get(leaf.id).or((!sides.contains(leaf.id)).then_some(&implied));
         for (status, vulnerabilities) in statuses.into_iter().flatten() {
+            let is_unaffected = matches!(status, ProductStatus::Fixed | ProductStatus::NotAffected);
+            if is_unaffected && !keeps_unaffected {
+                continue;
+            }
             let mut product = advised(&leaf.product, head)?;
             let more = product_details(leaf, (*status, vulnerabilities), &statements, head)?;
             bytes += size_of_record(&product) + size_of_record(&more);
@@ -90,7 +126,7 @@ pub fn read_described(bytes: &[u8]) -> Result<(Publication, Descriptions), CsafE
                 )));
             }
             product.understood = product.understood && is_understood(&product, &mut lexicons);
-            if matches!(status, ProductStatus::Fixed | ProductStatus::NotAffected) {
+            if is_unaffected {
                 details.unaffected.push((product, more));
             } else {
                 products.push(product);
@@ -109,11 +145,7 @@ pub fn read_described(bytes: &[u8]) -> Result<(Publication, Descriptions), CsafE
     };
     let publication = Publication { notice, details };
     publication.check().map_err(CsafError::TooLarge)?;
-    let described = document.vulnerabilities.iter().map(|one| {
-        prose(&one.notes, CVE_DESCRIPTION_MAX).or(one.title.clone()).unwrap_or_default()
-    });
-    let summary = prose(&head.notes, SUMMARY_MAX).unwrap_or_default();
-    Ok((publication, Descriptions { summary, vulnerabilities: described.collect() }))
+    Ok(publication)
 }
 
 /// The first description among some notes, or else the first summary.

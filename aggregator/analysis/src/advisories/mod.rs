@@ -27,8 +27,7 @@ pub(crate) mod version;
 pub(crate) mod vocabulary;
 pub(crate) mod words;
 
-pub use csaf::read_described;
 pub(crate) use csaf::tenths;
-pub use csaf::{CsafError, read};
+pub use csaf::{Csaf, CsafError, read};
 pub use entry::{Coverage, coverage};
 pub use rating::Rating;

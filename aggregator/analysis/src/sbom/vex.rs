@@ -60,8 +60,14 @@ fn is_other_release(product: &Value, sbom: &Sbom) -> bool {
 
 pub(super) fn read_csaf(bytes: &[u8], sbom: &mut Sbom) -> Result<(), String> {
     sbom.format = "CSAF".to_owned();
-    let Publication { notice, details } =
-        advisories::read(bytes).map_err(|cause| cause.to_string())?;
+    let csaf = advisories::read(bytes).map_err(|cause| cause.to_string())?;
+    // A statement clears devices, so it counts only with all of its restrictions.
+    if let Some(omission) = csaf.omissions.first() {
+        return Err(format!(
+            "a VEX document is imported only whole, and this one would lack {omission}"
+        ));
+    }
+    let Publication { notice, details } = csaf.publication;
     let unaffected = details.unaffected.iter().map(|(product, more)| (product, more));
     for (product, more) in unaffected.chain(notice.products.iter().zip(&details.products)) {
         let mut target = more

@@ -1,6 +1,7 @@
 //! The members of CSAF 2.0 and 2.1 that Wardmesh reads. Optional members may be missing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
@@ -20,9 +21,9 @@ pub(super) struct Head {
     pub(super) title: String,
     pub(super) tracking: Tracking,
     #[serde(default)]
-    pub(super) publisher: Publisher,
+    pub(super) publisher: Skippable<Publisher>,
     #[serde(default)]
-    pub(super) references: Vec<Reference>,
+    pub(super) references: Skippable<Vec<Reference>>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) notes: Vec<Note>,
 }
@@ -32,6 +33,80 @@ pub(super) struct Head {
 pub(super) struct Note {
     pub(super) category: String,
     pub(super) text: String,
+}
+
+/// A member that reads as absent if it is malformed, and remembers that.
+#[derive(Default)]
+pub(super) struct Skippable<T> {
+    value: T,
+    is_malformed: bool,
+}
+
+impl<'de, T: DeserializeOwned + Default> Deserialize<'de> for Skippable<T> {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        let read = T::deserialize(serde_json::Value::deserialize(from)?);
+        Ok(Self { is_malformed: read.is_err(), value: read.unwrap_or_default() })
+    }
+}
+
+impl<T> Deref for Skippable<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
+
+impl Document {
+    /// The names of the members that were skipped.
+    pub(super) fn malformed_members(&self) -> BTreeSet<&'static str> {
+        let Self { document: head, product_tree: tree, vulnerabilities: all } = self;
+        let members = [
+            ("publisher", head.publisher.is_malformed),
+            ("references", head.references.is_malformed),
+            ("current_release_date", head.tracking.current_release_date.is_malformed),
+            ("product_groups", tree.product_groups.is_malformed),
+            ("scores", all.iter().any(|one| one.scores.is_malformed)),
+            ("metrics", all.iter().any(|one| one.metrics.is_malformed)),
+            ("remediations", all.iter().any(|one| one.remediations.is_malformed)),
+        ];
+        malformed(members).chain(tree.malformed_restrictions()).collect()
+    }
+}
+
+impl Tree {
+    /// The names of the skipped members that narrow a product, as serial numbers and hosts do.
+    pub(super) fn malformed_restrictions(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let related = || self.relationships.iter();
+        let has_malformed_helper = self.branches.iter().any(Branch::has_malformed_helper)
+            || self.full_product_names.iter().any(FullName::has_malformed_helper)
+            || related().any(|one| one.full_product_name.has_malformed_helper());
+        let has_malformed_host = related().any(|one| one.relates_to_product_reference.is_malformed);
+        malformed([
+            ("product_identification_helper", has_malformed_helper),
+            ("relates_to_product_reference", has_malformed_host),
+            ("subpaths", related().any(|one| one.subpaths.is_malformed)),
+        ])
+    }
+}
+
+impl Branch {
+    fn has_malformed_helper(&self) -> bool {
+        self.product.iter().any(FullName::has_malformed_helper)
+            || self.branches.iter().any(Self::has_malformed_helper)
+    }
+}
+
+impl FullName {
+    const fn has_malformed_helper(&self) -> bool {
+        self.product_identification_helper.is_malformed
+    }
+}
+
+fn malformed<const N: usize>(
+    members: [(&'static str, bool); N],
+) -> impl Iterator<Item = &'static str> {
+    members.into_iter().filter_map(|(name, is_malformed)| is_malformed.then_some(name))
 }
 
 /// Reads a member that matching does not need, and that may therefore be malformed.
@@ -47,7 +122,8 @@ pub(super) struct Tracking {
     /// A string by the schema, and a number in some documents.
     #[serde(default)]
     pub(super) version: serde_json::Value,
-    pub(super) current_release_date: Option<String>,
+    #[serde(default)]
+    pub(super) current_release_date: Skippable<Option<String>>,
 }
 
 #[derive(Default, Deserialize)]
@@ -70,7 +146,7 @@ pub(super) struct Reference {
 pub(super) struct Tree {
     pub(super) branches: Vec<Branch>,
     pub(super) full_product_names: Vec<FullName>,
-    pub(super) product_groups: Vec<Group>,
+    pub(super) product_groups: Skippable<Vec<Group>>,
     /// CSAF 2.1 calls them product paths.
     #[serde(alias = "product_paths")]
     pub(super) relationships: Vec<Relationship>,
@@ -89,7 +165,8 @@ pub(super) struct Branch {
 pub(super) struct FullName {
     pub(super) name: String,
     pub(super) product_id: String,
-    pub(super) product_identification_helper: Option<Box<Identification>>,
+    #[serde(default)]
+    pub(super) product_identification_helper: Skippable<Option<Box<Identification>>>,
 }
 
 #[derive(Default, Deserialize)]
@@ -115,9 +192,10 @@ pub(super) struct Relationship {
     pub(super) full_product_name: FullName,
     #[serde(default, alias = "beginning_product_reference")]
     pub(super) product_reference: String,
-    pub(super) relates_to_product_reference: Option<String>,
     #[serde(default)]
-    pub(super) subpaths: Vec<Subpath>,
+    pub(super) relates_to_product_reference: Skippable<Option<String>>,
+    #[serde(default)]
+    pub(super) subpaths: Skippable<Vec<Subpath>>,
 }
 
 #[derive(Deserialize)]
@@ -134,9 +212,9 @@ pub(super) struct Vulnerability {
     #[serde(deserialize_with = "or_default")]
     pub(super) notes: Vec<Note>,
     pub(super) product_status: BTreeMap<String, Vec<String>>,
-    pub(super) scores: Vec<Metric>,
-    pub(super) metrics: Vec<Metric>,
-    pub(super) remediations: Vec<Remediation>,
+    pub(super) scores: Skippable<Vec<Metric>>,
+    pub(super) metrics: Skippable<Vec<Metric>>,
+    pub(super) remediations: Skippable<Vec<Remediation>>,
 }
 
 #[derive(Default, Deserialize)]

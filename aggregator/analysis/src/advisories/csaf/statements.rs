@@ -33,7 +33,7 @@ impl<'a> Statements<'a> {
         for (at, vulnerability) in (0..).zip(&document.vulnerabilities) {
             all.add_statuses(at, vulnerability);
             all.add_scores(at, vulnerability);
-            for one in &vulnerability.remediations {
+            for one in vulnerability.remediations.iter() {
                 let position =
                     *known.entry((&one.category, &one.details, &one.url)).or_insert_with(|| {
                         let (category, details, url) =
@@ -81,7 +81,7 @@ impl<'a> Statements<'a> {
     }
 
     fn add_scores(&mut self, at: u32, vulnerability: &'a Vulnerability) {
-        for metric in vulnerability.scores.iter().chain(&vulnerability.metrics) {
+        for metric in vulnerability.scores.iter().chain(vulnerability.metrics.iter()) {
             let content = metric.content.as_deref().unwrap_or(metric);
             // CVSS 2 uses another scale, so it counts only alone.
             let old = content

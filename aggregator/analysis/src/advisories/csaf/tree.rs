@@ -64,7 +64,7 @@ pub(super) fn leaves(tree: &Tree) -> (Vec<Leaf<'_>>, HashSet<&str>) {
 fn sides(relationship: &Relationship) -> impl Iterator<Item = &str> {
     let path = relationship.subpaths.iter().map(|step| &step.next_product_reference);
     let first = [&relationship.product_reference].into_iter();
-    first.chain(&relationship.relates_to_product_reference).chain(path).map(String::as_str)
+    first.chain(relationship.relates_to_product_reference.iter()).chain(path).map(String::as_str)
 }
 
 fn descend<'a>(branches: &'a [Branch], above: Product<'a>, leaves: &mut Vec<Leaf<'a>>) {

@@ -1,14 +1,11 @@
 //! `POST /advisories/import`.
 
 use wardmesh_analysis::advisories::records::archive::{is_bulk, spool_in_memory};
-use wardmesh_analysis::advisories::{self, CsafError};
-use wardmesh_common::advisory::Advisory;
-use wardmesh_domain::state::command::Action;
+use wardmesh_analysis::advisories::{self, Csaf, CsafError};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
-use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
-use wardmesh_domain::state::vulnerabilities::publications::{PUBLICATION_BYTES_MAX, Publication};
+use wardmesh_domain::state::vulnerabilities::publications::PUBLICATION_BYTES_MAX;
 
 use crate::http::body::Upload;
 use crate::http::choices::RecordFilters;
@@ -88,39 +85,24 @@ async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     if let Some(response) = feeds::import(&api, &asked, &bytes, force).await? {
         return Ok(response);
     }
-    let document = bytes.clone();
-    let (notice, cause) = match aside(move || advisories::read_described(&document)).await? {
-        Ok(described) => {
-            let (index, imported) = publish(&api, &asked, described).await?;
-            return Ok(applied_at(index, Json(imported).into_response()));
-        }
-        Err(cause) => {
-            // The first reader skips more members, and its documents are still accepted.
-            let notice = aside(move || Notice::of(Advisory::read(&bytes).ok()?).ok()).await?;
-            let notice =
-                notice.filter(|notice| api.view(&asked).advisory_details(&notice.id).is_none());
-            let kind = if matches!(cause, CsafError::TooLarge(_)) {
-                &kinds::BODY_TOO_LARGE
-            } else {
-                &kinds::INVALID_BODY
-            };
-            (notice.ok_or_else(|| Problem::new(kind, format!("{cause}.")))?, cause.to_string())
-        }
-    };
-    let remarks = vec![format!("stored without its revision, scores and remediations: {cause}")];
-    let imported = Imported { remarks, ..Imported::of(&notice) };
-    let index = api
-        .propose(&asked, Action::Publish { tenant: asked.principal.tenant.clone(), notice })
-        .await?;
+    let csaf = aside(move || advisories::read(&bytes)).await?.map_err(|cause| {
+        let kind = match cause {
+            CsafError::TooLarge(_) => &kinds::BODY_TOO_LARGE,
+            CsafError::Unreadable(_) | CsafError::Version(_) => &kinds::INVALID_BODY,
+        };
+        Problem::new(kind, format!("{cause}."))
+    })?;
+    let (index, imported) = publish(&api, &asked, csaf).await?;
     Ok(applied_at(index, Json(imported).into_response()))
 }
 
 pub(super) async fn publish(
     api: &Api,
     asked: &Asked,
-    (publication, descriptions): (Publication, Descriptions),
+    Csaf { publication, descriptions, omissions }: Csaf,
 ) -> Result<(u64, Imported), Problem> {
     let (mut imported, details) = (Imported::of(&publication.notice), publication.details.clone());
+    imported.remarks.extend(omissions.iter().map(|part| format!("stored without {part}")));
     let fits =
         size_of_record(&publication) + size_of_record(&descriptions) <= PUBLICATION_BYTES_MAX;
     imported.remarks.extend(

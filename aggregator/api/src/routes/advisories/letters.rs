@@ -1,8 +1,8 @@
 //! `POST /letters`: a manufacturer's letter about a flaw, which then acts as an advisory.
 
-use wardmesh_analysis::advisories::Rating;
 use wardmesh_analysis::advisories::letter::{Letter, PREFIX};
 use wardmesh_analysis::advisories::range::Range;
+use wardmesh_analysis::advisories::{Csaf, Rating};
 use wardmesh_common::advisory;
 use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 
@@ -106,7 +106,11 @@ async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply
         return Err(Problem::no_such("letter", format!("{id:.80}")));
     }
     let (id, now) = (replaces.unwrap_or_else(|| letter.id()), api.view(&asked).at());
-    let described = (letter.into_publication(id, now), Descriptions::default());
+    let described = Csaf {
+        publication: letter.into_publication(id, now),
+        descriptions: Descriptions::default(),
+        omissions: Vec::new(),
+    };
     let (index, imported) = publish(&api, &asked, described).await?;
     Ok(applied_at(index, (StatusCode::CREATED, Json(imported)).into_response()))
 }

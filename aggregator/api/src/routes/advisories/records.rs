@@ -1,18 +1,16 @@
 //! The import of CVE records, and the watch list that filters it.
 
 use axum::body::Bytes;
-use wardmesh_analysis::advisories::read_described;
 use wardmesh_analysis::advisories::records::CveRecord;
 use wardmesh_analysis::advisories::records::archive::{Item, WalkError, Walker, spool_in_memory};
 use wardmesh_analysis::advisories::records::sweep::Sweep;
+use wardmesh_analysis::advisories::{self, Csaf};
 use wardmesh_analysis::exposures::{Filter, PRODUCT_LIST_KEY, WatchList, additions};
 use wardmesh_analysis::feeds::is_unrelated;
 use wardmesh_analysis::files::json;
 use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::size_of_record;
-use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 use wardmesh_domain::state::vulnerabilities::imports::{KEY_BYTES_MAX, Part, PartImport};
-use wardmesh_domain::state::vulnerabilities::publications::Publication;
 
 use super::import::{Imported, publish};
 use crate::http::body::Upload;
@@ -105,16 +103,17 @@ async fn list_products(
 /// The CSAF advisories of an archive.
 #[derive(Default)]
 struct Advisories {
-    read: Vec<(Publication, Descriptions)>,
+    read: Vec<Csaf>,
     bytes: usize,
     faults: Vec<String>,
 }
 
 impl Advisories {
     fn add(&mut self, name: &str, document: &[u8]) -> Result<(), Problem> {
-        match read_described(document) {
+        match advisories::read(document) {
             Ok(described) => {
-                self.bytes += size_of_record(&described.0) + size_of_record(&described.1);
+                self.bytes += size_of_record(&described.publication)
+                    + size_of_record(&described.descriptions);
                 self.read.push(described);
             }
             Err(cause) => self

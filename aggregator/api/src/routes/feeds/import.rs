@@ -46,7 +46,7 @@ pub(in crate::routes) async fn import(
                 (Feed::Kev, (later.unwrap_or(index), imported))
             }
             Some(Document::Scored(scored)) => (Feed::Epss, epss(api, asked, scored, force).await?),
-            Some(Document::Advisory(_)) | None => return Ok(None),
+            None => return Ok(None),
         };
     // The feed is this one file, so an update that failed has nothing left to fetch.
     let is_partial = api.view(asked).freshness(feed).left.is_some();

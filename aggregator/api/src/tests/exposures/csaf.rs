@@ -1,9 +1,8 @@
 //! Product trees, statuses, revisions and publishers.
 
-use wardmesh_common::advisory::Advisory;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::testkit::tenant;
-use wardmesh_domain::state::vulnerabilities::advisories::Notice;
+use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
 
 use super::*;
 
@@ -36,8 +35,18 @@ async fn every_form_of_one_advisory_gives_one_result() {
 #[tokio::test]
 async fn rows_of_the_first_reader_match_and_keep_dispositions_when_imported_again() {
     let (ward, text) = (Ward::new(), file("range-in-words"));
-    let notice = Notice::of(Advisory::read(text.as_bytes()).unwrap()).unwrap();
-    assert!(!notice.products[0].understood);
+    let product = AdvisedProduct {
+        vendor: "Example Medical".into(),
+        name: "Aerolo".into(),
+        versions: "All versions < V3.0.0".into(),
+        understood: false,
+    };
+    let notice = Notice {
+        id: "EX-06".into(),
+        title: "Example advisory".into(),
+        cves: vec!["CVE-2099-0001".into()],
+        products: vec![product],
+    };
     ward.change(|fleet| drop(fleet.apply(Action::Publish { tenant: tenant(), notice })));
     assert_eq!(ward.states().await, json!(["affected", "not_affected"]));
     let id = ward.column("exposures", "id").await[0].clone();
@@ -141,4 +150,53 @@ async fn the_range_of_a_part_clears_no_device() {
         ward.column("exposures", "reason").await[1],
         "check this part: Battery firmware <3.0.0"
     );
+}
+
+#[tokio::test]
+async fn a_malformed_detail_is_skipped_and_named_and_the_rest_is_stored() {
+    let product = "/product_tree/branches/0/branches/0/branches/0/product";
+    // The object, its malformed member, and whether the score is still stored.
+    for (object, member, has_score) in [
+        ("/document", "publisher", true),
+        ("/document", "references", true),
+        ("/document/tracking", "current_release_date", true),
+        ("/product_tree", "product_groups", true),
+        (product, "product_identification_helper", true),
+        ("/vulnerabilities/0", "scores", false),
+        ("/vulnerabilities/0", "metrics", true),
+        ("/vulnerabilities/0", "remediations", true),
+    ] {
+        let (ward, mut advisory) = (Ward::new(), document("remedy"));
+        advisory.pointer_mut(object).unwrap()[member] = json!(7);
+        let remark = format!("stored without the malformed '{member}'");
+        assert_eq!(ward.import(advisory).await["remarks"][0], remark);
+        assert_eq!(ward.states().await, json!(["affected", "not_affected"]), "{member}");
+        assert_eq!(ward.get("advisories/EX-10").await["cvss"] == 9.8, has_score, "{member}");
+    }
+}
+
+#[tokio::test]
+async fn a_fixed_product_with_a_malformed_restriction_clears_no_device() {
+    let status = json!([{"product_status": {"known_affected": ["*"], "fixed": ["3.1.0"]}}]);
+    let (ward, mut advisory) = (Ward::new(), with_versions(&["*", "3.1.0"], status));
+    let fixed = advisory.pointer_mut("/product_tree/branches/0/branches/0/branches/1/product");
+    fixed.unwrap()["product_identification_helper"] = json!({"serial_numbers": [4711]});
+    ward.import(&advisory).await;
+    assert_eq!(ward.states().await, json!(["affected", "affected"]));
+    let vex =
+        ward.send("POST", "sboms/import?vendor=Example%20Medical&model=Aerolo", advisory).await;
+    assert!(
+        vex.status == 400 && vex.text.contains("product_identification_helper"),
+        "{}",
+        vex.text
+    );
+}
+
+#[tokio::test]
+async fn oversized_remediations_are_left_out_and_the_products_still_match() {
+    let (ward, mut advisory) = (Ward::new(), document("remedy"));
+    advisory["vulnerabilities"][0]["remediations"][0]["details"] = json!("x".repeat(7 << 20));
+    let remark = ward.import(advisory).await["remarks"][0].to_string();
+    assert!(remark.contains("stored without its scores, remediations and unaffected"), "{remark}");
+    assert_eq!(ward.states().await, json!(["affected", "not_affected"]));
 }

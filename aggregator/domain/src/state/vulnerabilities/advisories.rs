@@ -6,7 +6,7 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use wardmesh_common::advisory::{self, Product, Versions};
+use wardmesh_common::advisory;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
@@ -101,26 +101,6 @@ pub enum TooMuch {
 }
 
 impl Notice {
-    /// An advisory in the words that all replicas hold.
-    ///
-    /// # Errors
-    /// [`TooMuch`], before anything is copied: one maker's name may stand for a million products.
-    pub fn of(read: advisory::Advisory) -> Result<Self, TooMuch> {
-        let of =
-            |one: &Product| one.vendor.len() + one.name.len() + one.written.len() + FRAME_BYTES;
-        let products = read.products.iter().map(of).sum::<usize>();
-        let cves = read.cves.iter().map(|cve| cve.len() + FRAME_BYTES).sum::<usize>();
-        check(&read.id, read.title.len() + products + cves)?;
-        let product = |Product { vendor, name, versions, written }: Product| AdvisedProduct {
-            vendor: vendor.to_string(),
-            name: name.to_string(),
-            versions: written.to_string(),
-            understood: versions != Versions::NotUnderstood,
-        };
-        let products = read.products.into_iter().map(product).collect();
-        Ok(Self { id: read.id, title: read.title, cves: read.cves.into_iter().collect(), products })
-    }
-
     /// Whether two notices name the same products and CVEs, however much of them was understood.
     fn has_scope_of(&self, other: &Self) -> bool {
         fn scope(one: &AdvisedProduct) -> [&String; 3] {
