@@ -1,14 +1,11 @@
 //! `POST /advisories/import`.
 
 use wardmesh_analysis::advisories::records::archive::{is_bulk, spool_in_memory};
-use wardmesh_analysis::advisories::{self, CsafError};
-use wardmesh_common::advisory::Advisory;
-use wardmesh_domain::state::command::Action;
+use wardmesh_analysis::advisories::{self, Csaf, CsafError};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
-use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
-use wardmesh_domain::state::vulnerabilities::publications::{PUBLICATION_BYTES_MAX, Publication};
+use wardmesh_domain::state::vulnerabilities::publications::PUBLICATION_BYTES_MAX;
 
 use crate::http::body::Upload;
 use crate::http::choices::RecordFilters;
@@ -64,7 +61,7 @@ impl Imported {
 ///
 /// Accepts CSAF 2.0 and 2.1, NVD 2.0 feeds and API pages, CVE JSON 5 and OSV records, each alone
 /// or in an archive, CISA's Known Exploited Vulnerabilities catalogue, or FIRST's EPSS scores.
-/// Replaces the publisher's document with the same ID, unless that is newer.
+/// Replaces the publisher's document with the same ID, unless that is newer. Returns 409 before apply version 4.
 #[describe(tag = "advisories", operation_id = "import_advisories",
     params(("force" = Option<bool>, Query, description = "Replace KEV or EPSS data even with an \
         older version."),
@@ -75,6 +72,8 @@ impl Imported {
         content((Object = "application/json"), (String = "text/csv"))),
     responses((status = 200, body = Imported)))]
 async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+    // An import commits several intents. Its documents need the newest apply version of them.
+    api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
     let parameters = asked.parameters();
     let force = parameters.read("force")?.unwrap_or(false);
     let filter =
@@ -86,49 +85,30 @@ async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     if let Some(response) = feeds::import(&api, &asked, &bytes, force).await? {
         return Ok(response);
     }
-    let (is_upgraded, document) = (api.view(&asked).apply_version() > 1, bytes.clone());
-    let (notice, cause) = match aside(move || advisories::read_described(&document)).await? {
-        Ok(described) if is_upgraded => {
-            let (index, imported) = publish(&api, &asked, described).await?;
-            return Ok(applied_at(index, Json(imported).into_response()));
-        }
-        Ok((publication, _)) => (
-            publication.into_version_1(),
-            "run 'wardmesh cluster upgrade' and import it again".to_owned(),
-        ),
-        Err(cause) => {
-            // The first reader skips more members, and its documents are still accepted.
-            let notice = aside(move || Notice::of(Advisory::read(&bytes).ok()?).ok()).await?;
-            let notice =
-                notice.filter(|notice| api.view(&asked).advisory_details(&notice.id).is_none());
-            let kind = if matches!(cause, CsafError::TooLarge(_)) {
-                &kinds::BODY_TOO_LARGE
-            } else {
-                &kinds::INVALID_BODY
-            };
-            (notice.ok_or_else(|| Problem::new(kind, format!("{cause}.")))?, cause.to_string())
-        }
-    };
-    let remarks = vec![format!("stored without its revision, scores and remediations: {cause}")];
-    let imported = Imported { remarks, ..Imported::of(&notice) };
-    let index = api
-        .propose(&asked, Action::Publish { tenant: asked.principal.tenant.clone(), notice })
-        .await?;
+    let csaf = aside(move || advisories::read(&bytes)).await?.map_err(|cause| {
+        let kind = match cause {
+            CsafError::TooLarge(_) => &kinds::BODY_TOO_LARGE,
+            CsafError::Unreadable(_) | CsafError::Version(_) => &kinds::INVALID_BODY,
+        };
+        Problem::new(kind, format!("{cause}."))
+    })?;
+    let (index, imported) = publish(&api, &asked, csaf).await?;
     Ok(applied_at(index, Json(imported).into_response()))
 }
 
 pub(super) async fn publish(
     api: &Api,
     asked: &Asked,
-    (publication, descriptions): (Publication, Descriptions),
+    Csaf { publication, descriptions, omissions }: Csaf,
 ) -> Result<(u64, Imported), Problem> {
     let (mut imported, details) = (Imported::of(&publication.notice), publication.details.clone());
+    imported.remarks.extend(omissions.iter().map(|part| format!("stored without {part}")));
     let fits =
         size_of_record(&publication) + size_of_record(&descriptions) <= PUBLICATION_BYTES_MAX;
     imported.remarks.extend(
         (!fits).then(|| "stored without its descriptions, which exceed the size limit".to_owned()),
     );
-    let intent = match fits && api.view(asked).apply_version() >= 3 {
+    let intent = match fits {
         true => Intent::PublishDescribed(Box::new((publication, descriptions))),
         false => Intent::PublishAdvisory(Box::new(publication)),
     };
