@@ -83,19 +83,12 @@ impl Layers {
         Ok(origins)
     }
 
-    /// Every value that is not a default, a line each; with the layer where `origin` asks.
+    /// Every value that a layer sets and the `defaults` of the others, a line each; with the layer
+    /// where `origin` asks.
     ///
     /// # Errors
     /// [`ConfigError`] where a layer cannot be read.
-    pub fn show(&self, origin: bool) -> Result<String, ConfigError> {
-        self.show_with(origin, Defaults::default())
-    }
-
-    /// The same, with the defaults of the keys that no layer sets.
-    ///
-    /// # Errors
-    /// [`ConfigError`] where a layer cannot be read.
-    pub fn show_with(&self, origin: bool, defaults: Defaults) -> Result<String, ConfigError> {
+    pub fn show(&self, origin: bool, defaults: Defaults) -> Result<String, ConfigError> {
         let set = self.origins()?.into_iter();
         let all: BTreeMap<_, _> =
             defaults.origins().chain(set).map(|one| (one.key.clone(), one)).collect();

@@ -268,33 +268,24 @@ fn run_sensor(
     imports: &[PathBuf],
     replay: Option<(Vec<PathBuf>, Option<Speed>)>,
 ) -> anyhow::Result<()> {
-    let config = Config::load(&layers(common))?;
-    let settings = crate::config::settings(&layers(common))?;
+    let layers = layers(common);
+    let config = Config::load(&layers)?;
     telemetry::init(&config.log)?;
-    let route = crate::config::route(&layers(common))?;
+    let route = crate::config::route(&config.uplink, &layers)?;
     let interfaces = match &replay {
         // Whoever replays a capture does not want what is on the wire meanwhile.
         Some(_) => Vec::new(),
         None => {
-            let capture = crate::config::sized(&config.capture, &layers(common))?;
-            if !capture.interfaces.is_empty() {
-                tracing::info!(
-                    readers = capture.readers,
-                    ring_bytes = capture.ring_bytes,
-                    "capture settings"
-                );
-            }
-            let mut sources = worker::interfaces(&capture)?;
-            for netflow in crate::config::netflow(&layers(common))? {
-                sources.push(worker::netflow(&netflow)?);
+            let mut sources = worker::interfaces(&config.capture)?;
+            for netflow in config.netflow() {
+                sources.push(worker::netflow(netflow)?);
             }
             sources
         }
     };
     let imports = imports.iter().map(|path| worker::Import::open(path));
     let imports = imports.collect::<anyhow::Result<_>>()?;
-    let polled =
-        if replay.is_none() { crate::config::polled(&layers(common))? } else { Vec::new() };
+    let polled = if replay.is_none() { config.polled()? } else { Vec::new() };
     let user = config.user.as_deref().map(str::parse).transpose()?;
     make_spool(&config.spool.folder, user)?;
     confine::sensor(user, &folders(&config, common.ledger.as_deref())?)?;
@@ -308,13 +299,12 @@ fn run_sensor(
             () = &mut signal => false,
         };
         anyhow::ensure!(began, "stopped while it waited for room");
-        let sensor = Sensor::start_via(&config, route, common.ledger.clone())?
-            .with_settings(settings)
-            .importing(imports);
+        let sensor = Sensor::start(&config, route, common.ledger.clone())?.importing(imports);
         let Some((files, speed)) = replay else {
+            let logs = config.logs().cloned().collect();
             let files = (config.capture.files, config.capture.speed);
             let _polling = sensor.poll(polled).await?;
-            return sensor.run_until(interfaces, files, config.sources, signal).await;
+            return sensor.run_until(interfaces, files, logs, signal).await;
         };
         let summary = tokio::select! {
             summary = sensor.drain(files, speed.unwrap_or(config.capture.speed)) => summary?,
@@ -371,8 +361,8 @@ fn check(config: &Path) -> anyhow::Result<()> {
 
 fn show(path: &Path, origin: bool, with_defaults: bool) -> anyhow::Result<()> {
     let layers = Layers::of_process(Some(path), Vec::new());
-    let defaults = with_defaults.then(|| crate::config::defaults(&layers)).transpose()?;
-    let shown = layers.show_with(origin, defaults.unwrap_or_default())?;
+    let defaults = with_defaults.then(|| Config::read(&layers)).transpose()?;
+    let shown = layers.show(origin, defaults.map_or_default(|config| config.defaults()))?;
     Ok(io::stdout().write_all(shown.as_bytes())?)
 }
 

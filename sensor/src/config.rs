@@ -5,53 +5,66 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use wardmesh_common::config::{ConfigError, Layers, check_address};
+use wardmesh_common::config::{ConfigError, Defaults, Layers, check_address};
 use wardmesh_common::telemetry::LogConfig;
 use wardmesh_common::tls::{Identity, IdentityFiles, Principal};
 
 use crate::capture::live::Filter;
 use crate::confine::User;
 use crate::enrolment::{Papers, told_nodes};
+use crate::pipeline::PipelineConfig;
+use crate::privacy::PrivacyConfig;
 use crate::uplink::UplinkConfig;
 
-mod file;
 mod sizing;
 mod source;
 mod uplink;
 
-pub(crate) use file::defaults;
-pub use file::settings;
-pub(crate) use sizing::sized;
-pub use source::SourceConfig;
-pub(crate) use source::{NetflowConfig, netflow, polled};
+pub(crate) use source::NetflowConfig;
+pub use source::{Entry, SourceConfig};
 pub(crate) use uplink::route;
 
 /// The smallest spool, bytes: below, it holds hardly more than one batch as the wire allows it, and
 /// the sensor could never get ahead of its uplink.
 pub const BUDGET_BYTES_MIN: u64 = 2 * 1024 * 1024;
 
-/// Everything that can be configured, except the sections that [`settings`] reads.
-/// Who the sensor is stands in its certificate.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(from = "file::File")]
+/// Maximum number of excluded networks, because each packet is compared with all of them.
+const EXCLUDED_MAX: usize = 256;
+
+/// The sections of a sensor's configuration. Who the sensor is stands in its certificate.
+#[derive(Clone, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
 pub struct Config {
-    /// The certificate that names the sensor, its key, and the ingest authority. Where it is left out, what
-    /// `enroll` keeps.
+    /// Default: the files that enrolment writes to `/var/lib/wardmesh-sensor/identity`. For token enrolment,
+    /// `certificate` and `key` name the same file.
     pub identity: IdentityFiles,
-    /// Where to send.
     pub uplink: UplinkConfig,
-    /// Where to keep what is not acknowledged yet.
     pub spool: SpoolConfig,
-    /// What to read.
     pub capture: CaptureConfig,
-    /// Logs of other sensors to follow.
-    #[serde(rename = "source", skip_serializing_if = "Vec::is_empty")]
-    pub sources: Vec<SourceConfig>,
-    /// How to log.
+    /// Other sources than interfaces, each a `[[source]]` table.
+    #[serde(skip_serializing)]
+    pub source: Vec<Entry>,
     pub log: LogConfig,
-    /// Whom to run as where root started it: a user of this machine, or numbers such as `65532:65532`.
-    /// The spool's folder must be that user's.
+    /// The user or `uid:gid` to switch to when started as root. It must own the spool.
     pub user: Option<String>,
+    pub privacy: PrivacyConfig,
+    pub pipeline: PipelineConfig,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            identity: enrolled(),
+            uplink: UplinkConfig::default(),
+            spool: SpoolConfig::default(),
+            capture: CaptureConfig::default(),
+            source: Vec::new(),
+            log: LogConfig::default(),
+            user: None,
+            privacy: PrivacyConfig::default(),
+            pipeline: PipelineConfig::default(),
+        }
+    }
 }
 
 /// Where a service keeps its state (systemd's `StateDirectory`).
@@ -74,10 +87,8 @@ impl Config {
     pub fn load(layers: &Layers) -> Result<Self, ConfigError> {
         let config = Self::read(layers)?;
         config.check().map_err(|(key, fault)| layers.refuse(key, fault))?;
-        source::check(&file::sources(layers)?)
-            .map_err(|(key, fault)| layers.refuse(&key, fault))?;
-        settings(layers)?;
-        route(layers)?;
+        source::check(&config.source).map_err(|(key, fault)| layers.refuse(&key, fault))?;
+        route(&config.uplink, layers)?;
         Ok(config)
     }
 
@@ -122,14 +133,33 @@ impl Config {
             let fault = format!("{} is below {BUDGET_BYTES_MIN}", self.spool.budget_bytes);
             return Err(("spool.budget_bytes", fault));
         }
-        if self.capture.readers == 0 {
+        if self.capture.readers == Some(0) {
             return Err(("capture.readers", "0 processes read nothing".to_owned()));
         }
         let filter = self.capture.filter.parse::<Filter>();
         filter.map_err(|cause| ("capture.filter", cause.to_string()))?;
         let user = self.user.as_deref().map(str::parse::<User>).transpose();
         user.map_err(|cause| ("user", cause.to_string()))?;
-        self.log.check().map_err(|cause| ("log.filter", cause.to_string()))
+        self.log.check().map_err(|cause| ("log.filter", cause.to_string()))?;
+        let PrivacyConfig { exclude_vlans, exclude_networks, .. } = &self.privacy;
+        if let Some(vlan) = exclude_vlans.iter().find(|vlan| !(1..=4094).contains(*vlan)) {
+            return Err(("privacy.exclude_vlans", format!("{vlan} is not a VLAN id (1 to 4094)")));
+        }
+        if exclude_networks.len() > EXCLUDED_MAX {
+            return Err((
+                "privacy.exclude_networks",
+                format!("list at most {EXCLUDED_MAX} networks"),
+            ));
+        }
+        if self.pipeline.observations_max == 0 {
+            return Err(("pipeline.observations_max", "must be at least 1".to_owned()));
+        }
+        Ok(())
+    }
+
+    /// The default values of the keys, for `config show --defaults`.
+    pub(crate) fn defaults(&self) -> Defaults {
+        Defaults::default().with("pipeline.summarise_flows", true).with("", self)
     }
 }
 
@@ -156,36 +186,23 @@ impl Default for SpoolConfig {
 }
 
 /// What to read.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CaptureConfig {
     /// Interfaces to monitor, such as `["eth1"]`. Nothing is sent on them.
     pub interfaces: Vec<String>,
     /// Processes that share the flows of each interface. Default: one for each 5 Gbit/s of the link, on at most half of
     /// the cores.
-    pub readers: u16,
+    pub readers: Option<u16>,
     /// The kernel's ring buffer for each reader. Default: 200 ms of the link, shared among its readers; at least 16 MiB
     /// each, and else within a sixteenth of the machine's memory and a quarter of the memory limit.
-    pub ring_bytes: usize,
+    pub ring_bytes: Option<usize>,
     /// A compiled BPF filter: the output of `tcpdump -ddd EXPRESSION`. Default: all frames.
     pub filter: String,
     /// Captures to replay, as new events, at every start. `wardmesh-sensor run --import FILE` reads a capture once.
     pub files: Vec<PathBuf>,
     /// Replay speed: `max`, or a multiple such as `10x`. Default: `max`.
     pub speed: Speed,
-}
-
-impl Default for CaptureConfig {
-    fn default() -> Self {
-        Self {
-            interfaces: Vec::new(),
-            readers: 1,
-            ring_bytes: 16 * 1024 * 1024,
-            filter: String::new(),
-            files: Vec::new(),
-            speed: Speed::Max,
-        }
-    }
 }
 
 /// How fast a capture is replayed.
@@ -261,7 +278,7 @@ mod tests {
     fn exclusions_can_be_set_in_the_environment() {
         let privacy = |key: &str, value: &str| {
             let environment = [(format!("WARDMESH__PRIVACY__{key}"), value.to_owned())].into();
-            settings(&Layers { environment, ..Layers::default() }).map(|settings| settings.privacy)
+            Config::read(&Layers { environment, ..Layers::default() }).map(|config| config.privacy)
         };
         assert_eq!(privacy("EXCLUDE_VLANS", "99").unwrap().exclude_vlans, [99]);
         assert_eq!(privacy("EXCLUDE_VLANS", "98, 99").unwrap().exclude_vlans, [98, 99]);
@@ -316,11 +333,11 @@ mod tests {
             (("'suricata'", "'snort'"), "source[1].type"),
             (("'suricata'", "'netflow'"), "source[1]"),
         ] {
-            let error = load(folder.path(), change).unwrap_err();
+            let error = load(folder.path(), change).err().unwrap();
             assert!(error.contains(&format!("sensor.toml: key '{key}': ")), "{error}");
         }
         write_identity(folder.path(), &Principal::Node { cluster: "c".to_owned(), node: 1 });
-        let error = load(folder.path(), ("", "")).unwrap_err();
+        let error = load(folder.path(), ("", "")).err().unwrap();
         assert!(
             error.contains("'identity.certificate': spiffe://c/node/1 is no sensor"),
             "{error}"

@@ -92,9 +92,11 @@ fn look(config: &Config, layers: &Layers, listening: Duration, say: Say<'_>) -> 
     host::look(config, say);
     // An invalid transport or proxy has already failed the configuration check above, so the nodes
     // are tested with the defaults.
-    aggregator::look(config, &crate::config::route(layers).unwrap_or_default(), say)?;
-    // Size the ring as the sensor does. A smaller one would drop frames that the sensor keeps.
-    let sized = crate::config::sized(&config.capture, layers);
-    interface::look(sized.as_ref().unwrap_or(&config.capture), listening, say);
+    aggregator::look(
+        config,
+        &crate::config::route(&config.uplink, layers).unwrap_or_default(),
+        say,
+    )?;
+    interface::look(&config.capture, listening, say);
     Ok(())
 }

@@ -71,12 +71,7 @@ impl Sensor {
     ///
     /// # Errors
     /// Where the identity is no sensor's, or the spool cannot be opened.
-    pub fn start(config: &Config, ledger: Option<PathBuf>) -> anyhow::Result<Self> {
-        Self::start_via(config, Route::default(), ledger)
-    }
-
-    /// Like [`start`](Self::start), with the configured transport and proxy.
-    pub(crate) fn start_via(
+    pub(crate) fn start(
         config: &Config,
         route: Route,
         ledger: Option<PathBuf>,
@@ -120,7 +115,10 @@ impl Sensor {
         let ward = Ward {
             sensor,
             log,
-            settings: Settings::default(),
+            settings: Settings {
+                privacy: config.privacy.clone(),
+                pipeline: config.pipeline.clone(),
+            },
             losses,
             stop: stopped,
             hub: Arc::default(),
@@ -155,13 +153,6 @@ impl Sensor {
             }
         };
         snmp::start(sources, &self.ward.settings.privacy, Arc::new(deliver)).await
-    }
-
-    /// Applies settings from [`crate::config::settings`] to every source.
-    #[must_use]
-    pub fn with_settings(mut self, settings: Settings) -> Self {
-        self.ward.settings = settings;
-        self
     }
 
     /// Reads capture files and waits until everything is acknowledged, then stops.

@@ -31,22 +31,37 @@ use dial::{Dial, Dialler};
 pub use proxy::fuzz as fuzz_proxy;
 pub use session::SessionEnd;
 
-/// Where to and how.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+/// The `[uplink]` section. It is not `Debug`, because the proxy's URL may have a password.
+#[derive(Clone, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct UplinkConfig {
-    /// The aggregator's ingest addresses, `host:port` each; tried in turn.
+    /// Ingest addresses of the nodes. Default: learned at enrolment and renewal.
     #[serde(deserialize_with = "wardmesh_common::config::list")]
     pub addresses: Vec<String>,
-    /// Milliseconds that a connection attempt and the hello after it may take each.
+    /// Time limit of one connection attempt. Default: `5000`.
     pub connect_timeout_ms: u64,
-    /// The longest pause between two attempts, milliseconds.
+    /// Longest pause between connection attempts. Default: `15000`.
     pub backoff_max_ms: u64,
+    /// `auto` prefers QUIC and falls back to TCP; `quic` and `tcp` use only one. Default: `auto`.
+    pub transport: route::Transport,
+    /// `http://[USER:PASSWORD@]HOST:PORT` of a `CONNECT` proxy for TCP, or `""` for none. Default: `HTTPS_PROXY`,
+    /// except for loopback and `NO_PROXY`.
+    #[serde(skip_serializing)]
+    pub proxy: Option<String>,
+    /// File with `USER:PASSWORD` for the proxy, read at startup.
+    pub proxy_credentials: Option<std::path::PathBuf>,
 }
 
 impl Default for UplinkConfig {
     fn default() -> Self {
-        Self { addresses: Vec::new(), connect_timeout_ms: 5_000, backoff_max_ms: 15_000 }
+        Self {
+            addresses: Vec::new(),
+            connect_timeout_ms: 5_000,
+            backoff_max_ms: 15_000,
+            transport: route::Transport::default(),
+            proxy: None,
+            proxy_credentials: None,
+        }
     }
 }
 

@@ -113,17 +113,21 @@ pub fn interfaces(config: &CaptureConfig) -> anyhow::Result<Vec<Source>> {
     // Fanout group IDs are shared by the whole network namespace, so derive them from the process
     // ID.
     let first = std::process::id() as u16;
+    let (readers, ring_bytes) = config.sized();
+    if !config.interfaces.is_empty() {
+        tracing::info!(readers, ring_bytes, "capture settings");
+    }
     for (group, interface) in (0..).zip(&config.interfaces) {
-        for _ in 0..config.readers {
+        for _ in 0..readers {
             let open = live::socket().with_context(|| {
                 let way_out = "give it CAP_NET_RAW (see the README), or start it as root";
                 format!("cannot listen on {interface}: {way_out}")
             })?;
             let settings = Settings {
                 interface: interface.clone(),
-                ring_bytes: config.ring_bytes,
+                ring_bytes,
                 filter: config.filter.parse()?,
-                fanout: (config.readers > 1).then_some(first.wrapping_add(group)),
+                fanout: (readers > 1).then_some(first.wrapping_add(group)),
             };
             let (name, kind) = (interface.clone(), Kind::Interface(settings));
             sources.push(Source { name, kind, open });

@@ -101,7 +101,10 @@ fn fast_forward(world: &mut World) -> InProcess {
         Builder::new_multi_thread().on_thread_start(set_clock).enable_all().build().unwrap();
     let nodes = world.mesh.nodes().iter().map(|node| {
         let config = toml::from_str(&fs::read_to_string(&node.config).unwrap()).unwrap();
-        runtime.block_on(runtime.spawn(Aggregator::start(config))).unwrap().unwrap()
+        runtime
+            .block_on(runtime.spawn(Aggregator::start(config, Default::default())))
+            .unwrap()
+            .unwrap()
     });
     let running = InProcess(nodes.collect(), runtime);
     let mut first = None;

@@ -30,7 +30,7 @@ use wardmesh_store::Store;
 use wardmesh_store::rollups::{DAY, Retention, Rollups};
 
 use crate::backend::NodeBackend;
-use crate::config::{Config, DeliveryConfig, Extras, HttpConfig, RollupsConfig};
+use crate::config::{Config, DeliveryConfig, HttpConfig};
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::{Ingest, Live};
 use crate::replica::Replica;
@@ -54,34 +54,31 @@ pub struct Aggregator {
     keeper: Option<std::thread::JoinHandle<()>>,
 }
 
+/// What `wardmesh serve` adds to its node.
+#[derive(Default)]
+pub struct Served {
+    /// The folder for uploaded captures.
+    pub captures: Option<std::path::PathBuf>,
+    /// Lets the console change settings of the machine that it runs on.
+    pub machine: Option<Arc<dyn wardmesh_query::backend::machine::Machine>>,
+}
+
 impl Aggregator {
     /// Starts a node. Waits for free disk space if there is too little. Returns once the node's
     /// ports are bound, except the TCP port for sensors, which a background task binds.
     ///
     /// # Errors
     /// If a file, an identity or a port cannot be used. The message names it.
-    pub async fn start(config: Config) -> anyhow::Result<Self> {
-        Self::start_with(config, Extras::default()).await
-    }
-
-    /// Like [`start`](Self::start), with the configuration sections in `extras`.
-    ///
-    /// # Errors
-    /// As for [`start`](Self::start).
-    pub async fn start_with(config: Config, extras: Extras) -> anyhow::Result<Self> {
-        Self::starting(config, extras).await
-    }
-
-    /// Boxes the startup future, so that only this crate compiles it. Each calling crate would
-    /// compile an `async fn` again.
+    // Boxed, so that only this crate compiles the future. Each calling crate would compile an
+    // `async fn` again.
     #[inline(never)]
-    fn starting(config: Config, extras: Extras) -> BoxFuture<'static, anyhow::Result<Self>> {
-        Box::pin(Self::open(config, extras))
+    pub fn start(config: Config, served: Served) -> BoxFuture<'static, anyhow::Result<Self>> {
+        Box::pin(Self::open(config, served))
     }
 
-    async fn open(config: Config, extras: Extras) -> anyhow::Result<Self> {
+    async fn open(config: Config, served: Served) -> anyhow::Result<Self> {
         crate::allocator::limit_pages_per_thread();
-        let history = extras.history.clickhouse.map(History::new).transpose();
+        let history = config.history.clickhouse.clone().map(History::new).transpose();
         let history =
             history.map_err(anyhow::Error::msg).context("history.clickhouse")?.map(Arc::new);
         let identities = Identities::open(&config)?;
@@ -95,12 +92,11 @@ impl Aggregator {
         let tls = tls.map_err(anyhow::Error::msg).context("http.tls")?.map(Arc::new);
         let (api, probes) = startup::for_room(&space, (api, tls.clone()), probes).await?;
         let member = member(&config, &api)?;
-        let environment = environment(&config, extras.delivery, &extras.sign_in, &member);
+        let sign_in = config.http.sign_in().map_err(invalid)?;
+        let environment = environment(&config, &sign_in, &member);
         let take_up =
-            if extras.machine.is_some() { backup::take_up_machine } else { backup::take_up };
-        let store =
-            open_store(&config, extras.rollups, take_up, (identities.node, member.clone()), &space)
-                .await?;
+            if served.machine.is_some() { backup::take_up_machine } else { backup::take_up };
+        let store = open_store(&config, take_up, (identities.node, member.clone()), &space).await?;
         let metrics = Arc::new(Metrics::new());
         metrics.raft.volume.set_encryption(Encryption::of(&config.node.data));
         let replica = Arc::new(Replica::new(Arc::clone(&store)).measured(Arc::clone(&metrics)));
@@ -118,15 +114,11 @@ impl Aggregator {
             Arc::clone(&identities.ingest),
         );
         let backend = backend
-            .under_serve(extras.captures, extras.machine)
+            .under_serve(served.captures, served.machine)
             .delivering(environment.clone())
             .with_history(history.clone());
-        let shared = NodeApi::new(Arc::new(with_authentication(
-            backend,
-            &config.http,
-            extras.sign_in,
-            &metrics,
-        )?));
+        let shared =
+            NodeApi::new(Arc::new(with_authentication(backend, &config.http, sign_in, &metrics)?));
         let (stop, stopping) = watch::channel(false);
         let ingest = Ingest {
             consensus: Arc::clone(&consensus),
@@ -190,8 +182,8 @@ impl Aggregator {
         tasks.extend(shipper.map(|shipper| tokio::spawn(shipper.measure(stopping.clone()))));
         if let Some(rollups) = store.rollups().cloned() {
             let retention = Retention {
-                age: DAY * extras.rollups.days.into(),
-                bytes: extras.rollups.max_bytes,
+                age: DAY * config.rollups.days.into(),
+                bytes: config.rollups.max_bytes,
             };
             let (replica, consensus) = (Arc::clone(&replica), Arc::clone(&consensus));
             let keeper = backfill::RollupKeeper { replica, consensus, rollups, retention };
@@ -293,12 +285,12 @@ fn with_authentication(
              reverse proxy, are administrators without a token; set http.trust_loopback = false"
         );
     }
-    let oidc =
-        http.oidc.as_ref().map(|oidc| Oidc::load_with(oidc, sign_in.oidc.clone())).transpose();
-    let oidc = oidc.map_err(anyhow::Error::msg).context("http.oidc")?;
-    let token = http.admin_token.as_deref().map(AdminToken::load).transpose();
-    let token = token.map_err(anyhow::Error::msg).context("http.admin_token")?;
+    let (oidc, token) = (http.provider().map_err(invalid)?, http.token().map_err(invalid)?);
     Ok(backend.founded_by(token).trusting(oidc).with_sign_in(sign_in))
+}
+
+fn invalid((key, fault): (String, String)) -> anyhow::Error {
+    anyhow::Error::msg(fault).context(key)
 }
 
 async fn bind(address: std::net::SocketAddr, key: &str) -> anyhow::Result<TcpListener> {
@@ -309,12 +301,12 @@ async fn bind(address: std::net::SocketAddr, key: &str) -> anyhow::Result<TcpLis
 
 async fn open_store(
     config: &Config,
-    rollups: RollupsConfig,
     take_up: fn(&std::path::Path, (NodeId, Member)) -> std::io::Result<()>,
     node: (NodeId, Member),
     space: &Arc<Space>,
 ) -> anyhow::Result<Arc<Store>> {
     let (data, space) = (config.node.data.clone(), Arc::clone(space));
+    let rollups = config.rollups;
     let open = move || {
         take_up(&data, node).context("a restored backup")?;
         let snapshots = Snapshots::open(&data.join("raft/snapshots"))?;
@@ -346,12 +338,8 @@ fn member(config: &Config, api: &TcpListener) -> anyhow::Result<Member> {
     })
 }
 
-fn environment(
-    config: &Config,
-    delivery: DeliveryConfig,
-    sign_in: &SignInSettings,
-    member: &Member,
-) -> Environment {
+fn environment(config: &Config, sign_in: &SignInSettings, member: &Member) -> Environment {
+    let delivery = config.delivery.clone();
     let scheme = if config.http.tls.is_some() { "https" } else { "http" };
     let link_url = delivery
         .link_url

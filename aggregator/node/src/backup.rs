@@ -236,17 +236,10 @@ fn publish(draft: &Path, to: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// Those of [`examine`] and [`has_rollups`], or an I/O error. `AlreadyExists` if the directory
-/// belongs to a cluster or a removed node, or already holds a restored backup.
-pub fn restore(file: &Path, data: &Path) -> io::Result<(Contents, ClusterId)> {
-    restore_with_archive(file, data, None)
-}
-
-/// Like [`restore()`], with the events from a folder of archive backups. Blocking.
-///
-/// # Errors
-/// Those of [`restore()`] and [`open_archive`], and damage in a needed archive file.
-/// `AlreadyExists` if `archive` is given and the data directory already has an archive.
-pub fn restore_with_archive(
+/// belongs to a cluster or a removed node, or already holds a restored backup. With `archive`, a folder
+/// of archive backups, also those of [`open_archive`], damage in a needed file, and `AlreadyExists` if
+/// the directory has an archive.
+pub fn restore(
     file: &Path,
     data: &Path,
     archive: Option<&Path>,
@@ -481,7 +474,7 @@ mod tests {
             assert!(check(&file).is_err() && examine(&file).is_err(), "byte {at}");
         }
         fs::write(&file, &whole[..whole.len() / 2]).unwrap();
-        assert!(restore(&file, &folder.path().join("new")).is_err());
+        assert!(restore(&file, &folder.path().join("new"), None).is_err());
         assert!(!folder.path().join("new").exists(), "nothing was begun");
     }
 
@@ -490,9 +483,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (file, fleet) = backup(&folder);
         let data = folder.path().join("new");
-        let (contents, cluster) = restore(&file, &data).unwrap();
+        let (contents, cluster) = restore(&file, &data, None).unwrap();
         assert_ne!(contents.cluster, cluster.to_string());
-        let again = restore(&file, &data).unwrap_err().to_string();
+        let again = restore(&file, &data, None).unwrap_err().to_string();
         assert!(again.contains("is there already"), "{again}");
         take_up(&data, (1, member("new"))).unwrap();
         take_up(&data, (1, member("new"))).unwrap();
@@ -503,7 +496,7 @@ mod tests {
         assert_eq!((state.cluster(), state.applied()), (Some(cluster), contents.index + LEAP));
         assert_eq!(format!("{:016x}", state.digest().value), contents.digest);
         assert_eq!(state.device_count(), fleet.state.device_count());
-        let taken = restore(&file, &data).unwrap_err().to_string();
+        let taken = restore(&file, &data, None).unwrap_err().to_string();
         assert!(taken.contains(&format!("belongs to cluster {cluster}")), "{taken}");
     }
 

@@ -9,8 +9,8 @@ use wardmesh_common::config::{ConfigError, EXIT_CODE, Layers};
 use wardmesh_common::{shutdown, supervisor, telemetry};
 use wardmesh_connectors::clickhouse::History;
 
-use crate::aggregator::Aggregator;
-use crate::config::{Config, Extras};
+use crate::aggregator::{Aggregator, Served};
+use crate::config::Config;
 
 /// What a node can be asked to do.
 #[derive(Debug, Subcommand)]
@@ -108,15 +108,14 @@ fn layers(path: &Path) -> Layers {
 }
 
 fn run_node(path: &Path) -> anyhow::Result<()> {
-    let layers = layers(path);
-    let (config, extras) = (Config::load(&layers)?, Extras::load(&layers)?);
+    let config = Config::load(&layers(path))?;
     telemetry::init(&config.log)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let end = runtime.block_on(async {
         tokio::spawn(supervisor::reassure());
         let mut signal = std::pin::pin!(shutdown::signal());
         let aggregator = tokio::select! {
-            started = Aggregator::start_with(config, extras) => started?,
+            started = Aggregator::start(config, Served::default()) => started?,
             // Startup can wait indefinitely for free disk space, so a signal must interrupt it.
             () = &mut signal => return Ok(()),
         };
@@ -139,8 +138,7 @@ fn run_node(path: &Path) -> anyhow::Result<()> {
 
 fn check(path: &Path) -> anyhow::Result<()> {
     let layers = layers(path);
-    Config::load(&layers)?;
-    let history = Extras::load(&layers)?.history.clickhouse.map(History::new).transpose();
+    let history = Config::load(&layers)?.history.clickhouse.map(History::new).transpose();
     history.map_err(|fault| layers.refuse("history.clickhouse", fault))?;
     writeln!(io::stdout(), "the configuration is valid")?;
     Ok(())
@@ -148,8 +146,8 @@ fn check(path: &Path) -> anyhow::Result<()> {
 
 fn show(path: &Path, origin: bool, with_defaults: bool) -> anyhow::Result<()> {
     let layers = Layers::of_process(Some(path), Vec::new());
-    let defaults = with_defaults.then(|| crate::config::defaults(&layers)).transpose()?;
-    let shown = layers.show_with(origin, defaults.unwrap_or_default())?;
+    let defaults = with_defaults.then(|| layers.load::<Config>()).transpose()?;
+    let shown = layers.show(origin, defaults.map_or_default(|config| config.defaults()))?;
     Ok(io::stdout().write_all(shown.as_bytes())?)
 }
 

@@ -1,61 +1,61 @@
 //! The node's configuration: read from a file and the environment, validated, and passed to each
 //! component as its own struct.
 //!
-//! [`Config`] is a released struct that cannot gain fields, so [`Extras`] holds the remaining
-//! settings. [`Config::load`] validates both, and its errors name the key and its source.
+//! [`Config::load`] validates it, and its errors name the key and its source.
 //!
-//! `file.rs` lists the file's sections. `endpoint.rs` defines `[ingest]` and `[raft]`, and
-//! `http.rs`, `delivery.rs` and `history.rs` define the sections of their names. The doc comments
+//! `endpoint.rs` defines `[ingest]` and `[raft]`, and `http.rs`, `delivery.rs` and `history.rs` define the sections of their names. The doc comments
 //! of the keys generate `docs/reference/configuration-keys.md`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_common::config::{ConfigError, Layers, check_address};
+use wardmesh_common::config::{ConfigError, Defaults, Layers};
 use wardmesh_common::id::NodeId;
 use wardmesh_common::space::Limits;
 use wardmesh_common::telemetry::LogConfig;
 
 mod delivery;
 mod endpoint;
-mod file;
 mod history;
 mod http;
 
 pub use delivery::DeliveryConfig;
 pub use endpoint::{EndpointConfig, RaftConfig};
-pub(crate) use file::defaults;
-pub use file::{Extras, RollupsConfig};
+pub use history::HistoryConfig;
+pub use http::HttpConfig;
 
-use wardmesh_api::tls::TlsFiles;
-use wardmesh_query::access::AdminToken;
-use wardmesh_query::access::oidc::{Oidc, OidcConfig};
-
-/// Everything that can be configured, except the [`Extras`].
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(from = "file::File")]
+/// The sections of a node's configuration.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
 pub struct Config {
-    /// The node's id and data folder.
     pub node: NodeConfig,
-    /// The endpoint for sensors.
     pub ingest: EndpointConfig,
-    /// The endpoint for the other nodes, which has its own port and CA.
     pub raft: RaftConfig,
-    /// The HTTP API and the console.
+    #[serde(default)]
     pub http: HttpConfig,
-    /// The endpoint for metrics and health probes.
+    #[serde(default)]
     pub metrics: MetricsConfig,
-    /// The limits of the event archive.
+    #[serde(default)]
     pub retention: RetentionConfig,
-    /// The thresholds of free disk space.
+    #[serde(default)]
     pub disk: DiskConfig,
-    /// How to log.
+    #[serde(default)]
     pub log: LogConfig,
+    #[serde(default)]
+    pub rollups: RollupsConfig,
+    #[serde(default, skip_serializing)]
+    pub delivery: DeliveryConfig,
+    #[serde(default, skip_serializing)]
+    pub history: HistoryConfig,
 }
 
 /// An invalid value's key, and the reason that it is invalid.
 type Fault = (String, String);
+
+fn fault(key: &str, why: impl Into<String>) -> Fault {
+    (key.to_owned(), why.into())
+}
 
 impl Config {
     /// Loads and validates the configuration. The `config check` and `run` commands both call this.
@@ -66,7 +66,6 @@ impl Config {
     pub fn load(layers: &Layers) -> Result<Self, ConfigError> {
         let config: Self = layers.load()?;
         config.check().map_err(|(key, fault)| layers.refuse(&key, fault))?;
-        Extras::load(layers)?;
         Ok(config)
     }
 
@@ -74,13 +73,32 @@ impl Config {
         self.ingest.check("ingest", &self.node)?;
         self.raft.endpoint().check("raft", &self.node)?;
         self.raft.check_times()?;
-        self.http.check().map_err(|(key, fault)| (format!("http.{key}"), fault))?;
+        self.http.check()?;
         if self.disk.low_bytes < self.disk.reserve_bytes {
             let DiskConfig { low_bytes, reserve_bytes } = self.disk;
-            let fault = format!("{low_bytes} is below disk.reserve_bytes, {reserve_bytes}");
-            return Err(("disk.low_bytes".to_owned(), fault));
+            let why = format!("{low_bytes} is below disk.reserve_bytes, {reserve_bytes}");
+            return Err(fault("disk.low_bytes", why));
         }
-        self.log.check().map_err(|cause| ("log.filter".to_owned(), cause.to_string()))
+        self.log.check().map_err(|cause| fault("log.filter", cause.to_string()))?;
+        if self.rollups.max_bytes == 0 {
+            let why = "must be above 0; set rollups.days = 0 to turn rollups off";
+            return Err(fault("rollups.max_bytes", why));
+        }
+        if !self.delivery.has_valid_link() {
+            let why = "expected a URL such as https://wardmesh.example.org";
+            return Err(fault("delivery.link_url", why));
+        }
+        self.history.check()
+    }
+
+    /// The default values of the keys, for `config show --defaults`.
+    pub(crate) fn defaults(&self) -> Defaults {
+        let secrets = self.node.data.join(DeliveryConfig::SECRETS);
+        let mut defaults = self.http.defaults().with("delivery.secrets", secrets);
+        if let Some(clickhouse) = &self.history.clickhouse {
+            defaults = clickhouse.defaults(defaults, "history.clickhouse");
+        }
+        defaults.with("", self).without("http.advertise").without("http.oidc.jwks")
     }
 }
 
@@ -98,46 +116,6 @@ pub struct NodeConfig {
     /// Cluster name: one lower-case DNS label, the same on all nodes. Required with `authority`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<String>,
-}
-
-/// The HTTP API's address, TLS files and token checks, from the `[http]` section.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct HttpConfig {
-    /// The address to bind.
-    pub listen: SocketAddr,
-    /// The `host:port` at which clients reach the API. If empty, the bound address.
-    pub advertise: String,
-    /// The server's TLS certificate and key, reloaded when the files change. If unset, the API
-    /// serves plain HTTP.
-    pub tls: Option<TlsFiles>,
-    /// The file of the admin token, which may initialise and administer the cluster remotely.
-    pub admin_token: Option<PathBuf>,
-    /// An OIDC provider whose tokens are accepted too.
-    pub oidc: Option<OidcConfig>,
-}
-
-impl Default for HttpConfig {
-    fn default() -> Self {
-        let (advertise, tls, admin_token, oidc) = (String::new(), None, None, None);
-        Self { listen: ([127, 0, 0, 1], 8443).into(), advertise, tls, admin_token, oidc }
-    }
-}
-
-impl HttpConfig {
-    fn check(&self) -> Result<(), Fault> {
-        let of = |key: &str| {
-            let key = key.to_owned();
-            move |fault| (key, fault)
-        };
-        if !self.advertise.is_empty() {
-            check_address(&self.advertise).map_err(of("advertise"))?;
-        }
-        self.tls.as_ref().map(TlsFiles::load).transpose().map_err(of("tls"))?;
-        self.oidc.as_ref().map(Oidc::load).transpose().map_err(of("oidc"))?;
-        let token = self.admin_token.as_deref().map(AdminToken::load);
-        token.transpose().map_err(of("admin_token")).map(drop)
-    }
 }
 
 /// The `[metrics]` section: the listener for Prometheus metrics and health probes.
@@ -173,6 +151,22 @@ impl Default for RetentionConfig {
             snapshot_entries: 20_000,
             laggard_bytes: 2 * 1024 * 1024 * 1024,
         }
+    }
+}
+
+/// The `[rollups]` section: retention of traffic rollups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct RollupsConfig {
+    /// Days for which traffic is kept after it arrived; 0 turns rollups off. Default: `90`.
+    pub days: u16,
+    /// Size on this node, above which the oldest days are removed early. Default: 16 GiB.
+    pub max_bytes: u64,
+}
+
+impl Default for RollupsConfig {
+    fn default() -> Self {
+        Self { days: 90, max_bytes: 16 << 30 }
     }
 }
 

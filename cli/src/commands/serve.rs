@@ -14,8 +14,8 @@ use std::time::Duration;
 use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::{shutdown, supervisor, telemetry};
-use wardmesh_node::aggregator::Aggregator;
-use wardmesh_node::config::{Config, Extras};
+use wardmesh_node::aggregator::{Aggregator, Served};
+use wardmesh_node::config::Config;
 use wardmesh_node::replica::Replica;
 
 use crate::commands::advisories::Update;
@@ -118,7 +118,7 @@ pub(crate) struct Args {
 struct Start {
     controls: Arc<Controls>,
     config: Config,
-    extras: Extras,
+    served: Served,
     wanted_tls: Option<TlsFiles>,
     token: String,
     update: Update,
@@ -238,24 +238,25 @@ fn prepare(args: Args, directory: Directory) -> Result<Start, Failure> {
         choices.set_tls(&own_tls);
     }
     limits::Limits::fit_new(&directory)?;
-    let (config, mut extras) = configs::node(&directory, &addresses, &choices)?;
+    let config = configs::node(&directory, &addresses, &choices)?;
+    let mut served = Served::default();
     let wanted_tls = unreadable.or_else(|| config.http.tls.clone());
     // Reading an upload would interrupt a live capture.
     if args.interface.is_empty() && !settings.join {
-        extras.captures = Some(uploads::prepare(&directory)?);
+        served.captures = Some(uploads::prepare(&directory)?);
     }
-    let secrets = std::path::absolute(extras.delivery.secrets.clone().unwrap_or_default())?;
+    let secrets = std::path::absolute(config.delivery.secrets.clone().unwrap_or_default())?;
     let controls = Arc::new(Controls::open(args, directory, settings, addresses, secrets)?);
-    extras.machine = Some(Arc::clone(&controls) as _);
-    Ok(Start { controls, config, extras, wanted_tls, token, update })
+    served.machine = Some(Arc::clone(&controls) as _);
+    Ok(Start { controls, config, served, wanted_tls, token, update })
 }
 
 async fn supervise(start: Start) -> anyhow::Result<End> {
-    let Start { controls, config, extras, wanted_tls, token, update } = start;
-    let uploads = extras.captures.clone();
+    let Start { controls, config, served, wanted_tls, token, update } = start;
+    let uploads = served.captures.clone();
     let mut signal = std::pin::pin!(shutdown::signal());
     let node = tokio::select! {
-        node = Aggregator::start_with(config.clone(), extras) => node.inspect_err(|_| {
+        node = Aggregator::start(config.clone(), served) => node.inspect_err(|_| {
             if controls.directory.has_data() && controls.started_with.backup_dir.is_some() {
                 note("If the data is damaged, move node/data aside and use --restore; see docs/administer/backups.md.");
             }

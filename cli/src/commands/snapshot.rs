@@ -139,8 +139,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
                 "archive": archive::describe(archive.as_deref(), &contents, true)?})
         }
         Verb::Restore { file, data, archive } => {
-            let restored =
-                backup::restore_with_archive(&open(file, data)?.path, data, archive.as_deref());
+            let restored = backup::restore(&open(file, data)?.path, data, archive.as_deref());
             let (contents, cluster) = restored.with_context(|| file.display().to_string())?;
             note(
                 "start the node on this volume; then 'wardmesh cluster add' takes in others, empty",

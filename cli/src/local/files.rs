@@ -84,6 +84,9 @@ pub(super) fn node_config(
         retention: node::RetentionConfig::default(),
         disk: node::DiskConfig { low_bytes: 64 * MIB, reserve_bytes: 16 * MIB },
         log: LogConfig { filter: filter.to_owned(), ..LogConfig::default() },
+        rollups: node::RollupsConfig::default(),
+        delivery: node::DeliveryConfig::default(),
+        history: node::HistoryConfig::default(),
     };
     write_toml(&folder.join("aggregator.toml"), &config)
 }
@@ -100,6 +103,7 @@ pub(super) fn sensor_config(
             addresses: addresses.iter().map(|address| (*address).clone()).collect(),
             connect_timeout_ms: 2_000,
             backoff_max_ms: 1_000,
+            ..UplinkConfig::default()
         },
         spool: sensor::SpoolConfig {
             folder: folder.join("spool"),
@@ -110,9 +114,8 @@ pub(super) fn sensor_config(
             files: captures.to_vec(),
             ..sensor::CaptureConfig::default()
         },
-        sources: Vec::new(),
         log: LogConfig { filter: filter.to_owned(), ..LogConfig::default() },
-        user: None,
+        ..sensor::Config::default()
     };
     write_toml(&folder.join("sensor.toml"), &config)
 }

@@ -123,7 +123,7 @@ fn what_is_refused_later_names_its_layer_too() {
 fn values_are_shown_as_toml() {
     let (_folder, layers) =
         layers("name = 'a \"b\"'\n[uplink]\naddresses = ['a:1', 'b:2']\nwindow = 7");
-    let text = layers.show(false).unwrap();
+    let text = layers.show(false, Defaults::default()).unwrap();
     let lines: Vec<_> = text.lines().collect();
     let addresses = "uplink.addresses = [\"a:1\", \"b:2\"]";
     assert_eq!(lines[1..], [addresses, "uplink.window = 7"]);

@@ -91,7 +91,8 @@ fn route(args: &Enroll) -> anyhow::Result<Route> {
     let installed =
         Some(Path::new(super::INSTALLED)).filter(|path| std::fs::File::open(path).is_ok());
     let flags = args.proxy.iter().map(|url| ("uplink.proxy".to_owned(), url.clone())).collect();
-    Ok(crate::config::route(&Layers::of_process(args.config.as_deref().or(installed), flags))?)
+    let layers = Layers::of_process(args.config.as_deref().or(installed), flags);
+    Ok(crate::config::route(&Config::read(&layers)?.uplink, &layers)?)
 }
 
 fn token(args: &Enroll) -> anyhow::Result<String> {

@@ -3,8 +3,6 @@
 
 use std::path::Path;
 
-use serde::Deserialize;
-use wardmesh_common::config::{ConfigError, Layers};
 use wardmesh_common::memory_limit;
 
 use super::CaptureConfig;
@@ -17,21 +15,8 @@ const MEGABITS_PER_READER: u64 = 5_000;
 /// The speed assumed for an interface that reports none, such as a link that is down or some
 /// virtual interfaces.
 const ASSUMED_MEGABITS: u64 = 10_000;
+const RING_BYTES_MIN: usize = 16 << 20;
 const RING_BYTES_MAX: u64 = 1 << 30;
-
-/// The values that are configured explicitly.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Given {
-    readers: Option<u16>,
-    ring_bytes: Option<usize>,
-}
-
-#[derive(Deserialize)]
-struct File {
-    #[serde(default)]
-    capture: Given,
-}
 
 struct Machine {
     /// The speed of the fastest monitored link.
@@ -76,33 +61,29 @@ impl Machine {
 /// Returns the number of readers per interface and each reader's ring size in bytes. Unless their
 /// number is configured, readers take at most half of the cores, leaving the rest for the kernel to
 /// copy frames. Each interface still gets at least one reader.
-fn size(machine: &Machine, interfaces: u64, given: &Given) -> (u16, usize) {
+fn size(machine: &Machine, interfaces: u64, given: &CaptureConfig) -> (u16, usize) {
     let wanted =
         machine.megabits.div_ceil(MEGABITS_PER_READER).min(machine.cores / 2 / interfaces).max(1);
     let readers = given.readers.unwrap_or_else(|| wanted.try_into().unwrap_or(u16::MAX));
     let of_link =
         (machine.megabits * 125 * BUFFERED_MILLISECONDS).min(machine.ring_budget / interfaces);
     let ring = (of_link / u64::from(readers.max(1))).min(RING_BYTES_MAX) as usize;
-    (readers, given.ring_bytes.unwrap_or_else(|| ring.max(CaptureConfig::default().ring_bytes)))
+    (readers, given.ring_bytes.unwrap_or_else(|| ring.max(RING_BYTES_MIN)))
 }
 
-/// Returns `capture` with the reader count and ring size chosen for this machine, unless `layers`
-/// sets them.
-pub(crate) fn sized(
-    capture: &CaptureConfig,
-    layers: &Layers,
-) -> Result<CaptureConfig, ConfigError> {
-    let (given, interfaces) =
-        (layers.load::<File>()?.capture, capture.interfaces.len().max(1) as u64);
-    let (readers, ring_bytes) = size(&Machine::read(&capture.interfaces), interfaces, &given);
-    Ok(CaptureConfig { readers, ring_bytes, ..capture.clone() })
+impl CaptureConfig {
+    /// The readers of each interface and the bytes of each ring, as configured or chosen for this machine.
+    pub(crate) fn sized(&self) -> (u16, usize) {
+        size(&Machine::read(&self.interfaces), self.interfaces.len().max(1) as u64, self)
+    }
 }
 
 #[test]
 fn the_link_decides_within_the_cores_and_the_memory_and_a_setting_wins() {
     const MIB: usize = 1 << 20;
-    let (none, one_reader) = (Given::default(), Given { readers: Some(1), ring_bytes: None });
-    let small_ring = Given { readers: None, ring_bytes: Some(MIB) };
+    let none = CaptureConfig::default();
+    let one_reader = CaptureConfig { readers: Some(1), ..none.clone() };
+    let small_ring = CaptureConfig { ring_bytes: Some(MIB), ..none.clone() };
     for ((megabits, cores, ring_budget), interfaces, given, expected) in [
         ((100, 8, 1 << 30), 1, &none, (1, 16 * MIB)),
         ((1_000, 8, 1 << 30), 1, &none, (1, 25_000_000)),

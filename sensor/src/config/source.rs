@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_common::config::{ConfigError, Layers};
 
+use super::Config;
 use crate::logs::Tool;
 use crate::privacy::Prefix;
 use crate::snmp;
@@ -25,7 +25,7 @@ pub struct SourceConfig {
 
 /// A collector of NetFlow and IPFIX.
 #[derive(Clone, Debug)]
-pub(crate) struct NetflowConfig {
+pub struct NetflowConfig {
     pub(crate) listen: SocketAddr,
     /// The networks from which flow exports are accepted. Exports are not authenticated, so there
     /// is no default.
@@ -33,9 +33,9 @@ pub(crate) struct NetflowConfig {
 }
 
 /// One `[[source]]`.
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 #[serde(try_from = "Table")]
-pub(super) enum Entry {
+pub enum Entry {
     Logs(SourceConfig),
     Netflow(NetflowConfig),
     Snmp(Box<snmp::Table>),
@@ -145,25 +145,28 @@ impl Entry {
     }
 }
 
-/// Reads the NetFlow sources.
-pub(crate) fn netflow(layers: &Layers) -> Result<Vec<NetflowConfig>, ConfigError> {
-    let netflow = |entry| match entry {
-        Entry::Netflow(netflow) => Some(netflow),
-        Entry::Logs(_) | Entry::Snmp(_) => None,
-    };
-    Ok(super::file::sources(layers)?.into_iter().filter_map(netflow).collect())
-}
+impl Config {
+    pub(crate) fn logs(&self) -> impl Iterator<Item = &SourceConfig> {
+        self.source.iter().filter_map(Entry::logs)
+    }
 
-/// Reads the SNMP sources and their secrets.
-pub(crate) fn polled(layers: &Layers) -> anyhow::Result<Vec<snmp::Source>> {
-    let sources = super::file::sources(layers)?.into_iter().enumerate();
-    let opened = sources.filter_map(|(index, entry)| match entry {
-        Entry::Snmp(table) => {
-            Some(table.open().map_err(|fault| anyhow::anyhow!("source[{index}]: {fault}")))
-        }
-        Entry::Logs(_) | Entry::Netflow(_) => None,
-    });
-    opened.collect()
+    pub(crate) fn netflow(&self) -> impl Iterator<Item = &NetflowConfig> {
+        self.source.iter().filter_map(|entry| match entry {
+            Entry::Netflow(netflow) => Some(netflow),
+            Entry::Logs(_) | Entry::Snmp(_) => None,
+        })
+    }
+
+    /// The SNMP sources, with their secrets read.
+    pub(crate) fn polled(&self) -> anyhow::Result<Vec<snmp::Source>> {
+        let opened = self.source.iter().enumerate().filter_map(|(index, entry)| match entry {
+            Entry::Snmp(table) => {
+                Some(table.open().map_err(|fault| anyhow::anyhow!("source[{index}]: {fault}")))
+            }
+            Entry::Logs(_) | Entry::Netflow(_) => None,
+        });
+        opened.collect()
+    }
 }
 
 /// Validates the sources. An error holds the dotted configuration key and the message.

@@ -1,49 +1,14 @@
-//! The `[uplink]` section: the keys of the public [`UplinkConfig`], plus the transport and proxy
-//! keys.
+//! Loads the transport and the proxy of the `[uplink]` section.
 
-use std::path::PathBuf;
-
-use serde::Deserialize;
 use wardmesh_common::config::{ConfigError, Layers};
 
-use super::file::File;
 use crate::uplink::UplinkConfig;
 use crate::uplink::proxy::Proxy;
 use crate::uplink::route::{Route, Transport};
 
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub(super) struct UplinkSection {
-    /// Ingest addresses of the nodes. Default: learned at enrolment and renewal.
-    #[serde(deserialize_with = "wardmesh_common::config::list")]
-    addresses: Vec<String>,
-    /// Time limit of one connection attempt. Default: `5000`.
-    connect_timeout_ms: Option<u64>,
-    /// Longest pause between connection attempts. Default: `15000`.
-    backoff_max_ms: Option<u64>,
-    /// `auto` prefers QUIC and falls back to TCP; `quic` and `tcp` use only one. Default: `auto`.
-    transport: Transport,
-    /// `http://[USER:PASSWORD@]HOST:PORT` of a `CONNECT` proxy for TCP, or `""` for none. Default: `HTTPS_PROXY`,
-    /// except for loopback and `NO_PROXY`.
-    proxy: Option<String>,
-    /// File with `USER:PASSWORD` for the proxy, read at startup.
-    proxy_credentials: Option<PathBuf>,
-}
-
-impl From<UplinkSection> for UplinkConfig {
-    fn from(section: UplinkSection) -> Self {
-        let default = Self::default();
-        Self {
-            addresses: section.addresses,
-            connect_timeout_ms: section.connect_timeout_ms.unwrap_or(default.connect_timeout_ms),
-            backoff_max_ms: section.backoff_max_ms.unwrap_or(default.backoff_max_ms),
-        }
-    }
-}
-
 /// Reads the transport, the proxy and its credentials.
-pub(crate) fn route(layers: &Layers) -> Result<Route, ConfigError> {
-    let UplinkSection { transport, proxy, proxy_credentials, .. } = layers.load::<File>()?.uplink;
+pub(crate) fn route(uplink: &UplinkConfig, layers: &Layers) -> Result<Route, ConfigError> {
+    let UplinkConfig { transport, proxy, proxy_credentials, .. } = uplink.clone();
     let mut proxy = match proxy.as_deref() {
         None => Proxy::from_environment(&layers.environment),
         Some("") => None,
@@ -75,6 +40,10 @@ pub(crate) fn route(layers: &Layers) -> Result<Route, ConfigError> {
 mod tests {
     use super::*;
 
+    fn route(layers: &Layers) -> Result<Route, ConfigError> {
+        super::route(&crate::config::Config::read(layers)?.uplink, layers)
+    }
+
     fn layers(keys: &[(&str, &str)]) -> Layers {
         let flags = keys.iter().map(|(key, value)| (format!("uplink.{key}"), value.to_string()));
         let environment = [("HTTPS_PROXY".to_owned(), "ambient:1".to_owned())].into();
@@ -100,7 +69,10 @@ mod tests {
         for keys in cases {
             let error = route(&layers(keys)).unwrap_err().to_string();
             assert!(error.contains(&format!("'uplink.{}'", keys[0].0)), "{error}");
-            assert!(!(error + &layers(keys).show(true).unwrap()).contains("hunter2"));
+            assert!(
+                !(error + &layers(keys).show(true, Default::default()).unwrap())
+                    .contains("hunter2")
+            );
         }
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn look(config: &Config, say: Say<'_>) {
     say(room(&space, space.room(), may_come));
     let user = config.user.as_deref().and_then(|user| user.parse().ok());
     say(folder(&config.spool.folder, user));
-    for source in &config.sources {
+    for source in config.logs() {
         say(logs(source, user));
     }
 }

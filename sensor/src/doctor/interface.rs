@@ -120,7 +120,8 @@ fn listen(
     listening: Duration,
 ) -> io::Result<Vec<Finding>> {
     let filter = config.filter.parse().map_err(io::Error::other)?;
-    let (interface, ring_bytes) = (interface.to_owned(), config.ring_bytes);
+    // A smaller ring than the sensor's would drop frames that the sensor keeps.
+    let (interface, (_, ring_bytes)) = (interface.to_owned(), config.sized());
     let settings = Settings { interface, ring_bytes, filter, fanout: None };
     let mut capture = LiveCapture::open(live::socket()?, &settings)?;
     let own = capture.address();

@@ -17,7 +17,7 @@ const TARGETS_PER_SOCKET: usize = 32;
 
 /// The unvalidated settings of a `[[source]]` table whose type is `snmp`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Table {
+pub struct Table {
     pub(crate) targets: Vec<String>,
     pub(crate) community_file: Option<PathBuf>,
     pub(crate) user: Option<String>,

@@ -36,7 +36,7 @@ const HEAD_START_MAX: Duration = Duration::from_millis(1_500);
 /// The setting `uplink.transport`: the transports that the sensor may use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Transport {
+pub enum Transport {
     #[default]
     Auto,
     Quic,

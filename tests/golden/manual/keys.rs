@@ -76,11 +76,12 @@ fn the_configuration_keys_are_current() {
     ];
     let mut page = "# Configuration keys\n\nEvery key of a node's and a sensor's TOML file. Sizes are given in bytes. \
         [Configuration](../administer/configuration.md) explains the files and their environment variables. This page is generated from the code.\n".to_owned();
-    for (title, roots) in
-        [("Node", &node[..]), ("Sensor", &["sensor/src/config", "sensor/src", "common/src"])]
-    {
+    for (title, roots) in [
+        ("Node", &node[..]),
+        ("Sensor", &["sensor/src/config.rs", "sensor/src/config", "sensor/src", "common/src"]),
+    ] {
         let mut rows = Vec::new();
-        keys(&sources(roots), "File", "", &mut rows);
+        keys(&sources(roots), "Config", "", &mut rows);
         page += &format!("\n## {title}\n{}", table(&["Key", "Default", "Meaning"], rows));
     }
     check("configuration-keys", &page);

@@ -56,7 +56,7 @@ async fn show(api: Api, asked: Asked) -> Reply {
     let delivery = api.backend.delivery();
     let view = api.view(&asked);
     let backups = view.access_record::<BackupSchedule>(LatestBackup::KEY);
-    let has_other_sessions = !settings.require_mfa || settings.oidc.client.is_some();
+    let has_other_sessions = !settings.require_mfa || settings.has_single_sign_on;
     let all = [
         (
             !settings.require_mfa,

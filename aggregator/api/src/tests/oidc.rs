@@ -23,7 +23,7 @@ use super::sessions::{advance, cookie_of, csrf, get, post};
 use crate::access::SignInSettings;
 use crate::access::hash;
 use crate::access::oidc::testing::Issuer;
-use crate::access::oidc::{self, Oidc, OidcConfig, OidcOptions};
+use crate::access::oidc::{self, Oidc, OidcConfig};
 
 const SECOND_ISSUER: &str = "http://adfs.example/adfs/services/trust";
 
@@ -88,9 +88,13 @@ async fn provider() -> Shared {
 }
 
 fn config(issuer: &str) -> OidcConfig {
-    let config =
-        json!({"issuer": issuer, "audience": "api", "role_claim": "groups", "name_claim": "email"});
-    serde_json::from_value(config).unwrap()
+    OidcConfig {
+        issuer: issuer.into(),
+        audience: "api".into(),
+        role_claim: "groups".into(),
+        name_claim: "email".into(),
+        ..OidcConfig::default()
+    }
 }
 
 fn node(provider: &Shared) -> (Client, Arc<Fake>) {
@@ -98,19 +102,23 @@ fn node(provider: &Shared) -> (Client, Arc<Fake>) {
 }
 
 fn node_with(provider: &Shared, require_mfa: bool) -> (Client, Arc<Fake>) {
-    let options = OidcOptions {
+    let config = OidcConfig {
         roles: Some(vec![
             (Role::Analyst, vec!["soc".to_owned()]),
             (Role::Admin, vec!["it".to_owned()]),
         ]),
         client: Some(oidc::Client { id: "console".to_owned(), secret_file: None, scopes: None }),
         mfa_acr: vec!["gold".to_owned()],
-        ..OidcOptions::default()
+        ..config(&provider.lock().url)
     };
-    let oidc = Some(Oidc::load_with(&config(&provider.lock().url), options.clone()).unwrap());
+    let oidc = Some(Oidc::load(config).unwrap());
     Client::of(Fake {
         oidc,
-        sign_in: SignInSettings { oidc: options, require_mfa, ..super::accounts::settings() },
+        sign_in: SignInSettings {
+            has_single_sign_on: true,
+            require_mfa,
+            ..super::accounts::settings()
+        },
         ..fake()
     })
 }
@@ -149,7 +157,7 @@ async fn authorise(client: &Client, provider: &Shared, change: Value) -> (String
 
 #[tokio::test]
 async fn keys_are_discovered_and_follow_a_rotation() {
-    assert!(Oidc::load(&config("http://login.example")).is_err(), "plain HTTP");
+    assert!(Oidc::load(config("http://login.example")).is_err(), "plain HTTP");
     let provider = provider().await;
     let ((client, _), old) = (node(&provider), token(&provider, &[]));
     assert_eq!(whoami(&client, &old).await.status, 200);

@@ -1,5 +1,4 @@
-//! The `[http]` section as it appears in the file. Loading splits it into [`HttpConfig`], a
-//! released struct that cannot gain fields, and [`SignInSettings`].
+//! The `[http]` section, from which the settings of sign-in and the identity provider are loaded.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -7,56 +6,55 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use url::Url;
 use wardmesh_api::tls::TlsFiles;
-use wardmesh_common::config::Defaults;
+use wardmesh_common::config::{Defaults, check_address};
 use wardmesh_common::time::span;
 use wardmesh_connectors::outbound::Trust;
 use wardmesh_domain::state::resources::credentials::Role;
-use wardmesh_query::access::AccountKey;
-use wardmesh_query::access::SignInSettings;
-use wardmesh_query::access::oidc::{self, Client, OidcConfig, OidcOptions};
+use wardmesh_query::access::oidc::{self, Client, Oidc, OidcConfig};
+use wardmesh_query::access::{AccountKey, AdminToken, SignInSettings};
 
-use super::{Fault, HttpConfig};
+use super::Fault;
 
 /// The longest session lifetime. An OIDC session keeps the roles that it had at sign-in, so it must
 /// not last long.
 const SESSION_LIFETIME_MAX: Duration = Duration::from_hours(30 * 24);
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
-pub(super) struct HttpSection {
+pub struct HttpConfig {
     /// Address of the API and the console. Default: `127.0.0.1:8443`.
-    listen: Option<SocketAddr>,
+    pub listen: SocketAddr,
     /// The API address that `/api/v1/cluster` shows. Default: the bound address.
-    advertise: String,
+    pub advertise: String,
     /// TLS files, reloaded on change. Set them before listening beyond loopback. Default: plain HTTP.
-    tls: Option<TlsFiles>,
+    pub tls: Option<TlsFiles>,
     /// File with the admin token.
-    admin_token: Option<PathBuf>,
+    pub admin_token: Option<PathBuf>,
     /// The identity provider.
-    oidc: Option<OidcSection>,
+    pub oidc: Option<OidcSection>,
     /// Give local requests full access without a token. Default: on, unless there is an admin token or single sign-on.
-    trust_loopback: Option<bool>,
+    pub trust_loopback: Option<bool>,
     /// The URL at which browsers reach the console, without a path. Default: the request's host.
-    public_url: Option<String>,
+    pub public_url: Option<String>,
     /// Lifetime of a console session, at most `30d`. Default: `12h`.
-    session_lifetime: Option<String>,
+    pub session_lifetime: Option<String>,
     /// Ends idle sessions. Default: `15m` for local accounts, and none for others.
-    idle_timeout: Option<String>,
+    pub idle_timeout: Option<String>,
     /// The key file that turns on local accounts. It is the same on every node.
-    account_key: Option<PathBuf>,
+    pub account_key: Option<PathBuf>,
     /// Admit only named people with a second factor to the console, approvals and changes to people. Default: `false`.
-    require_mfa: bool,
+    pub require_mfa: bool,
     /// Addresses or networks of proxies whose `X-Forwarded-For` names the client.
-    #[serde(deserialize_with = "super::delivery::networks")]
-    trusted_proxies: Vec<IpNet>,
+    #[serde(deserialize_with = "super::delivery::networks", skip_serializing)]
+    pub trusted_proxies: Vec<IpNet>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-struct OidcSection {
+pub struct OidcSection {
     /// The expected `iss`. Discovery needs HTTPS, except on loopback. Required.
     issuer: String,
     /// The expected `aud` of bearer tokens. Required.
@@ -65,12 +63,12 @@ struct OidcSection {
     #[serde(default)]
     jwks: PathBuf,
     /// The claim with roles or groups; `realm_access.roles` names a nested claim. Default: `roles`.
-    #[serde(default = "oidc::roles")]
+    #[serde(default = "roles")]
     role_claim: String,
     /// The claim with site IDs, or `*`. A user without the claim sees no site. Default: everybody sees all sites.
     site_claim: Option<String>,
     /// The name in the audit log; `sub` if the token lacks the claim. Default: `sub`.
-    #[serde(default = "oidc::subject")]
+    #[serde(default = "subject")]
     name_claim: String,
     /// The claim values that grant each role. If set, no other value counts. Default: the role names.
     roles: Option<BTreeMap<String, List>>,
@@ -88,58 +86,96 @@ struct OidcSection {
     mfa_amr: Option<List>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(transparent)]
 struct List(#[serde(deserialize_with = "wardmesh_common::config::list")] Vec<String>);
 
-impl From<HttpSection> for HttpConfig {
-    fn from(HttpSection { listen, advertise, tls, admin_token, oidc, .. }: HttpSection) -> Self {
-        let oidc = oidc.map(
-            |OidcSection { issuer, audience, jwks, role_claim, site_claim, name_claim, .. }| {
-                OidcConfig { issuer, audience, jwks, role_claim, site_claim, name_claim }
-            },
-        );
-        Self { listen: listen.unwrap_or(Self::default().listen), advertise, tls, admin_token, oidc }
+impl Default for HttpConfig {
+    fn default() -> Self {
+        Self {
+            listen: ([127, 0, 0, 1], 8443).into(),
+            advertise: String::new(),
+            tls: None,
+            admin_token: None,
+            oidc: None,
+            trust_loopback: None,
+            public_url: None,
+            session_lifetime: None,
+            idle_timeout: None,
+            account_key: None,
+            require_mfa: false,
+            trusted_proxies: Vec::new(),
+        }
     }
+}
+
+fn roles() -> String {
+    "roles".to_owned()
+}
+
+fn subject() -> String {
+    "sub".to_owned()
 }
 
 fn fault(key: &str, text: impl Into<String>) -> Fault {
     (format!("http.{key}"), text.into())
 }
 
-impl HttpSection {
-    /// The defaults of the keys that [`HttpConfig`] lacks.
+impl HttpConfig {
+    pub(super) fn check(&self) -> Result<(), Fault> {
+        if !self.advertise.is_empty() {
+            check_address(&self.advertise).map_err(|cause| fault("advertise", cause))?;
+        }
+        self.tls.as_ref().map(TlsFiles::load).transpose().map_err(|cause| fault("tls", cause))?;
+        self.provider()?;
+        self.token()?;
+        self.sign_in().map(drop)
+    }
+
+    /// Reads the admin token, if there is one.
+    pub(crate) fn token(&self) -> Result<Option<AdminToken>, Fault> {
+        let token = self.admin_token.as_deref().map(AdminToken::load);
+        token.transpose().map_err(|cause| fault("admin_token", cause))
+    }
+
+    /// Loads the identity provider, if there is one.
+    pub(crate) fn provider(&self) -> Result<Option<Oidc>, Fault> {
+        let load =
+            |oidc: &OidcSection| Oidc::load(oidc.config()?).map_err(|cause| fault("oidc", cause));
+        self.oidc.as_ref().map(load).transpose()
+    }
+
+    fn has_single_sign_on(&self) -> bool {
+        self.oidc.as_ref().is_some_and(|oidc| oidc.client_id.is_some())
+    }
+
+    /// The defaults of the keys whose absence has a meaning of its own.
     pub(super) fn defaults(&self) -> Defaults {
         let settings = SignInSettings::default();
-        let is_closed = self.admin_token.is_some()
-            || self.require_mfa
-            || self.oidc.as_ref().is_some_and(|oidc| oidc.client_id.is_some());
-        let defaults = Defaults::default()
-            .with("http.trust_loopback", !is_closed)
-            .with("http.require_mfa", settings.require_mfa)
-            .with(
-                "http.session_lifetime",
-                format!("{}h", settings.session_lifetime.as_secs() / 3_600),
-            );
+        let is_closed = self.admin_token.is_some() || self.require_mfa || self.has_single_sign_on();
+        let defaults = Defaults::default().with("http.trust_loopback", !is_closed).with(
+            "http.session_lifetime",
+            format!("{}h", settings.session_lifetime.as_secs() / 3_600),
+        );
         defaults.with("http.oidc.mfa_amr", self.oidc.as_ref().map(|_| [oidc::MFA_AMR]))
     }
 
-    pub(super) fn sign_in(self) -> Result<SignInSettings, Fault> {
-        let oidc = self.oidc.map(OidcSection::options).transpose()?.unwrap_or_default();
-        if self.trust_loopback == Some(true) && oidc.client.is_some() {
+    pub(crate) fn sign_in(&self) -> Result<SignInSettings, Fault> {
+        let has_single_sign_on = self.has_single_sign_on();
+        if self.trust_loopback == Some(true) && has_single_sign_on {
             return Err(fault("trust_loopback", "must be false if http.oidc.client_id is set"));
         }
         let account_key = self.account_key.as_deref().map(AccountKey::load).transpose();
         let account_key = account_key.map_err(|cause| fault("account_key", cause))?;
         if self.require_mfa && self.trust_loopback == Some(true) {
             return Err(fault("trust_loopback", "must be false if http.require_mfa is set"));
-        } else if self.require_mfa && account_key.is_none() && oidc.client.is_none() {
+        } else if self.require_mfa && account_key.is_none() && !has_single_sign_on {
             return Err(fault(
                 "require_mfa",
                 "needs http.account_key or http.oidc.client_id, or nobody could sign in",
             ));
         }
-        let session_lifetime = session_span("session_lifetime", self.session_lifetime)?
+        let session_lifetime = session_span("session_lifetime", self.session_lifetime.as_deref())?
             .unwrap_or(SignInSettings::default().session_lifetime);
         let public_url = self.public_url.as_deref().map(origin).transpose()?;
         let is_https =
@@ -149,18 +185,18 @@ impl HttpSection {
             public_url,
             session_lifetime,
             is_https,
-            oidc,
+            has_single_sign_on,
             account_key,
             require_mfa: self.require_mfa,
-            idle_timeout: session_span("idle_timeout", self.idle_timeout)?,
-            trusted_proxies: self.trusted_proxies,
+            idle_timeout: session_span("idle_timeout", self.idle_timeout.as_deref())?,
+            trusted_proxies: self.trusted_proxies.clone(),
         })
     }
 }
 
-fn session_span(key: &str, text: Option<String>) -> Result<Option<Duration>, Fault> {
-    let read = |text: String| {
-        let read = span(&text)
+fn session_span(key: &str, text: Option<&str>) -> Result<Option<Duration>, Fault> {
+    let read = |text: &str| {
+        let read = span(text)
             .filter(|span| (Duration::from_secs(1)..=SESSION_LIFETIME_MAX).contains(span));
         read.ok_or_else(|| fault(key, format!("'{text}' is not a duration from 1s to 30d")))
     };
@@ -179,14 +215,14 @@ fn origin(text: &str) -> Result<String, Fault> {
 }
 
 impl OidcSection {
-    fn options(self) -> Result<OidcOptions, Fault> {
-        let client = match self.client_id {
+    fn config(&self) -> Result<OidcConfig, Fault> {
+        let client = match self.client_id.clone() {
             Some(id) if !id.is_empty() => {
                 oidc::endpoint(&self.issuer).map_err(|cause| fault("oidc.issuer", cause))?;
                 let client = Client {
                     id,
-                    secret_file: self.client_secret_file,
-                    scopes: self.scopes.map(|list| list.0),
+                    secret_file: self.client_secret_file.clone(),
+                    scopes: self.scopes.clone().map(|list| list.0),
                 };
                 client.secret().map_err(|cause| fault("oidc.client_secret_file", cause))?;
                 Some(client)
@@ -194,13 +230,20 @@ impl OidcSection {
             None if self.client_secret_file.is_none() && self.scopes.is_none() => None,
             _ => return Err(fault("oidc.client_id", "a value is required for browser sign-in")),
         };
-        Ok(OidcOptions {
-            roles: self.roles.map(|roles| roles.into_iter().map(mapping).collect()).transpose()?,
+        let roles = self.roles.clone().map(|roles| roles.into_iter().map(mapping).collect());
+        Ok(OidcConfig {
+            issuer: self.issuer.clone(),
+            audience: self.audience.clone(),
+            jwks: self.jwks.clone(),
+            role_claim: self.role_claim.clone(),
+            site_claim: self.site_claim.clone(),
+            name_claim: self.name_claim.clone(),
+            roles: roles.transpose()?,
             trust: Trust::load(self.ca_file.as_deref())
                 .map_err(|cause| fault("oidc.ca_file", cause))?,
             client,
-            mfa_acr: self.mfa_acr.map(|list| list.0).unwrap_or_default(),
-            mfa_amr: self.mfa_amr.map(|list| list.0),
+            mfa_acr: self.mfa_acr.clone().map_or_default(|list| list.0),
+            mfa_amr: self.mfa_amr.clone().map(|list| list.0),
         })
     }
 }
@@ -224,7 +267,8 @@ mod tests {
     fn load(text: &str) -> Result<SignInSettings, Fault> {
         let text =
             text.replace("[oidc]", "[oidc]\nissuer = 'https://login.example'\naudience = 'w'");
-        toml::from_str::<HttpSection>(&text).unwrap().sign_in()
+        let http: HttpConfig = toml::from_str(&text).unwrap();
+        http.check().and_then(|()| http.sign_in())
     }
 
     #[test]

@@ -10,7 +10,6 @@ use std::time::Duration;
 use jsonwebtoken::errors::{Error, ErrorKind};
 use jsonwebtoken::jwk::{Jwk, JwkSet, KeyAlgorithm, PublicKeyUse};
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
-use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
@@ -75,8 +74,7 @@ const ALGORITHMS: &[Algorithm] = &[
 ];
 
 /// Whose tokens count, and what is read from them.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, Default)]
 pub struct OidcConfig {
     /// The provider, as its tokens name it (`iss`).
     pub issuer: String,
@@ -84,30 +82,13 @@ pub struct OidcConfig {
     pub audience: String,
     /// A file with the provider's keys (JWKS, RFC 7517), as its `jwks_uri` has them. Read again when it changes.
     /// If the path is empty, the keys come by discovery.
-    #[serde(default)]
     pub jwks: PathBuf,
     /// The claim with the roles; `realm_access.roles` is a claim within another.
-    #[serde(default = "roles")]
     pub role_claim: String,
     /// The claim with the sites, `*` for all. Without it everybody sees all sites.
-    #[serde(default)]
     pub site_claim: Option<String>,
     /// The claim with the name that changes are remembered by.
-    #[serde(default = "subject")]
     pub name_claim: String,
-}
-
-pub fn roles() -> String {
-    "roles".to_owned()
-}
-
-pub fn subject() -> String {
-    "sub".to_owned()
-}
-
-/// The `http.oidc` keys that the released [`OidcConfig`] does not hold.
-#[derive(Clone, Debug, Default)]
-pub struct OidcOptions {
     /// The claim values that grant each role. Without a mapping, the role's name does.
     pub roles: Option<Vec<(Role, Vec<String>)>>,
     pub trust: Trust,
@@ -122,7 +103,6 @@ pub struct OidcOptions {
 /// An identity provider.
 pub struct Oidc {
     config: OidcConfig,
-    options: OidcOptions,
     key_file: Option<Reread<JwkSet>>,
     discovery: Arc<Discovery>,
 }
@@ -145,11 +125,7 @@ impl Oidc {
     ///
     /// # Errors
     /// If the file is invalid, or the issuer is not a URL for discovery.
-    pub fn load(config: &OidcConfig) -> Result<Self, String> {
-        Self::load_with(config, OidcOptions::default())
-    }
-
-    pub fn load_with(config: &OidcConfig, options: OidcOptions) -> Result<Self, String> {
+    pub fn load(config: OidcConfig) -> Result<Self, String> {
         let key_file = if config.jwks.as_os_str().is_empty() {
             endpoint(&config.issuer)
                 .map_err(|cause| format!("without jwks, the issuer {cause}"))?;
@@ -162,8 +138,8 @@ impl Oidc {
                 if keys.keys.is_empty() { Err("it has no key".to_owned()) } else { Ok(keys) }
             })?)
         };
-        let discovery = Discovery::new(&config.issuer, &options.trust);
-        Ok(Self { config: config.clone(), options, key_file, discovery })
+        let discovery = Discovery::new(&config.issuer, &config.trust);
+        Ok(Self { config, key_file, discovery })
     }
 
     /// The user of a token that is valid at `now`.
@@ -256,7 +232,7 @@ impl Oidc {
     }
 
     fn grants(&self, role: Role, claimed: &[&str]) -> bool {
-        let Some(mapping) = &self.options.roles else { return claimed.contains(&role.as_str()) };
+        let Some(mapping) = &self.config.roles else { return claimed.contains(&role.as_str()) };
         let mut values =
             mapping.iter().filter(|(mapped, _)| *mapped == role).flat_map(|(_, values)| values);
         values.any(|value| claimed.contains(&value.as_str()))

@@ -5,9 +5,8 @@ use std::time::Duration;
 use wardmesh_domain::state::resources::sessions::Session;
 
 use super::AccountKey;
-use super::oidc::OidcOptions;
 
-/// The `http` keys about authentication that the released `HttpConfig` does not hold.
+/// The `http` keys about sessions and local accounts.
 #[derive(Clone, Debug)]
 pub struct SignInSettings {
     pub trust_loopback: Option<bool>,
@@ -16,7 +15,8 @@ pub struct SignInSettings {
     pub session_lifetime: Duration,
     /// Whether browsers are known to use HTTPS.
     pub is_https: bool,
-    pub oidc: OidcOptions,
+    /// Whether the console signs in through the identity provider.
+    pub has_single_sign_on: bool,
     /// Set for local accounts.
     pub account_key: Option<AccountKey>,
     /// Leaves the console and approvals to named people with a second factor.
@@ -35,7 +35,7 @@ impl Default for SignInSettings {
             // One hospital shift.
             session_lifetime: Duration::from_hours(12),
             is_https: false,
-            oidc: OidcOptions::default(),
+            has_single_sign_on: false,
             account_key: None,
             require_mfa: false,
             idle_timeout: None,
@@ -47,7 +47,7 @@ impl Default for SignInSettings {
 impl SignInSettings {
     /// Whether a direct request from loopback without credentials is an administrator's.
     pub fn trusts_loopback(&self, has_admin_token: bool) -> bool {
-        self.oidc.client.is_none()
+        !self.has_single_sign_on
             && !self.require_mfa
             && self.trust_loopback.unwrap_or(!has_admin_token)
     }

@@ -51,7 +51,7 @@ pub(super) fn node(
     directory: &Directory,
     addresses: &Addresses,
     choices: &Choices,
-) -> anyhow::Result<(node::Config, node::Extras)> {
+) -> anyhow::Result<node::Config> {
     let file = |name: &str| directory.path(AUTHORITY).join(name);
     let endpoint = |listen, purpose| node::EndpointConfig {
         listen,
@@ -82,7 +82,8 @@ pub(super) fn node(
             tls: (!choices.api_address().ip().is_loopback())
                 .then(|| certificate::own_files(directory)),
             admin_token: Some(directory.path(TOKEN)),
-            oidc: None,
+            account_key: Some(directory.path(ACCOUNT_KEY)).filter(|key| key.exists()),
+            ..node::HttpConfig::default()
         },
         metrics,
         retention: node::RetentionConfig {
@@ -91,15 +92,11 @@ pub(super) fn node(
         },
         disk: node::DiskConfig::default(),
         log: log(),
+        rollups: node::RollupsConfig::default(),
+        delivery: node::DeliveryConfig::default(),
+        history: node::HistoryConfig::default(),
     };
-    let mut written = toml::Table::try_from(&config)?;
-    let key = directory.path(ACCOUNT_KEY);
-    if let Some(http) =
-        written.get_mut("http").and_then(toml::Value::as_table_mut).filter(|_| key.exists())
-    {
-        http.insert("account_key".to_owned(), key.to_string_lossy().as_ref().into());
-    }
-    directory.write_toml(NODE_CONFIG, COMMENT, &written)?;
+    directory.write_toml(NODE_CONFIG, COMMENT, &config)?;
     let layers = layers(directory, choices);
     let loaded = node::Config::load(&layers)?;
     let fixed = [
@@ -117,7 +114,7 @@ pub(super) fn node(
         Some((key, source, _)) => {
             Err(layers.refuse(key, format!("'wardmesh serve' takes it from {source}")).into())
         }
-        None => Ok((loaded, extras(directory, &layers)?)),
+        None => with_secrets(directory, loaded),
     }
 }
 
@@ -130,19 +127,16 @@ fn layers(directory: &Directory, choices: &Choices) -> Layers {
 
 /// Fails if a node would refuse the variables of these choices.
 pub(super) fn try_node(directory: &Directory, choices: &Choices) -> anyhow::Result<()> {
-    let layers = layers(directory, choices);
-    node::Config::load(&layers)?;
-    node::Extras::load(&layers)?;
+    node::Config::load(&layers(directory, choices))?;
     Ok(())
 }
 
-fn extras(directory: &Directory, layers: &Layers) -> anyhow::Result<node::Extras> {
-    let mut extras = node::Extras::load(layers)?;
+fn with_secrets(directory: &Directory, mut config: node::Config) -> anyhow::Result<node::Config> {
     let secrets = directory.path(node::DeliveryConfig::SECRETS);
     std::fs::create_dir_all(&secrets)
         .with_context(|| format!("cannot create {}", secrets.display()))?;
-    extras.delivery.secrets.get_or_insert(secrets);
-    Ok(extras)
+    config.delivery.secrets.get_or_insert(secrets);
+    Ok(config)
 }
 
 pub(super) fn sensor_identity(directory: &Directory) -> IdentityFiles {
@@ -169,14 +163,8 @@ pub(super) fn sensor(controls: &Controls) -> anyhow::Result<()> {
             ..sensor::SpoolConfig::default()
         },
         capture: sensor::CaptureConfig { interfaces, ..sensor::CaptureConfig::default() },
-        sources: Vec::new(),
         log: log(),
-        user: None,
+        ..sensor::Config::default()
     };
-    // The sensor sizes these for the machine.
-    let mut table = toml::Table::try_from(config)?;
-    if let Some(capture) = table.get_mut("capture").and_then(toml::Value::as_table_mut) {
-        capture.retain(|key, _| !matches!(key, "readers" | "ring_bytes"));
-    }
-    directory.write_toml(&format!("{SENSOR}/{SENSOR_CONFIG}"), COMMENT, &table)
+    directory.write_toml(&format!("{SENSOR}/{SENSOR_CONFIG}"), COMMENT, &config)
 }

@@ -159,7 +159,7 @@ impl Flags {
         directory.write(RESTORING, &name)?;
         recovery.iter().try_for_each(|recovery| recovery.unpack(directory))?;
         directory.write(RESTORED_FROM, &name)?;
-        backup::restore(&opened.path, &data).context(name)?;
+        backup::restore(&opened.path, &data, None).context(name)?;
         fs::remove_file(directory.path(RESTORING))?;
         note(&format!(
             "Restored the backup of {}, with {}.",

@@ -270,7 +270,7 @@ async fn sign_out(State(api): State<Api>, visit: Visit) -> Result<Response, Prob
             response = failed(&api, &visit, HOME, &problem);
         }
         api.browser(&visit.headers).clear_cookie(&mut response, COOKIE);
-        if api.sign_in.oidc.client.is_some() {
+        if api.sign_in.has_single_sign_on {
             api.browser(&visit.headers).set_cookie(
                 &mut response,
                 SIGNED_OUT,

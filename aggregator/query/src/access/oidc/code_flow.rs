@@ -140,7 +140,7 @@ fn supports(listed: Option<&[String]>, wanted: &str) -> bool {
 
 impl Oidc {
     pub(super) fn client(&self) -> Result<&Client, &'static str> {
-        self.options.client.as_ref().ok_or("http.oidc.client_id is not set")
+        self.config.client.as_ref().ok_or("http.oidc.client_id is not set")
     }
 
     /// The provider's page at which a sign-in starts.
@@ -160,8 +160,8 @@ impl Oidc {
                 &BASE64URL_NOPAD.encode(&Sha256::digest(flow.verifier())),
             )
             .append_pair("code_challenge_method", "S256");
-        if !self.options.mfa_acr.is_empty() {
-            url.query_pairs_mut().append_pair("acr_values", &self.options.mfa_acr.join(" "));
+        if !self.config.mfa_acr.is_empty() {
+            url.query_pairs_mut().append_pair("acr_values", &self.config.mfa_acr.join(" "));
         }
         Ok(url)
     }
@@ -174,7 +174,7 @@ impl Oidc {
         now: Timestamp,
     ) -> Result<(Redeemed, SecondFactor), String> {
         let (client, published) = (self.client()?.clone(), self.discovery.get(None).await?);
-        let (id, nonce, trust) = (client.id.clone(), flow.nonce(), self.options.trust.clone());
+        let (id, nonce, trust) = (client.id.clone(), flow.nonce(), self.config.trust.clone());
         let userinfo = published.metadata.userinfo_endpoint.clone();
         let tokens =
             blocking(move || client.redeem(&trust, &published.metadata, &flow, &code)).await?;
@@ -201,7 +201,7 @@ impl Oidc {
         let user = self.read(&claims, now)?;
         let gap = user.roles.is_empty().then(|| self.missing_role(&claims));
         let redeemed = Redeemed { user, profile: self.profile(&claims), gap };
-        Ok((redeemed, SecondFactor::read(&claims, &self.options)))
+        Ok((redeemed, SecondFactor::read(&claims, &self.config)))
     }
 
     pub(super) fn profile(&self, claims: &Claims) -> Profile {
@@ -211,7 +211,7 @@ impl Oidc {
             address: text("email"),
             subject: text("sub"),
             session: text("sid"),
-            has_second_factor: SecondFactor::read(claims, &self.options) == SecondFactor::Used,
+            has_second_factor: SecondFactor::read(claims, &self.config) == SecondFactor::Used,
         }
     }
 
@@ -240,7 +240,7 @@ impl Oidc {
         if claims.contains_key("email") && needed.all(|name| !words(claims, name).is_empty()) {
             return Ok(());
         }
-        let (url, trust) = (endpoint(url)?, self.options.trust.clone());
+        let (url, trust) = (endpoint(url)?, self.config.trust.clone());
         let more: Claims = blocking(move || {
             let request = trust.agent(&url, TIMEOUT).get(url.as_str());
             read_json(&url, request.header("authorization", format!("Bearer {token}")).call())

@@ -1,6 +1,6 @@
 //! Reads from a provider's claims whether a sign-in used a second factor (RFC 8176).
 
-use super::{Claims, MFA_AMR, OidcOptions, words};
+use super::{Claims, MFA_AMR, OidcConfig, words};
 
 /// The second-factor status in a token's claims.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,13 +22,13 @@ pub struct Stated {
 }
 
 impl SecondFactor {
-    pub(super) fn read(claims: &Claims, options: &OidcOptions) -> Self {
+    pub(super) fn read(claims: &Claims, config: &OidcConfig) -> Self {
         let stated = |claim, accepted: Vec<String>| {
             let values = words(claims, claim).into_iter().map(str::to_owned).collect();
             Stated { claim, values, accepted }
         };
-        let methods = options.mfa_amr.clone().unwrap_or_else(|| vec![MFA_AMR.to_owned()]);
-        let mut wanted = vec![stated("amr", methods), stated("acr", options.mfa_acr.clone())];
+        let methods = config.mfa_amr.clone().unwrap_or_else(|| vec![MFA_AMR.to_owned()]);
+        let mut wanted = vec![stated("amr", methods), stated("acr", config.mfa_acr.clone())];
         wanted.retain(|one| !one.accepted.is_empty());
         if wanted.iter().any(|one| one.values.iter().any(|value| one.accepted.contains(value))) {
             Self::Used

@@ -48,6 +48,7 @@ impl Issuer {
             role_claim: "realm.roles".to_owned(),
             site_claim: Some("sites".to_owned()),
             name_claim: "email".to_owned(),
+            ..OidcConfig::default()
         }
     }
 }

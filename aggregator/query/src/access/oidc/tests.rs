@@ -29,7 +29,7 @@ fn with(name: &str, value: Value) -> Value {
 async fn a_token_says_who_has_it() {
     let folder = tempfile::tempdir().unwrap();
     let issuer = Issuer::new("one");
-    let oidc = Oidc::load(&Issuer::publish(folder.path(), &[&issuer])).unwrap();
+    let oidc = Oidc::load(Issuer::publish(folder.path(), &[&issuer])).unwrap();
     let bearer = oidc.check(issuer.sign(&claims()).as_bytes(), now()).await.unwrap();
     assert_eq!(
         (bearer.name.as_str(), bearer.roles),
@@ -47,7 +47,7 @@ async fn a_token_says_who_has_it() {
 async fn what_was_not_issued_for_us_and_now_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let (issuer, other) = (Issuer::new("one"), Issuer::new("other"));
-    let oidc = Oidc::load(&Issuer::publish(folder.path(), &[&issuer])).unwrap();
+    let oidc = Oidc::load(Issuer::publish(folder.path(), &[&issuer])).unwrap();
     let good = issuer.sign(&claims());
     let parts: Vec<_> = good.split('.').collect();
     // {"alg":"none"}
