@@ -7,8 +7,6 @@ use std::io::IsTerminal;
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::EnvFilter;
 
-mod targets;
-
 /// What is logged where nothing else is asked for: the libraries below speak up only in need.
 pub const DEFAULT_FILTER: &str = "info,openraft=warn,quinn=warn,sled=warn";
 
@@ -49,7 +47,7 @@ impl LogConfig {
     }
 
     fn parsed(&self) -> Result<EnvFilter, NotAFilter> {
-        EnvFilter::try_new(targets::translate(&self.filter))
+        EnvFilter::try_new(&self.filter)
             .map_err(|cause| NotAFilter { filter: self.filter.clone(), cause })
     }
 }
