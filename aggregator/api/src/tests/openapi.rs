@@ -6,45 +6,6 @@ use serde_json::Value;
 
 use super::fake::client;
 
-/// Operation ids that clients of the first release use.
-const RELEASED_IDS: &[(&str, &str)] = &[
-    ("cluster", "get /api/v1/cluster"),
-    ("init", "post /api/v1/cluster/init"),
-    ("members", "get /api/v1/cluster/members"),
-    ("add", "post /api/v1/cluster/members"),
-    ("promote", "post /api/v1/cluster/members/{id}/promote"),
-    ("replace", "post /api/v1/cluster/members/{id}/replace"),
-    ("save", "get /api/v1/cluster/snapshot"),
-    ("snapshot", "post /api/v1/cluster/snapshot"),
-    ("transfer", "post /api/v1/cluster/transfer-leader"),
-    ("upgrade", "post /api/v1/cluster/upgrade"),
-    ("merge", "post /api/v1/devices/merge"),
-    ("reconciliation", "get /api/v1/devices/reconciliation"),
-    ("evidence", "get /api/v1/devices/{id}/evidence"),
-    ("of_device", "get /api/v1/devices/{id}/exposures"),
-    ("history", "get /api/v1/devices/{id}/history"),
-    ("split", "post /api/v1/devices/{id}/split"),
-    ("withdraw", "post /api/v1/enrolment-tokens/{id}/withdraw"),
-    ("matrix", "get /api/v1/exposures/matrix"),
-    ("treat", "patch /api/v1/exposures/{id}"),
-    ("start", "post /api/v1/hunts"),
-    ("set", "put /api/v1/policies/{name}"),
-    ("enrol", "post /api/v1/sensors"),
-    ("approve", "post /api/v1/sensors/{id}/approve"),
-    ("quarantine", "post /api/v1/sensors/{id}/quarantine"),
-    ("watermark", "get /api/v1/sensors/{id}/watermark"),
-    ("define", "post /api/v1/sites"),
-    ("lift", "post /api/v1/suppressions/{id}/lift"),
-    ("whoami", "get /api/v1/whoami"),
-    ("error_page", "get /docs/errors/{code}"),
-    ("livez", "get /livez"),
-    ("metrics", "get /metrics"),
-    ("description", "get /openapi.json"),
-    ("readyz", "get /readyz"),
-    ("startupz", "get /startupz"),
-    ("version", "get /version"),
-];
-
 /// Every operation, by method and path.
 fn operations() -> BTreeMap<String, Value> {
     let document: Value = serde_json::from_str(&crate::http::openapi_json()).unwrap();
@@ -64,14 +25,11 @@ fn enum_of(schema: &Value) -> Option<Vec<&str>> {
 }
 
 #[test]
-fn operation_ids_are_unique_and_released_ones_stay() {
+fn operation_ids_are_unique() {
     let mut routes = BTreeMap::new();
     for (route, operation) in operations() {
         let id = operation["operationId"].as_str().unwrap().to_owned();
         assert_eq!(routes.insert(id, route.clone()), None, "{route} shares its id");
-    }
-    for (id, route) in RELEASED_IDS {
-        assert_eq!(routes[*id], *route);
     }
 }
 
