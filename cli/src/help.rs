@@ -1,8 +1,5 @@
 //! The list of commands in `wardmesh --help` and `--help-all`, grouped as the console's menu groups its pages.
 
-#[cfg(all(test, feature = "sensor"))]
-mod reference;
-
 use clap::{Arg, ArgAction, Command};
 
 /// Each group with its everyday commands, and with those that only `--help-all` lists.

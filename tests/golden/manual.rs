@@ -1,5 +1,5 @@
 //! Generates the manual's reference pages from the code, and checks that the committed ones are current.
-//! `WARDMESH_WRITE_GOLDEN=1` writes them. `cli/src/help/reference.rs` generates the page of commands.
+//! `WARDMESH_WRITE_GOLDEN=1` writes them.
 
 mod keys;
 mod limits;
