@@ -1,4 +1,4 @@
-//! The released columns of `wardmesh devices list`, as places in a device's JSON.
+//! The columns of `wardmesh list devices --columns all`, as places in a device's JSON.
 
 /// Each column's name, and its place in a device's details.
 #[rustfmt::skip]

@@ -78,7 +78,7 @@ pub const DAYS_TO_REMEDIATE: &str = "days_to_remediate";
 #[rustfmt::skip]
 pub const FIGURES: [Figure; 16] = [
     Figure::count("severe_findings", "Severe findings", "/findings?severity=critical&severity=high", Source::State(severe_findings)),
-    Figure::count("overdue_work", "Overdue work", "/work-items/all?status=overdue", Source::State(overdue_work)),
+    Figure::count("overdue_work", "Overdue work", "/work-items/all?filter=status:overdue", Source::State(overdue_work)),
     Figure::count("vulnerable_life_support", "Vulnerable life support", "/devices?vital=true&exposed=yes", Source::Devices),
     Figure::count("blind_spots", "Blind spots", "/coverage/networks?blind_spot=true", Source::State(blind_spots)),
     Figure::count("high_risk", "Devices at high risk", "/devices?risk=critical&risk=high", Source::Devices),
@@ -90,7 +90,7 @@ pub const FIGURES: [Figure; 16] = [
     Figure::share("without_model", "Model unknown", "/devices?category=medical&model=unknown", Source::Devices),
     Figure::share("unlisted", "Not in the CMMS", "/devices?category=medical&listed=false", Source::Devices),
     Figure::share("segmented", "Segmented", "/segmentation", Source::Protected(Protection::AllowList)),
-    Figure::count(DAYS_TO_REMEDIATE, "Median days to remediate", "/work-items/all?status=any", Source::State(days_to_remediate)),
+    Figure::count(DAYS_TO_REMEDIATE, "Median days to remediate", "/work-items/all?filter=*", Source::State(days_to_remediate)),
     Figure::share("contained", "Contained", "/segmentation", Source::Protected(Protection::Contain)),
     Figure::count("unidentified", "Unidentified in clinical networks", "/devices?class=unknown&zone=clinical", Source::Devices),
 ];

@@ -55,7 +55,7 @@ export function listLooks({ scenario, shows, tab }) {
     const page = tab();
     for (const [path, typed, option, chip] of [
       ["work-items/all", "status:", /Work status is Open/, "Work status is Open"],
-      ["vulnerabilities/FICTIONAL-26-002?state=affected", "site:harb", /Site is Harbour/, "State is Affected"],
+      ["vulnerabilities/FICTIONAL-26-002?filter=state:affected", "site:harb", /Site is Harbour/, "State is Affected"],
       ["work-items/2", "state:", /State is Open/, "State is Open"],
     ]) {
       await page.goto(`/console/${path}`);

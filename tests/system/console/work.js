@@ -177,7 +177,7 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
   });
 
   task("a matrix cell leads to its hosts, and the map of patient data downloads", async (page) => {
-    await page.goto("/console/segmentation/map");
+    await page.goto("/console/segmentation/traffic");
     await Promise.all([page.waitForNavigation(), page.getByRole("combobox", { name: "Group by" }).selectOption("zone")]);
     const map = readFileSync(await download("Download patient data map"), "utf8");
     for (const text of [/\d+ \w{3} 20\d\d, \d\d:\d\d UTC/, /Clinical to Server/, /Patient data in clear/, /DICOM/]) assert.match(map, text);

@@ -41,17 +41,6 @@ pub use findings::title as finding_title;
 pub(crate) use findings::{brief_source as brief_findings, in_words};
 pub(crate) use parts::{has_advisories, remedy_units};
 
-/// Addresses of released versions, each with the page that replaces it.
-const MOVED: [(&str, &str); 6] = [
-    ("/console/campaigns", "/console/findings?rule=campaign&status=any"),
-    ("/console/findings/coverage", "/console/coverage/detection"),
-    ("/console/findings/expected", "/console/findings/exceptions"),
-    ("/console/segmentation/map", "/console/segmentation/traffic"),
-    ("/console/vulnerabilities/remedies", "/console/vulnerabilities"),
-    ("/console/vulnerabilities/sites", "/console/lists/exposures?group=site"),
-];
-const MOVED_CAMPAIGN: &str = "/console/campaigns/{id}";
-
 /// Every page under `/console`. Requests must carry a [`Visitor`](crate::Visitor) extension.
 pub fn pages() -> axum::Router {
     let views = declared().routes;
@@ -68,14 +57,7 @@ pub fn operation_forms() -> Vec<OperationForm> {
 }
 
 fn declared() -> Router {
-    let moved = MOVED.into_iter().fold(Router::new(), |router, (old, new)| {
-        router.route(old, get(async move |page: Page| page.redirect(Link::named(new))))
-    });
-    let campaign = async |page: Page, Path(id): Path<String>| {
-        page.redirect(Link::console("/findings").join(id))
-    };
-    moved
-        .route(MOVED_CAMPAIGN, get(campaign))
+    Router::new()
         .merge(overview::routes())
         .merge(devices::routes())
         .route("/console/", get(async || Redirect::permanent("/console")))

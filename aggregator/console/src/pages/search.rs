@@ -192,7 +192,7 @@ async fn search(page: Page) -> Reply {
             td.nowrap { a href=(page.link("/vulnerabilities").join(one["id"].text())) { (one["id"].text()) } } td { (one["title"].text()) }
         })))
         (section("Findings", page.link("/findings").with("q", text), &found, |list| findings::brief(&page, "Findings", "", list)))
-        (section("Work items", page.link("/work-items/all").with("q", text).with("status", "any"), &items, |list| work::table(&page, Table::new("Work items"), list)))
+        (section("Work items", page.link("/work-items/all").with("filter", super::lists::term("q", text)), &items, |list| work::table(&page, Table::new("Work items"), list)))
         (section("Networks", page.link("/coverage/networks"), &networks, |list| Table::new("Networks").columns(&["Network", "Name", "Zone", "Site"]).rows(list.items(), |one| html! {
             td.mono { a href=(Link::console("/devices").with("site", one["site"].text()).with("subnet", one["prefix"].text())) { (one["prefix"].text()) } }
             td { (ui::or_dash(one["name"].text())) } td { (ui::or_dash(one["zone"].text())) } td { (page.site_title(one["site"].text())) }

@@ -98,7 +98,7 @@ fn counts(states: &Value, devices: &Link) -> Html {
     let counts = STATES.map(|state| (state, states[state].number()));
     ui::or_dash(html! {
         @for (state, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
-            a.badge.count.(Tone::of(state)) href=(devices.clone().with("state", state)) { b { (ui::number(count)) } " " (state.replace('_', " ")) } " "
+            a.badge.count.(Tone::of(state)) href=(devices.clone().with("filter", super::lists::term("state", state))) { b { (ui::number(count)) } " " (state.replace('_', " ")) } " "
         }
     })
 }

@@ -1,6 +1,6 @@
 //! Work items, a person's own work, accepted risks and the way to the activity list.
 
-use super::lists::{self, List, Part, WORK_ITEMS};
+use super::lists::{List, Part, WORK_ITEMS};
 use super::owners::{self, Owners};
 use super::parts;
 use crate::figures::Figures;
@@ -119,18 +119,10 @@ async fn mine(page: Page) -> Reply {
     )
 }
 
-/// The filter of all work, with the released parameters as terms.
+/// The filter of all work, which starts with the open items.
 fn filter(page: &Page) -> Part {
     let part = Part::new(&WORK_ITEMS, Link::console("/work-items/all"), String::new());
-    let has_status = !page.query("filter").is_empty() || !page.query("status").is_empty();
-    part.adding(if has_status { "" } else { "status:open" })
-        .replacing(page, "status", |status| {
-            if status == "any" { String::new() } else { lists::term("status", status) }
-        })
-        .replacing(page, "owner", |owner| {
-            if owner == "none" { "owner:unknown".to_owned() } else { lists::term("owner", owner) }
-        })
-        .replacing(page, "q", |text| lists::term("q", text))
+    part.adding(if page.query("filter").is_empty() { "status:open" } else { "" })
 }
 
 async fn all(page: Page) -> Reply {

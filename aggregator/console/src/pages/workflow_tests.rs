@@ -261,14 +261,9 @@ async fn a_safety_warning_stands_only_at_an_action_that_can_harm() {
 }
 
 #[tokio::test]
-async fn released_addresses_lead_to_their_new_pages() {
+async fn a_software_and_a_past_address_lead_to_their_own_pages() {
     for (old, new) in [
-        ("campaigns?site=north", "findings?rule=campaign&status=any&site=north"),
-        ("campaigns/x", "findings/x"),
-        ("vulnerabilities/sites?site=north", "lists/exposures?group=site&site=north"),
         ("vulnerabilities?software=Windows+7", "lists/exposures?filter=software%3A%22Windows+7%22"),
-        ("findings/coverage", "coverage/detection"),
-        ("segmentation/map?by=zone", "segmentation/traffic?by=zone"),
         ("devices?ip=10.0.0.1&at=-21d", "addresses/10.0.0.1?since=-21d&ip=10.0.0.1&at=-21d"),
     ] {
         assert_eq!(
@@ -339,20 +334,16 @@ fn filter_sent(api: &FakeApi, list: &str) -> String {
 }
 
 #[tokio::test]
-async fn the_parameters_of_former_selects_become_terms() {
+async fn a_page_adds_its_own_terms_to_the_filter() {
     for (path, list, filter) in [
         ("work-items/all", "work-units", "status:open"),
-        ("work-items/all?status=any", "work-units", "*"),
-        (
-            "work-items/all?status=overdue&owner=Bio+med&q=key",
-            "work-units",
-            "status:overdue owner:\"Bio med\" q:key",
-        ),
+        ("work-items/all?filter=*", "work-units", "*"),
+        ("work-items/all?filter=status:overdue", "work-units", "status:overdue"),
         ("work-items/all?filter=status:open&add=status:closed", "work-units", "status:closed"),
         ("work-items/7", "work-units", "* item:7"),
-        ("work-items/7?state=done&state=fixed", "work-units", "state:done,fixed item:7"),
+        ("work-items/7?filter=state:done,fixed", "work-units", "state:done,fixed item:7"),
         ("work-items/7?suggest=1&add=late:yes&typed=sta", "work-units", "late:yes item:7"),
-        ("vulnerabilities/CVE-1?state=likely", "exposures", "state:likely advisory:\"A-1\""),
+        ("vulnerabilities/CVE-1?filter=state:likely", "exposures", "state:likely advisory:\"A-1\""),
     ] {
         let api = FakeApi::new()
             .on("GET /work-items/7", json!({ "id": 7 }))

@@ -15,9 +15,7 @@ pub(in crate::pages) struct Part {
     pub(super) home: Link,
     /// The term that every row passes. It has no chip.
     pub(super) term: String,
-    /// The page's released parameters that became terms.
-    replaced: Vec<&'static str>,
-    /// Their terms.
+    /// Terms that the reader can remove.
     added: Vec<String>,
 }
 
@@ -34,26 +32,7 @@ impl Part {
     }
 
     pub(in crate::pages) const fn new(kind: &'static Kind, home: Link, term: String) -> Self {
-        Self { kind, home, term, replaced: Vec::new(), added: Vec::new() }
-    }
-
-    /// Reads the values of a released parameter as one term. `translate` gives the term of one value.
-    pub(in crate::pages) fn replacing(
-        mut self,
-        page: &Page,
-        parameter: &'static str,
-        translate: fn(&str) -> String,
-    ) -> Self {
-        let here = page.here();
-        let values = here.pairs().filter(|(name, value)| *name == parameter && !value.is_empty());
-        let mut terms = values.map(|(_, value)| translate(value));
-        let first = terms.next().unwrap_or_default();
-        self.added.push(terms.fold(first, |all, next| match next.split_once(':') {
-            Some((_, value)) if !all.is_empty() => format!("{all},{value}"),
-            _ => String::new(),
-        }));
-        self.replaced.push(parameter);
-        self
+        Self { kind, home, term, added: Vec::new() }
     }
 
     /// Adds a term that the reader can remove.
@@ -65,12 +44,10 @@ impl Part {
     /// Its address with the terms that were just typed. A term about the default's field replaces the default.
     pub(super) fn address(&self, page: &Page) -> Link {
         let here = page.here();
-        let pairs = here
-            .pairs()
-            .filter(|(name, _)| !OF_THE_PAGE.contains(name) && !self.replaced.contains(name));
+        let pairs = here.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
         let link = pairs.fold(self.home.clone(), |link, (name, value)| link.and(name, value));
         let typed = format!("{} {}", page.query("add"), page.query("typed"));
-        if typed.trim().is_empty() && self.added.is_empty() {
+        if typed.trim().is_empty() && self.added.is_empty() && self.term.is_empty() {
             return link;
         }
         let default = self.kind.default_term;

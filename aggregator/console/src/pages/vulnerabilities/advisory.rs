@@ -15,11 +15,7 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     // The path may have named a CVE.
     let id = advisory["id"].text();
     let home = Link::console("/vulnerabilities").join(id);
-    let part = Part::new(&DEVICES_OF_ADVISORY, home, lists::term("advisory", id)).replacing(
-        &page,
-        "state",
-        |state| lists::term("state", state),
-    );
+    let part = Part::new(&DEVICES_OF_ADVISORY, home, lists::term("advisory", id));
     if let Some(reply) = part.suggestions(&page).await {
         return reply;
     }

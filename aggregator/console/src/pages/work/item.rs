@@ -146,7 +146,7 @@ fn subject(page: &Page, item: &Value) -> Html {
 pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let item = page.get(Link::api("/work-items").join(&id)).await?;
     let number = item["id"].number();
-    let part = units::part(&page, number);
+    let part = units::part(number);
     if let Some(reply) = part.suggestions(&page).await {
         return reply;
     }

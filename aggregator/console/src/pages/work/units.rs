@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::pages::lists::{self, DEVICES_OF_WORK, List, Part, Supplement};
+use crate::pages::lists::{DEVICES_OF_WORK, List, Part, Supplement};
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -17,15 +17,9 @@ pub(in crate::pages) fn frame(page: &Page, list: &List<'_>, actions: Html) -> Re
 }
 
 /// The list of one item's devices on its page.
-pub(super) fn part(page: &Page, number: u64) -> Part {
+pub(super) fn part(number: u64) -> Part {
     let home = Link::console("/work-items").join(number);
-    Part::new(&DEVICES_OF_WORK, home, format!("item:{number}")).replacing(page, "state", |state| {
-        match state {
-            // The list has a word of its own for the open devices of a closed item.
-            "open" => "state:open,closed".to_owned(),
-            state => lists::term("state", state),
-        }
-    })
+    Part::new(&DEVICES_OF_WORK, home, format!("item:{number}"))
 }
 
 /// Columns that help to find each device on the list's page, and to choose a time.
