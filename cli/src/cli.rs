@@ -9,14 +9,16 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::access::note;
 use crate::commands::{
-    advisories, audit, certs, cluster, contacts, credentials, debug, detection, devices, doctor,
-    drills, events, exceptions, exposures, findings, flows, groups, guides, hunts, manual,
-    networks, packs, patches, policies, questions, recalls, remote_access, report, risks, sboms,
-    scans, sensors, sinks, sites, snapshot, status, suppressions, tokens, top,
+    activity, advisories, audit, certs, cluster, connectors, contacts, credentials, debug,
+    detection, devices, doctor, drills, events, exceptions, exposures, fields, findings, flows,
+    groups, guides, hunts, lists, login, look_alikes, manual, networks, overview, packs, people,
+    policies, product_links, questions, recalls, remote_access, report, risks, sboms, scans,
+    sensors, sinks, sites, snapshot, status, tokens, top, undo, utilisation, views, work,
 };
 #[cfg(feature = "sensor")]
 use crate::commands::{analyze, demo, serve};
 use crate::failure::{Exit, Failure};
+#[cfg(feature = "sensor")]
 use crate::simulate;
 
 /// Discover connected medical devices, rank their risk and detect attacks
@@ -36,15 +38,13 @@ use crate::simulate;
     4 access denied, 5 not found, 6 conflict, 7 unavailable, 8 partial result,\n\
     130 interrupted"
 )]
-#[cfg_attr(feature = "sensor", command(mut_subcommand("simulate", simulate::with_view_flag)))]
-struct Program {
+pub(crate) struct Program {
     #[command(subcommand)]
-    command: Top,
+    pub(crate) command: Command,
 }
 
-// `Command` is public and exhaustive, so further commands are declared here.
 #[derive(Debug, Subcommand)]
-enum Top {
+pub(crate) enum Command {
     /// List the devices, findings and risks in capture files, without a server
     #[command(after_help = analyze::EXAMPLES, alias = "analyse")]
     #[cfg(feature = "sensor")]
@@ -53,11 +53,8 @@ enum Top {
     #[command(after_help = serve::EXAMPLES)]
     #[cfg(feature = "sensor")]
     Serve(serve::Args),
-    /// Propose, verify and export virtual patches for vulnerable devices
-    #[command(hide = true)]
-    Patches(patches::Args),
     /// Show the headline figures, with those of a month and a quarter ago
-    Overview(crate::commands::overview::Args),
+    Overview(overview::Args),
     /// Serve device groups as lists for firewalls and NAC servers
     Groups(groups::Args),
     /// Manage site networks, find blind spots and import ARP or lease tables
@@ -65,13 +62,12 @@ enum Top {
     /// List and answer the questions that only the hospital can settle
     Questions(questions::Args),
     /// List, set and undo the answers that name fleets of like devices
-    LookAlikes(crate::commands::look_alikes::Args),
+    LookAlikes(look_alikes::Args),
     /// Show which attacks the sensors can see, and set the learning period
     Detection(detection::Args),
     /// List, add and end exceptions: maintenance windows, scanners and expected behaviours
     Exceptions(exceptions::Args),
     /// Attach SBOMs and VEX to models, so that components are matched too
-    #[command(alias = "sbom")]
     Sboms(sboms::Args),
     /// Import the results of Nessus, Tenable, Qualys and Greenbone
     Scans(scans::Args),
@@ -84,108 +80,42 @@ enum Top {
     /// Show response cards for security, biomedical, network and clinical staff
     Guides(guides::Args),
     /// Manage custom fields of devices, and rules that label them
-    Fields(crate::commands::fields::Args),
+    Fields(fields::Args),
     /// Compare the size of each fleet with its peak use
     #[command(alias = "utilization")]
-    Utilisation(crate::commands::utilisation::Fleets),
+    Utilisation(utilisation::Fleets),
     /// List the medical devices that would lose a server, switch or access point
-    Impact(crate::commands::utilisation::Impact),
+    Impact(utilisation::Impact),
     /// Sync with an inventory, a ticket system or a threat feed
-    Connectors(crate::commands::connectors::Args),
+    Connectors(connectors::Args),
     /// Assign updates, recalls and responses, and follow them device by device
-    Work(crate::commands::work::Args),
+    Work(work::Args),
     /// List who changed which finding, device, work item or policy
-    Activity(crate::commands::activity::Args),
+    Activity(activity::Args),
     /// Invite people, set their roles and teams, and disable them
-    People(crate::commands::people::Args),
+    People(people::Args),
     /// Sign in, so that later commands need no --server or --token
-    Login(crate::commands::login::Args),
+    Login(login::Args),
     /// Revoke and forget the token that login stored
     #[command(after_help = "Example:\n  wardmesh logout")]
     Logout,
     /// Filter, sort and group any list: devices, findings, connections and more
-    List(crate::commands::lists::Args),
-    /// Print the version
-    #[command(hide = true)]
-    Version,
+    List(lists::Args),
     /// Save, share, watch and schedule lists and the report
-    Views(crate::commands::views::Args),
-    /// Review a model: devices, advisories, recalls and what newer firmware adds
-    #[command(hide = true)]
-    Model(crate::commands::models::Args),
+    Views(views::Args),
     /// Review a model, and link it to the products that vulnerability sources name
-    Models(crate::commands::product_links::Args),
+    Models(product_links::Args),
     /// List the latest changes of labels and findings, or undo one
-    Undo(crate::commands::undo::Args),
+    Undo(undo::Args),
     /// Manage the site contacts that response cards show
     Contacts(contacts::Args),
     /// Practise incident response in timed exercises with a debrief
-    #[command(alias = "drill")]
     Drills(drills::Args),
     /// Send findings to webhooks, chat, e-mail, a SIEM or Alertmanager
     #[command(alias = "notifications")]
     Sinks(sinks::Args),
     /// Rank devices by risk, with the reasons and what to do
     Risks(Box<risks::Args>),
-    #[command(flatten)]
-    Other(Command),
-}
-
-/// A command line with one of the commands in [`Command`].
-#[derive(Debug, Parser)]
-#[command(name = "wardmesh", version, arg_required_else_help = true)]
-pub struct Arguments {
-    /// What to do.
-    #[command(subcommand)]
-    pub command: Command,
-}
-
-/// What `wardmesh` can be asked to do.
-#[derive(Debug, Subcommand)]
-pub enum Command {
-    /// What asks a cluster.
-    #[command(flatten)]
-    Ask(Box<Ask>),
-    /// Generate a pcap file of synthetic hospital traffic
-    #[command(after_help = "Examples:\n  wardmesh simulate -o site-a.pcap --site a --seed 1\n  \
-        wardmesh simulate -o core.pcap --view routed\n  \
-        wardmesh simulate -o large.pcap --devices 500 --minutes 60 --rate 10")]
-    #[cfg(feature = "sensor")]
-    Simulate(simulate::Args),
-    /// Create certificate authorities (CAs) and TLS certificates for a cluster
-    Certs(certs::Args),
-    /// Validate or print an aggregator node's configuration
-    #[command(
-        subcommand,
-        after_help = "Example:\n  wardmesh config check --config /etc/wardmesh-aggregator/aggregator.toml\n\n\
-        For a sensor, use 'wardmesh-sensor config check'."
-    )]
-    Config(wardmesh_node::cli::ConfigCommand),
-    /// Run a local demo with three nodes, three sites and synthetic traffic
-    #[command(after_help = demo::EXAMPLES)]
-    #[cfg(feature = "sensor")]
-    Demo(demo::Args),
-    /// Print a shell completion script
-    #[command(after_help = "Examples:\n  \
-        wardmesh completions bash > /usr/share/bash-completion/completions/wardmesh\n  \
-        wardmesh completions zsh > \"${fpath[1]}/_wardmesh\"\n  \
-        wardmesh completions fish > ~/.config/fish/completions/wardmesh.fish")]
-    Completions(manual::Completions),
-    /// Generate man pages
-    #[command(after_help = "Example:\n  wardmesh man /usr/local/share/man/man1")]
-    Man(manual::Man),
-    /// Run a sensor command
-    #[command(subcommand, hide = true)]
-    #[cfg(feature = "sensor")]
-    Sensor(wardmesh_sensor::cli::Command),
-    /// Run an aggregator command
-    #[command(subcommand, hide = true)]
-    Node(wardmesh_node::cli::Command),
-}
-
-/// What a cluster can be asked.
-#[derive(Debug, Subcommand)]
-pub enum Ask {
     /// Summarise cluster health, sites, sensors, devices and findings
     #[command(after_help = status::EXAMPLES)]
     Status(status::Args),
@@ -199,9 +129,6 @@ pub enum Ask {
     /// Rank vulnerable devices by risk and record dispositions
     #[command(alias = "vulnerabilities")]
     Exposures(exposures::Args),
-    /// Suppress findings until an expiry time
-    #[command(hide = true)]
-    Suppressions(suppressions::Args),
     /// Search the event history for indicators of compromise (IOCs)
     Hunts(hunts::Args),
     /// Learn, simulate, approve and export segmentation policies and virtual patches
@@ -239,38 +166,121 @@ pub enum Ask {
     Doctor(doctor::Args),
     /// Create a support bundle
     Debug(debug::Args),
+    /// Generate a pcap file of synthetic hospital traffic
+    #[command(after_help = "Examples:\n  wardmesh simulate -o site-a.pcap --site a --seed 1\n  \
+        wardmesh simulate -o core.pcap --view routed\n  \
+        wardmesh simulate -o large.pcap --devices 500 --minutes 60 --rate 10")]
+    #[cfg(feature = "sensor")]
+    Simulate(simulate::Args),
+    /// Create certificate authorities (CAs) and TLS certificates for a cluster
+    Certs(certs::Args),
+    /// Validate or print an aggregator node's configuration
+    #[command(
+        subcommand,
+        after_help = "Example:\n  wardmesh config check --config /etc/wardmesh-aggregator/aggregator.toml\n\n\
+        For a sensor, use 'wardmesh-sensor config check'."
+    )]
+    Config(wardmesh_node::cli::ConfigCommand),
+    /// Run a local demo with three nodes, three sites and synthetic traffic
+    #[command(after_help = demo::EXAMPLES)]
+    #[cfg(feature = "sensor")]
+    Demo(demo::Args),
+    /// Print a shell completion script
+    #[command(after_help = "Examples:\n  \
+        wardmesh completions bash > /usr/share/bash-completion/completions/wardmesh\n  \
+        wardmesh completions zsh > \"${fpath[1]}/_wardmesh\"\n  \
+        wardmesh completions fish > ~/.config/fish/completions/wardmesh.fish")]
+    Completions(manual::Completions),
+    /// Generate man pages
+    #[command(after_help = "Example:\n  wardmesh man /usr/local/share/man/man1")]
+    Man(manual::Man),
+    /// Run a sensor command
+    #[command(subcommand, hide = true)]
+    #[cfg(feature = "sensor")]
+    Sensor(wardmesh_sensor::cli::Command),
+    /// Run an aggregator command
+    #[command(subcommand, hide = true)]
+    Node(wardmesh_node::cli::Command),
 }
 
-impl Ask {
-    /// Carries it out; data goes to `out`, remarks to standard error.
-    ///
-    /// # Errors
-    /// [`Failure`]: of the cluster, of the way to it, or of the output.
-    pub fn run(&self, out: &mut dyn Write) -> Result<(), Failure> {
-        match self {
-            Self::Status(args) => status::run(args, out),
-            Self::Devices(args) => devices::run(args, out),
-            Self::Findings(args) => findings::run(args, out),
-            Self::Advisories(args) => advisories::run(args, out),
-            Self::Exposures(args) => exposures::run(args, out),
-            Self::Suppressions(args) => suppressions::run(args, out),
-            Self::Hunts(args) => hunts::run(args, out),
-            Self::Policies(args) => policies::run(args, out),
-            Self::Pack(args) => packs::run(args, out),
-            Self::Flows(args) => flows::run(args, out),
-            Self::Events(args) => events::run(args, out),
-            Self::Sites(args) => sites::run(args, out),
-            Self::Sensors(args) => sensors::run(args, out),
-            Self::Token(args) => tokens::run(args, out),
-            Self::Credentials(args) => credentials::run(args, out),
-            Self::Whoami(args) => credentials::who_am_i(args, out),
-            Self::Audit(args) => audit::run(args, out),
-            Self::Cluster(args) => cluster::run(args, out),
-            Self::Snapshot(args) => snapshot::run(args, out),
-            Self::Top(args) => top::run(args, out),
-            Self::Doctor(args) => doctor::run(args, out),
-            Self::Debug(args) => debug::run(args, out),
-        }
+impl Command {
+    /// Writes data to `out` and remarks to standard error. A node or a sensor reports its own errors, and has its own exit codes.
+    pub(crate) fn run(self, out: &mut dyn Write) -> Result<ExitCode, Failure> {
+        let done = match self {
+            #[cfg(feature = "sensor")]
+            Self::Analyze(args) => analyze::run(&args, out),
+            Self::Detection(args) => detection::run(&args, out),
+            Self::Exceptions(args) => exceptions::run(&args, out),
+            Self::Overview(args) => overview::run(&args, out),
+            Self::Groups(args) => groups::run(&args, out),
+            Self::Networks(args) => networks::run(&args, out),
+            Self::LookAlikes(args) => look_alikes::run(&args, out),
+            Self::Questions(args) => questions::run(&args, out),
+            Self::Sboms(args) => sboms::run(&args, out),
+            Self::Scans(args) => scans::run(&args, out),
+            Self::Recalls(args) => recalls::run(&args, out),
+            Self::RemoteAccess(args) => remote_access::run(&args, out),
+            Self::Report(args) => report::run(&args, out),
+            Self::Guides(args) => guides::run(&args, out),
+            Self::Fields(args) => fields::run(&args, out),
+            Self::Utilisation(args) => utilisation::fleets(&args, out),
+            Self::Impact(args) => utilisation::impact(&args, out),
+            Self::Connectors(args) => connectors::run(&args, out),
+            Self::Work(args) => work::run(&args, out),
+            Self::Activity(args) => activity::run(&args, out),
+            Self::People(args) => people::run(&args, out),
+            Self::Login(args) => login::run(&args, out),
+            Self::List(args) => lists::run(&args, out),
+            Self::Views(args) => views::run(&args, out),
+            Self::Models(args) => product_links::run(&args, out),
+            Self::Undo(args) => undo::run(&args, out),
+            Self::Contacts(args) => contacts::run(&args, out),
+            Self::Drills(args) => drills::run(&args, out),
+            Self::Sinks(args) => sinks::run(&args, out),
+            Self::Risks(args) => risks::run(&args, out),
+            Self::Status(args) => status::run(&args, out),
+            Self::Devices(args) => devices::run(&args, out),
+            Self::Findings(args) => findings::run(&args, out),
+            Self::Advisories(args) => advisories::run(&args, out),
+            Self::Exposures(args) => exposures::run(&args, out),
+            Self::Hunts(args) => hunts::run(&args, out),
+            Self::Policies(args) => policies::run(&args, out),
+            Self::Pack(args) => packs::run(&args, out),
+            Self::Flows(args) => flows::run(&args, out),
+            Self::Events(args) => events::run(&args, out),
+            Self::Sites(args) => sites::run(&args, out),
+            Self::Sensors(args) => sensors::run(&args, out),
+            Self::Token(args) => tokens::run(&args, out),
+            Self::Credentials(args) => credentials::run(&args, out),
+            Self::Whoami(args) => credentials::who_am_i(&args, out),
+            Self::Audit(args) => audit::run(&args, out),
+            Self::Cluster(args) => cluster::run(&args, out),
+            Self::Snapshot(args) => snapshot::run(&args, out),
+            Self::Top(args) => top::run(&args, out),
+            Self::Doctor(args) => doctor::run(&args, out),
+            Self::Debug(args) => debug::run(&args, out),
+            Self::Logout => login::logout(out),
+            Self::Certs(args) => certs::run(&args, out),
+            Self::Completions(args) => manual::complete(&args, commands(), out),
+            Self::Man(args) => manual::pages(&args, commands()),
+            #[cfg(feature = "sensor")]
+            Self::Serve(args) => serve::run(args),
+            #[cfg(feature = "sensor")]
+            Self::Demo(args) => demo::run(&args),
+            #[cfg(feature = "sensor")]
+            Self::Simulate(args) => simulate::run(&args).map_err(Failure::from),
+            #[cfg(feature = "sensor")]
+            Self::Sensor(command) => return Ok(wardmesh_sensor::cli::run(command)),
+            Self::Node(command) => return Ok(wardmesh_node::cli::run(command)),
+            Self::Config(command) => {
+                return Ok(wardmesh_node::cli::run(wardmesh_node::cli::Command::Config(command)));
+            }
+        };
+        // What was written before a failure is printed still.
+        let flushed = out.flush();
+        done?;
+        flushed?;
+        Ok(ExitCode::SUCCESS)
     }
 }
 
@@ -305,148 +315,26 @@ pub fn run() -> ExitCode {
         .any(|argument| wardmesh_common::wording::has_private_key(&argument.to_string_lossy()))
     {
         let message = "an argument holds a private key: give a recipient as its public key (age1…), and --identity as a file";
-        return exit(Err(Failure::Usage(message.to_owned()))).into();
+        return exit(&Failure::Usage(message.to_owned()));
     }
     let matches = match crate::access::stored::parse(program) {
         Ok(matches) => matches,
-        Err(cause) => return exit(Err(cause.into())).into(),
+        Err(cause) => return exit(&cause.into()),
     };
     let program = Program::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let command = match program.command {
-        #[cfg(feature = "sensor")]
-        Top::Analyze(args) => return exit(printed(|out| analyze::run(&args, out))).into(),
-        #[cfg(feature = "sensor")]
-        Top::Serve(args) => return exit(serve::run(args)).into(),
-        Top::Detection(args) => {
-            return exit(printed(|out| detection::run(&args, out))).into();
-        }
-        Top::Exceptions(args) => {
-            return exit(printed(|out| exceptions::run(&args, out))).into();
-        }
-        Top::Patches(args) => {
-            return exit(printed(|out| patches::run(&args, out))).into();
-        }
-        Top::Overview(args) => {
-            return exit(printed(|out| crate::commands::overview::run(&args, out))).into();
-        }
-        Top::Groups(args) => return exit(printed(|out| groups::run(&args, out))).into(),
-        Top::Networks(args) => return exit(printed(|out| networks::run(&args, out))).into(),
-        Top::LookAlikes(args) => {
-            return exit(printed(|out| crate::commands::look_alikes::run(&args, out))).into();
-        }
-        Top::Questions(args) => return exit(printed(|out| questions::run(&args, out))).into(),
-        Top::Sboms(args) => {
-            return exit(printed(|out| sboms::run(&args, out))).into();
-        }
-        Top::Scans(args) => return exit(printed(|out| scans::run(&args, out))).into(),
-        Top::Recalls(args) => {
-            return exit(printed(|out| recalls::run(&args, out))).into();
-        }
-        Top::RemoteAccess(args) => {
-            return exit(printed(|out| remote_access::run(&args, out))).into();
-        }
-        Top::Report(args) => {
-            return exit(printed(|out| report::run(&args, out))).into();
-        }
-        Top::Guides(args) => {
-            return exit(printed(|out| guides::run(&args, out))).into();
-        }
-        Top::Fields(args) => {
-            return exit(printed(|out| crate::commands::fields::run(&args, out))).into();
-        }
-        Top::Utilisation(args) => {
-            return exit(printed(|out| crate::commands::utilisation::fleets(&args, out))).into();
-        }
-        Top::Impact(args) => {
-            return exit(printed(|out| crate::commands::utilisation::impact(&args, out))).into();
-        }
-        Top::Connectors(args) => {
-            return exit(printed(|out| crate::commands::connectors::run(&args, out))).into();
-        }
-        Top::Work(args) => {
-            return exit(printed(|out| crate::commands::work::run(&args, out))).into();
-        }
-        Top::Activity(args) => {
-            return exit(printed(|out| crate::commands::activity::run(&args, out))).into();
-        }
-        Top::People(args) => {
-            return exit(printed(|out| crate::commands::people::run(&args, out))).into();
-        }
-        Top::Login(args) => {
-            return exit(printed(|out| crate::commands::login::run(&args, out))).into();
-        }
-        Top::Logout => return exit(printed(crate::commands::login::logout)).into(),
-        Top::List(args) => {
-            return exit(printed(|out| crate::commands::lists::run(&args, out))).into();
-        }
-        Top::Version => {
-            return exit(printed(|out| Ok(write!(out, "{}", commands().render_version())?))).into();
-        }
-        Top::Views(args) => {
-            return exit(printed(|out| crate::commands::views::run(&args, out))).into();
-        }
-        Top::Models(args) => {
-            return exit(printed(|out| crate::commands::product_links::run(&args, out))).into();
-        }
-        Top::Model(args) => {
-            return exit(printed(|out| crate::commands::models::run(&args, out))).into();
-        }
-        Top::Undo(args) => {
-            return exit(printed(|out| crate::commands::undo::run(&args, out))).into();
-        }
-        Top::Contacts(args) => {
-            return exit(printed(|out| contacts::run(&args, out))).into();
-        }
-        Top::Drills(args) => {
-            return exit(printed(|out| drills::run(&args, out))).into();
-        }
-        Top::Sinks(args) => return exit(printed(|out| sinks::run(&args, out))).into(),
-        Top::Risks(args) => return exit(printed(|out| risks::run(&args, out))).into(),
-        Top::Other(command) => command,
-    };
-    let done = match command {
-        Command::Ask(ask) => printed(|out| ask.run(out)),
-        #[cfg(feature = "sensor")]
-        Command::Simulate(args) => {
-            simulate::run_view(&args, simulate::chosen_view(&matches)).map_err(Failure::from)
-        }
-        Command::Certs(args) => printed(|out| certs::run(&args, out)),
-        #[cfg(feature = "sensor")]
-        Command::Demo(args) => demo::run(&args),
-        Command::Completions(args) => {
-            printed(|out| manual::complete(&args, Program::command(), out))
-        }
-        Command::Man(args) => manual::pages(&args, Program::command()),
-        #[cfg(feature = "sensor")]
-        Command::Sensor(command) => return wardmesh_sensor::cli::run_parsed(command, &matches),
-        Command::Node(command) => return wardmesh_node::cli::run_parsed(command, &matches),
-        Command::Config(command) => {
-            let command = wardmesh_node::cli::Command::Config(command);
-            return wardmesh_node::cli::run_parsed(command, &matches);
-        }
-    };
-    exit(done).into()
-}
-
-/// Runs a command on buffered standard output. What was written before a failure is printed still.
-fn printed(run: impl FnOnce(&mut dyn Write) -> Result<(), Failure>) -> Result<(), Failure> {
-    let mut out = BufWriter::new(io::stdout().lock());
-    let done = run(&mut out);
-    let flushed = out.flush();
-    if flushed.is_err() {
-        // What is buffered has no reader; dropping the writer must not try it again.
-        let _unread = out.into_parts();
-    }
-    done.and(flushed.map_err(Failure::from))
+    let mut out = BufWriter::new(io::stdout());
+    let done = program.command.run(&mut out);
+    // What is still buffered has no reader; dropping the writer must not try it again.
+    let _unread = out.into_parts();
+    done.unwrap_or_else(|failure| exit(&failure))
 }
 
 /// The exit code, after a line about what failed.
-fn exit(done: Result<(), Failure>) -> Exit {
-    let Err(failure) = done else { return Exit::Ok };
+fn exit(failure: &Failure) -> ExitCode {
     if failure.exit() != Exit::Ok {
-        tell(&failure);
+        tell(failure);
     }
-    failure.exit()
+    failure.exit().into()
 }
 
 /// A server's words stay on one line, however many it sent; our own may take several.
@@ -484,8 +372,8 @@ mod tests {
 
     #[test]
     fn flags_of_access_come_after_the_verb() {
-        let line = "wardmesh devices list --site a --server http://x:1,y:2 -o ndjson --token t";
-        let parsed = Arguments::try_parse_from(line.split(' ')).unwrap();
+        let line = "wardmesh devices count --site a --server http://x:1,y:2 -o ndjson --token t";
+        let parsed = Program::try_parse_from(line.split(' ')).unwrap();
         let text = format!("{parsed:?}");
         assert!(text.contains("http://x:1") && text.contains("http://y:2"), "{text}");
         assert!(text.contains("Ndjson"), "{text}");
@@ -493,9 +381,9 @@ mod tests {
 
     #[test]
     fn spans_ago_are_values_not_flags() {
-        for line in ["devices list --seen-since -24h", "events list --since=-1h --until -5m"] {
+        for line in ["devices count --seen-since -24h", "events list --since=-1h --until -5m"] {
             let line = format!("wardmesh {line}");
-            assert!(Arguments::try_parse_from(line.split(' ')).is_ok(), "{line}");
+            assert!(Program::try_parse_from(line.split(' ')).is_ok(), "{line}");
         }
     }
 }

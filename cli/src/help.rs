@@ -89,7 +89,7 @@ mod tests {
     fn a_terminal_gets_one_filter_flag_in_place_of_one_for_each_field() {
         let program = without_field_flags(crate::cli::commands());
         let help = program
-            .try_get_matches_from(["wardmesh", "devices", "list", "--help"])
+            .try_get_matches_from(["wardmesh", "devices", "count", "--help"])
             .unwrap_err()
             .to_string();
         assert!(
@@ -109,15 +109,29 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_words_and_the_released_names_lead_to_their_commands() {
+    fn the_documented_aliases_lead_to_their_commands() {
         let program = crate::cli::commands();
         for (word, name) in [
             ("backup", "snapshot"),
             ("alerts", "findings"),
             ("vulnerabilities", "exposures"),
-            ("patches", "patches"),
+            ("notifications", "sinks"),
+            ("api-tokens", "credentials"),
+            ("enrolment-tokens", "token"),
         ] {
             assert_eq!(program.find_subcommand(word).map(Command::get_name), Some(name));
         }
+    }
+
+    #[test]
+    fn only_the_other_programs_are_hidden() {
+        fn hidden(command: &Command) -> Vec<&str> {
+            let each = command.get_subcommands().flat_map(|below| match below.is_hide_set() {
+                true => vec![below.get_name()],
+                false => hidden(below),
+            });
+            each.collect()
+        }
+        assert_eq!(hidden(&crate::cli::commands()), ["sensor", "node"]);
     }
 }

@@ -7,22 +7,6 @@
 //!
 //! Data goes to standard output and everything else to standard error. The exit code gives the kind of failure
 //! ([`failure::Exit`]).
-//!
-//! # Example
-//!
-//! A command is parsed into its `Args`, and writes to any output:
-//!
-//! ```
-//! use clap::{CommandFactory, Parser};
-//! use wardmesh_cli::cli::{Arguments, Command};
-//!
-//! let Command::Completions(args) = Arguments::parse_from(["wardmesh", "completions", "bash"]).command else {
-//!     unreachable!()
-//! };
-//! let mut script = Vec::new();
-//! wardmesh_cli::manual::complete(&args, Arguments::command(), &mut script).unwrap();
-//! assert!(String::from_utf8(script).unwrap().contains("devices"));
-//! ```
 
 pub mod access;
 pub mod api;
@@ -47,5 +31,5 @@ pub use cli::run;
 pub use commands::{
     advisories, audit, certs, cluster, credentials, debug, demo, devices, doctor, events,
     exposures, findings, flows, hunts, manual, packs, policies, sensors, sites, snapshot, status,
-    suppressions, tokens, top,
+    tokens, top,
 };

@@ -29,16 +29,9 @@ pub enum Format {
     Ndjson,
     /// Print the table's columns as CSV
     Csv,
-}
-
-/// Whether a person reads a table, so that a change may be confirmed in one line.
-pub(crate) fn is_for_terminal(format: Format) -> bool {
-    format == Format::Table && io::IsTerminal::is_terminal(&io::stdout()) && !cfg!(test)
-}
-
-/// The current wording on a terminal, and the released one in redirected output, on which scripts rely.
-pub(crate) fn worded(current: &'static str, released: &'static str) -> &'static str {
-    if is_for_terminal(Format::Table) { current } else { released }
+    /// FHIR R4 Device resources. Only the commands about devices offer it.
+    #[value(skip)]
+    Fhir,
 }
 
 /// One column of a list, one line of a single thing.
@@ -164,7 +157,7 @@ impl<'a> Lister<'a> {
             Format::Ndjson => {
                 items.iter().try_for_each(|item| json(item, Format::Ndjson, self.out))?
             }
-            Format::Json => self.held.extend(items),
+            Format::Json | Format::Fhir => self.held.extend(items),
             Format::Csv if !items.is_empty() => records(self.rows.drain(..).chain(rows), self.out)?,
             Format::Csv | Format::Table => self.rows.extend(rows),
         }
@@ -178,7 +171,7 @@ impl<'a> Lister<'a> {
     pub fn finish(self) -> io::Result<()> {
         match self.format {
             Format::Ndjson => Ok(()),
-            Format::Json => json(&Value::Array(self.held), Format::Json, self.out),
+            Format::Json | Format::Fhir => json(&Value::Array(self.held), Format::Json, self.out),
             Format::Csv => records(self.rows, self.out),
             Format::Table => {
                 let mut table = Table::default();
@@ -265,30 +258,13 @@ fn records(rows: impl IntoIterator<Item = Vec<String>>, out: &mut dyn Write) -> 
 /// # Errors
 /// Where `out` cannot be written.
 pub fn thing(thing: &Value, format: Format, out: &mut dyn Write) -> io::Result<()> {
-    let members = match thing {
-        Value::Object(members) if format == Format::Csv => {
-            return records(
-                [members.keys().cloned().collect(), members.values().map(text).collect()],
-                out,
-            );
+    match (thing, format) {
+        (Value::Object(members), Format::Csv) => {
+            records([members.keys().cloned().collect(), members.values().map(text).collect()], out)
         }
-        Value::Object(members) if is_for_terminal(format) => {
-            return summary::lines(&summary::members(members), out);
-        }
-        Value::Object(members) if format == Format::Table => members,
-        _ => return json(thing, format, out),
-    };
-    let mut table = Table::default();
-    for (name, value) in members {
-        match value {
-            Value::Array(values) if values.iter().any(Value::is_object) => {
-                let names = std::iter::once(name.as_str()).chain(std::iter::repeat("  "));
-                names.zip(values).for_each(|(name, value)| table.row([name, &text(value)]));
-            }
-            _ => table.row([name.as_str(), &text(value)]),
-        }
+        (Value::Object(members), Format::Table) => summary::lines(&summary::members(members), out),
+        _ => json(thing, format, out),
     }
-    table.write(out)
 }
 
 /// Writes a value as JSON: indented, or as one line.
@@ -298,7 +274,9 @@ pub fn thing(thing: &Value, format: Format, out: &mut dyn Write) -> io::Result<(
 pub fn json(value: &Value, format: Format, out: &mut dyn Write) -> io::Result<()> {
     let text = match format {
         Format::Ndjson => serde_json::to_string(value)?,
-        Format::Json | Format::Table | Format::Csv => serde_json::to_string_pretty(value)?,
+        Format::Json | Format::Fhir | Format::Table | Format::Csv => {
+            serde_json::to_string_pretty(value)?
+        }
     };
     writeln!(out, "{}", visible_json(&text))
 }

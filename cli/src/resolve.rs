@@ -62,11 +62,7 @@ pub(crate) fn check_filters(client: &Client, query: &Query, has_rows: bool) -> R
         sites.iter().try_for_each(|site| one_of("site", site, &known))?;
     }
     if let Some(classes) = doubtful("class") {
-        let all = match client.get("/api/v1/devices/classes", &[]) {
-            // An older server takes `classes` for a malformed device ID.
-            Err(Failure::Problem(problem)) if problem.status == 400 => return Ok(()),
-            answer => answer?,
-        };
+        let all = client.get("/api/v1/devices/classes", &[])?;
         let known: Vec<_> = all["classes"].as_array().into_iter().flatten().map(text).collect();
         classes.iter().try_for_each(|class| one_of("class", class, &known))?;
     }

@@ -175,48 +175,31 @@ pub struct Args {
     /// Start the capture at this time (RFC 3339)
     #[arg(long, value_name = "TIME", default_value = "2026-01-05T08:00:00Z", value_parser = start)]
     pub start: Timestamp,
+    /// Simulate a hospital with departments and choose where it is captured
+    #[arg(long, value_name = "VIEW")]
+    view: Option<View>,
+    /// Add a routine operation or an attack (repeatable; needs --view)
+    #[arg(long, value_name = "EPISODE", requires = "view", value_delimiter = ',')]
+    episode: Vec<Episode>,
+    /// Add logons, backups, patching, a help desk, a proxy and a day ward, by the UTC calendar (needs --view)
+    #[arg(long, requires = "view")]
+    ordinary_it: bool,
+    /// Add pumps, beds, cabinets and badges that never name themselves (needs --view)
+    #[arg(long, requires = "view")]
+    fleets: bool,
 }
 
-/// Adds `--view` and the flags that need it to the command. [`Args`] is public and exhaustive, so it cannot hold the flags.
-pub(crate) fn with_view_flag(command: clap::Command) -> clap::Command {
-    let flag = clap::Arg::new("view").long("view").value_name("VIEW");
-    let help = "Simulate a hospital with departments and choose where it is captured";
-    let episode = clap::Arg::new("episode")
-        .long("episode")
-        .value_name("EPISODE")
-        .requires("view")
-        .action(clap::ArgAction::Append)
-        .value_delimiter(',')
-        .value_parser(clap::value_parser!(Episode))
-        .help("Add a routine operation or an attack (repeatable; needs --view)");
-    let it = clap::Arg::new("ordinary-it")
-        .long("ordinary-it")
-        .requires("view")
-        .action(clap::ArgAction::SetTrue)
-        .help("Add logons, backups, patching, a help desk, a proxy and a day ward, by the UTC calendar (needs --view)");
-    let fleets = clap::Arg::new("fleets")
-        .long("fleets")
-        .requires("view")
-        .action(clap::ArgAction::SetTrue)
-        .help("Add pumps, beds, cabinets and badges that never name themselves (needs --view)");
-    let view = flag.value_parser(clap::value_parser!(View)).help(help);
-    command.args([view, episode, it, fleets])
-}
-
-/// The values of `simulate --view` and the flags that need it on the program's command line.
-pub(crate) fn chosen_view(program: &clap::ArgMatches) -> Option<(View, Vec<Episode>)> {
-    let flags = program.subcommand_matches("simulate")?;
-    Some((
-        *flags.get_one("view")?,
-        flags
-            .get_many("episode")
-            .into_iter()
-            .flatten()
-            .copied()
-            .chain(flags.get_flag("ordinary-it").then_some(Episode::OrdinaryIt))
-            .chain(flags.get_flag("fleets").then_some(Episode::Fleets))
-            .collect(),
-    ))
+impl Args {
+    fn episodes(&self) -> Vec<Episode> {
+        let mut episodes = self.episode.clone();
+        if self.ordinary_it {
+            episodes.push(Episode::OrdinaryIt);
+        }
+        if self.fleets {
+            episodes.push(Episode::Fleets);
+        }
+        episodes
+    }
 }
 
 impl From<&Args> for Scenario {
@@ -238,14 +221,9 @@ impl From<&Args> for Scenario {
 ///
 /// When the file cannot be written; the message names it.
 pub fn run(args: &Args) -> anyhow::Result<()> {
-    run_view(args, None)
-}
-
-/// As [`run`], with the value of `--view`.
-pub(crate) fn run_view(args: &Args, view: Option<(View, Vec<Episode>)>) -> anyhow::Result<()> {
-    let has_fleets = view.as_ref().is_some_and(|(_, episodes)| episodes.contains(&Episode::Fleets));
+    let episodes = args.episodes();
     anyhow::ensure!(
-        !has_fleets || args.devices <= fleets::DEVICES_MAX,
+        !episodes.contains(&Episode::Fleets) || args.devices <= fleets::DEVICES_MAX,
         "--devices {} leaves no addresses for --fleets: use at most {}",
         args.devices,
         fleets::DEVICES_MAX
@@ -254,9 +232,9 @@ pub(crate) fn run_view(args: &Args, view: Option<(View, Vec<Episode>)>) -> anyho
     let file = File::create(&args.output).with_context(|| format!("cannot create {path}"))?;
     let mut out = BufWriter::new(file);
     let scenario = Scenario::from(args);
-    let written = match view {
+    let written = match args.view {
         None => write(&scenario, &mut out),
-        Some((view, episodes)) => write_view(&scenario, view, &episodes, &mut out),
+        Some(view) => write_view(&scenario, view, &episodes, &mut out),
     };
     let counts = written.with_context(|| format!("cannot write {path}"))?;
     let (site, seed) = (&args.site, args.seed);

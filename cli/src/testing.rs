@@ -6,6 +6,11 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
+use clap::Parser;
+
+use crate::cli::Program;
+use crate::failure::Failure;
+
 /// An answer: status and body.
 pub(crate) type Answer = (u16, String);
 
@@ -67,4 +72,12 @@ fn exchange(
         stream,
         "HTTP/1.1 {status} X\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{text}"
     )
+}
+
+/// Runs a command line, whose first word names the program.
+pub(crate) fn run_line<'a>(
+    words: impl IntoIterator<Item = &'a str>,
+    out: &mut Vec<u8>,
+) -> Result<(), Failure> {
+    Program::try_parse_from(words).unwrap().command.run(out).map(drop)
 }

@@ -6,9 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
-use clap::{
-    Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum,
-};
+use clap::{Args, Parser, Subcommand, ValueEnum};
 use wardmesh_common::config::{ConfigError, EXIT_CODE, Layers};
 use wardmesh_common::{shutdown, supervisor, telemetry};
 
@@ -159,9 +157,6 @@ pub enum SpoolCommand {
     },
 }
 
-/// A flag of `config show`. It is no field, because the variant is released.
-const DEFAULTS: &str = "defaults";
-
 /// See [`Command::Config`].
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -172,7 +167,6 @@ pub enum ConfigCommand {
         config: PathBuf,
     },
     /// Print the configuration values that are set
-    #[command(arg = Arg::new(DEFAULTS).long(DEFAULTS).action(ArgAction::SetTrue).help("Also print the defaults of the keys that are not set"))]
     Show {
         /// Read the configuration from this TOML file
         #[arg(short, long, value_name = "FILE", env = "WARDMESH_CONFIG", default_value = INSTALLED)]
@@ -180,6 +174,9 @@ pub enum ConfigCommand {
         /// Show the source of each value
         #[arg(long)]
         origin: bool,
+        /// Also print the defaults of the keys that are not set
+        #[arg(long)]
+        defaults: bool,
     },
 }
 
@@ -194,20 +191,11 @@ struct Arguments {
 /// Reads the command line of `wardmesh-sensor` and carries the command out.
 pub fn start() -> ExitCode {
     wardmesh_common::name_service::use_built_in_services();
-    let matches = Arguments::command().get_matches();
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    run_parsed(arguments.command, &matches)
+    run(Arguments::parse().command)
 }
 
 /// Carries a command out; errors go to standard error.
 pub fn run(command: Command) -> ExitCode {
-    run_parsed(command, &ArgMatches::default())
-}
-
-/// The same, with the flags that the command's type lacks.
-pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
-    let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
-    let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));
     let done = match command {
         Command::Inspect(args) => return exit(inspect(&args)),
         Command::Doctor(args) => return exit(doctor(&args)),
@@ -216,7 +204,9 @@ pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
         Command::Replay(args) => run_sensor(&args.common, &[], Some((args.files, args.speed))),
         Command::Spool(SpoolCommand::Status { config }) => spool_status(&config),
         Command::Config(ConfigCommand::Check { config }) => check(&config),
-        Command::Config(ConfigCommand::Show { config, origin }) => show(&config, origin, defaults),
+        Command::Config(ConfigCommand::Show { config, origin, defaults }) => {
+            show(&config, origin, defaults)
+        }
         Command::ReadSource => worker::read(),
     };
     exit(done.map(|()| 0))
@@ -387,7 +377,7 @@ mod tests {
         let commands = [
             Command::Run(Run { import: Vec::new(), common: common() }),
             Command::Config(ConfigCommand::Check { config: config() }),
-            Command::Config(ConfigCommand::Show { config: config(), origin: true }),
+            Command::Config(ConfigCommand::Show { config: config(), origin: true, defaults: true }),
         ];
         for command in commands {
             let text = format!("{command:?}");

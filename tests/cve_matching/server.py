@@ -53,6 +53,17 @@ class Server:
         finally:
             connection.close()
 
+    def rows(self, path: str) -> list[Json]:
+        """Reads every page of a list."""
+        rows: list[Json] = []
+        query = {"limit": "1000"}
+        while True:
+            page = self.get(path, **query)
+            rows += page["data"]
+            if not (cursor := page["page"].get("next")):
+                return rows
+            query["cursor"] = cursor
+
     def enter(self, fleet: list[Installed]) -> None:
         """SBOMs come first, because each takes longer to import once there is equipment to match."""
         for item in fleet:
@@ -80,7 +91,7 @@ class Server:
         """Reads until two lists have the same length, in case matching lags behind an import."""
         count = -1
         for _ in range(20):
-            rows: list[Json] = json.loads(self.run("exposures", "list", "--all"))
+            rows = self.rows("exposures")
             if len(rows) == count:
                 return rows
             count = len(rows)

@@ -72,11 +72,12 @@ fn the_running_demo_classifies_every_medical_device_and_can_enrol_sensors() {
     let server = words.find_map(|word| word.strip_suffix("/api/v1")).unwrap();
     let arguments = ["token", "create", "--site", "harbour", "--server", server];
     let token = Command::new(PROGRAM).args(arguments).output().unwrap();
-    let arguments = ["devices", "count", "--by", "site,class", "--server", server];
+    let arguments =
+        ["devices", "count", "--by", "site,class", "--seen", "true", "--server", server];
     let counts =
         String::from_utf8(Command::new(PROGRAM).args(arguments).output().unwrap().stdout).unwrap();
-    let arguments = ["devices", "list", "--limit", "1000", "-o", "json", "--server", server];
-    let listed = Command::new(PROGRAM).args(arguments).output().unwrap();
+    let arguments = ["devices", "count", "--seen", "true", "-o", "json", "--server", server];
+    let seen = Command::new(PROGRAM).args(arguments).output().unwrap();
     let arguments = ["list", "devices", "--count", "--server", server];
     let total = Command::new(PROGRAM).args(arguments).output().unwrap();
     let arguments = ["policies", "get", "pumps", "-o", "json", "--server", server];
@@ -94,9 +95,9 @@ fn the_running_demo_classifies_every_medical_device_and_can_enrol_sensors() {
         let row = counts.lines().find(|line| line.split_whitespace().take(2).eq([site, class]));
         row.map_or(0, |row| row.split_whitespace().nth(2).unwrap().parse().unwrap())
     };
-    let listed: Value = serde_json::from_slice(&listed.stdout).unwrap();
+    let seen: Value = serde_json::from_slice(&seen.stdout).unwrap();
     // Its intrusion adds a domain controller.
-    assert_eq!(listed.as_array().unwrap().len(), DEVICES + FLEETS + 1, "{counts}");
+    assert_eq!(seen[0]["count"], DEVICES + FLEETS + 1, "{counts}");
     for (class, expected) in [
         ("ct-scanner", [1, 1, 1]),
         ("dispensing-cabinet", [3, 3, 3]),

@@ -131,7 +131,7 @@ fn a_rate_limited_update_fetches_medical_advisories_first_and_says_what_is_left(
         stored.as_array().unwrap().len() == 1
             && stored[0]["id"].as_str().unwrap().starts_with("ICSMA-")
     );
-    for shown in [desk.run("status", 0).0, desk.run("exposures list", 0).1] {
+    for shown in [desk.run("status", 0).0, desk.run("list exposures", 0).1] {
         assert!(shown.contains("CSAF advisories are partial (2 documents left)"), "{shown}");
     }
 }

@@ -97,7 +97,7 @@ fn a_list_joins_the_devices_that_a_sensor_sees_later() {
     let arguments = ["replay".into(), fixture("seen.pcap").into(), "--speed".into(), "max".into()];
     drained(desk.mesh.start_sensor(&sensor, &arguments).unwrap());
     wait_until("the entries to join", || unseen() == 0);
-    let id = &desk.json("devices list --serial 0014021877", 0)[0]["id"];
+    let id = &desk.json("list devices --filter serial:0014021877", 0)[0]["id"];
     assert!(
         desk.run(&format!("devices evidence {} -o json", id.as_str().unwrap()), 0)
             .0

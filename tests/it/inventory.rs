@@ -50,7 +50,7 @@ fn devices_are_found_ranked_and_exported() {
     fs::copy(&site.capture, ward.0.folder().join("ward.pcap")).unwrap();
     fs::write(ward.0.folder().join("csaf.json"), include_str!("../../cli/demo/advisory.json"))
         .unwrap();
-    assert!(ward.run("devices list", 0, 0).1.contains("no sensor has reported"));
+    assert!(ward.run("list devices", 0, 0).1.contains("no sensor has reported"));
     ward.0.replay_whole(&[site]);
     let pump = ward
         .json("devices label pump-3 --serial SN-4711 --firmware 9.9 --asset-tag =1+1 --os WinXP");
@@ -64,14 +64,14 @@ fn devices_are_found_ranked_and_exported() {
 }
 
 fn finds_by_address(ward: &Ward, pump: &Value) {
-    let (ip, all) = (pump["ips"][0].as_str().unwrap(), ward.rows("devices list").len());
+    let (ip, all) = (pump["ips"][0].as_str().unwrap(), ward.rows("list devices").len());
     ward.text(&format!("networks set --site a {ip}/32 --zone pumps --vlan 77"));
     let vlan = pump["vlans"][0].as_u64().unwrap_or(77);
-    for filter in [format!("--ip {ip}/30"), format!("--vlan {vlan}"), "--zone pumps".into()] {
-        let found = ward.rows(&format!("devices list {filter}"));
+    for filter in [format!("ip:{ip}/30"), format!("vlan:{vlan}"), "zone:pumps".into()] {
+        let found = ward.rows(&format!("list devices --filter {filter}"));
         assert!(found.len() < all && found.iter().any(|one| one["id"] == pump["id"]), "{filter}");
     }
-    assert!(ward.run("devices list", 80, 0).0.contains(ip));
+    assert!(ward.run("list devices --columns ip,class,model", 80, 0).0.contains(ip));
 }
 
 fn finds_by_name(ward: &Ward, pump: &Value) {
@@ -80,13 +80,13 @@ fn finds_by_name(ward: &Ward, pump: &Value) {
     {
         assert_eq!(ward.json(&format!("devices get {name}"))["id"], pump["id"]);
     }
-    assert_eq!(ward.rows("devices list --search n-471")[0]["serial"], "SN-4711");
+    assert_eq!(ward.rows("list devices --filter n-471")[0]["id"], pump["id"]);
     assert!(!ward.rows("events list --device pump-3").is_empty());
     for (line, code, message) in [
-        ("devices list --search zebra", 0, "no results match search 'zebra'"),
-        ("devices list --site a --site harbor", 2, "unknown site 'harbor'"),
+        ("list devices --filter zebra", 0, "no results match filter 'zebra'"),
+        ("devices count --site a --site harbor", 2, "unknown site 'harbor'"),
         ("devices count --class infusion-pmup", 2, "did you mean 'infusion-pump'"),
-        ("devices list --columns colour", 2, "unknown column"),
+        ("list devices --columns colour", 2, "colour"),
         ("devices get ../cluster", 5, "No device"),
         ("devices get dev_1", 2, "dev_1"),
         ("devices get fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX", 2, "fnd_"),
@@ -98,27 +98,30 @@ fn finds_by_name(ward: &Ward, pump: &Value) {
 }
 
 fn counts_pumps_by_firmware(ward: &Ward) {
-    assert_eq!(ward.rows("devices list --class infusion-pump --firmware 9.9").len(), 1);
+    assert_eq!(
+        ward.rows("list devices --filter class:infusion-pump --filter firmware:9.9").len(),
+        1
+    );
     let counts = ward.text("devices count --class infusion-pump --by model,firmware -o csv");
     assert!(counts.starts_with("MODEL,FIRMWARE,COUNT") && counts.contains(",9.9,1,"), "{counts}");
 }
 
 fn exports(ward: &Ward) {
-    let all = ward.text("devices list --columns all -o csv");
+    let all = ward.text("list devices --columns all -o csv");
     assert!(all.lines().next().unwrap().contains(",ssid,tags,fields,notes"), "{all}");
-    let chosen =
-        ward.text("devices list --end-of-life --columns serial,asset-tag,end_of_life -o csv");
+    let chosen = ward.text(
+        "list devices --filter has:end_of_life --columns serial,asset_tag,end_of_life -o csv",
+    );
     assert!(
-        chosen.starts_with("serial,asset_tag,end_of_life\r\n")
-            && chosen.contains("\nSN-4711,'=1+1,2014-04-08\r"),
+        chosen.starts_with("NAME,SERIAL,ASSET TAG,END OF LIFE\r\n")
+            && chosen.contains(",SN-4711,'=1+1,2014-04-08"),
         "{chosen}"
     );
-    let (all, one) =
-        (ward.text("devices list --all -o csv"), ward.text("devices get pump-3 -o csv"));
+    let one = ward.text("devices get pump-3 -o csv");
     assert!(all.lines().count() > 26 && all.contains(",owner,criticality,"), "{all}");
-    assert!(all.lines().next() == one.lines().next() && one.contains(",'=1+1,"), "{one}");
+    assert!(all.starts_with(one.lines().next().unwrap()) && one.contains(",'=1+1,"), "{one}");
     let bundle: Value =
-        serde_json::from_str(&ward.text("devices list -q sn-4711 -o fhir")).unwrap();
+        serde_json::from_str(&ward.text("list devices --filter sn-4711 -o fhir")).unwrap();
     assert_eq!(bundle["entry"][0]["resource"]["serialNumber"], "SN-4711");
 }
 
@@ -158,10 +161,9 @@ fn ranks_a_capture(ward: &Ward) {
 fn changes_several_devices(ward: &Ward) {
     ward.run("devices label pump-1 zebra --asset-tag T-1", 0, 2);
     ward.text("devices label pump-1 pump-2 --vendor Glucolux --model DropGas-2 --firmware 2.0.0");
-    assert_eq!(ward.rows("devices list --model DropGas-2").len(), 2);
-    let exposures = ward.rows("exposures list");
-    let advisory =
-        exposures.iter().find(|one| one["name"] == "pump-1").unwrap()["advisory"].clone();
+    assert_eq!(ward.rows("list devices --filter model:DropGas-2").len(), 2);
+    let exposures = ward.rows("list exposures --filter *");
+    let advisory = ward.rows("devices exposures pump-1")[0]["advisory"].clone();
     let set = |devices: &str, until: &str, code: i32| {
         let advisory = advisory.as_str().unwrap();
         let line = format!(
@@ -170,7 +172,7 @@ fn changes_several_devices(ward: &Ward) {
         ward.run(&line, 0, code).1
     };
     assert!(set("pump-1 pump-3", "30d", 2).contains("'pump-3' has no exposure"));
-    assert_eq!(ward.rows("exposures list"), exposures);
+    assert_eq!(ward.rows("list exposures --filter *"), exposures);
     assert!(set("pump-1 pump-2", "2020-01-01T00:00:00Z", 0).contains("--until is in the past"));
-    assert!(ward.run("devices list --search spare", 0, 0).1.contains("not on the network"));
+    assert_eq!(ward.rows("list devices --filter spare --filter no:seen").len(), 1);
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
+use wardmesh_cli::api::Client;
 use wardmesh_cli::local::ports;
 use wardmesh_common::shutdown::UNTIL_STDIN_CLOSES;
 
@@ -134,6 +135,23 @@ impl Server<'_> {
             .unwrap_or_default()
     }
 
+    /// The API's records of the seen devices, read with the files that the banner names; `null` if that fails.
+    fn devices(&self) -> Value {
+        let banner = self.machine.read("stdout");
+        let file = |flag: &str| {
+            let name = banner.split_whitespace().skip_while(|word| *word != flag).nth(1)?;
+            Some(self.machine.path(name))
+        };
+        let token = fs::read_to_string(file("--token-file").unwrap()).unwrap().trim().to_owned();
+        let mut client =
+            Client::new(vec![self.url().parse().unwrap()], Some(token), None, PATIENCE);
+        if let Some(authority) = file("--ca") {
+            client = client.trusting(&authority.to_str().unwrap().parse().unwrap());
+        }
+        let page = client.get("/api/v1/devices", &[("limit", "1000".to_owned())]);
+        page.map_or_default(|mut page| page["data"].take())
+    }
+
     /// The failed checks of `doctor`, one a line.
     fn failures(&self) -> String {
         let findings = self.ask("doctor")["findings"].take();
@@ -158,7 +176,7 @@ impl Server<'_> {
     }
 
     fn events(&self) -> u64 {
-        events(&self.ask("devices list"))
+        events(&self.devices())
     }
 
     #[track_caller]
@@ -208,8 +226,8 @@ fn one_command_serves_a_private_inventory_that_survives_a_kill() {
     assert_eq!(&message, b"READY=1");
     server.await_events(expected);
     wait_until("the import ends", || machine.read("stderr").contains("capture imported"));
-    let before = (server.ask("devices list"), machine.read("data/admin-token"));
-    machine.run(&format!("devices list --server {}", server.url()), 4);
+    let before = (server.devices(), machine.read("data/admin-token"));
+    machine.run(&format!("list devices --server {}", server.url()), 4);
     assert!(machine.run(&format!("serve --data data {REPLAY}"), 1).contains("in use by another"));
     drop(server);
     wait_until("the sensor exits", || !machine.has_processes());
@@ -218,7 +236,7 @@ fn one_command_serves_a_private_inventory_that_survives_a_kill() {
     fs::rename(machine.path("ward.pcap"), machine.path("renamed.pcap")).unwrap();
     let server = machine.serve("--listen localhost:0 --replay renamed.pcap");
     wait_until("the capture is skipped", || machine.read("stderr").contains("imported before"));
-    assert_eq!((server.ask("devices list"), machine.read("data/admin-token")), before);
+    assert_eq!((server.devices(), machine.read("data/admin-token")), before);
     server.stop();
     assert!(!machine.has_processes());
     assert!(!machine.read("stderr").contains("stopping as leader"));
@@ -311,11 +329,11 @@ fn it_moves_to_another_address_enrols_a_sensor_and_grows_to_three_nodes() {
     let server = first.serve("--listen 127.0.0.2:0");
     replay_remotely(&server, &second);
     assert_eq!(server.events(), second.expected_events());
-    let devices = server.ask("devices list");
+    let devices = server.devices();
     let joined = [&second, &third].map(|machine| server.add_node(machine));
     drop(server);
     for node in &joined {
-        wait_until("the remaining nodes answer", || node.ask("devices list") == devices);
+        wait_until("the remaining nodes answer", || node.devices() == devices);
     }
     first.serve("--listen 127.0.0.2:0").stop();
 }
@@ -332,7 +350,7 @@ fn it_captures_live_and_uses_https_beyond_loopback() {
     chown(machine.folder.path(), Some(65_532), Some(65_532)).unwrap();
     let server = machine.serve(&format!("--interface {TAP}"));
     assert_eq!(server.url(), "http://127.0.0.1:8443");
-    let devices = |server: &Server<'_>| server.ask("devices list").as_array().map_or(0, Vec::len);
+    let devices = |server: &Server<'_>| server.devices().as_array().map_or(0, Vec::len);
     wait_until("devices from the wire", || {
         let played = Command::new("python3")
             .args(["-c", PLAYER, WIRE])

@@ -1,4 +1,4 @@
-//! Commands on a terminal, which `script` of util-linux provides, against their redirected output.
+//! Commands on a terminal, which `script` of util-linux provides, and in a pipe.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -47,43 +47,35 @@ fn headings(table: &str) -> Vec<&str> {
 }
 
 #[test]
-fn the_visible_commands_do_the_work_of_their_hidden_twins() {
+fn commands_list_and_count_alike_on_a_terminal_and_in_a_pipe() {
     let ward = Ward(World::found_small());
     let sites = [ward.0.site(&scenario("a", 26, 5, 1)), ward.0.site(&scenario("b", 26, 5, 1))];
     ward.0.replay_whole(&sites);
     fs::write(ward.0.folder().join("list.csv"), EQUIPMENT).unwrap();
     ward.piped("devices import list.csv --site a");
     wait_until("a finding is raised", || ward.json("list findings")[0].is_object());
-    twins_have_the_columns_of_the_list(&ward);
     a_listed_finding_can_be_acknowledged(&ward);
     the_list_exports_devices(&ward);
     status_counts_as_the_list_does(&ward);
-    exceptions_replace_their_twins(&ward);
-    models_reviews_a_model(&ward);
-    only_a_terminal_has_the_current_words(&ward);
+    exceptions_of_each_kind_are_added_and_ended(&ward);
+    a_pipe_has_the_words_of_a_terminal(&ward);
 }
 
-fn twins_have_the_columns_of_the_list(ward: &Ward) {
-    for kind in ["devices", "findings", "people"] {
-        let twin = ward.shown(&format!("{kind} list"));
-        assert_eq!(headings(&twin), headings(&ward.shown(&format!("list {kind}"))), "{kind}");
-    }
-    let spare = ward.shown("devices list --seen false");
-    assert!(spare.lines().count() == 2 && spare.contains("Spare"), "{spare}");
-    assert!(!ward.shown("devices list").contains("Spare"));
-    assert_eq!(headings(&ward.piped("devices list"))[..3], ["ID", "SITES", "CLASS"]);
+fn seen_device(ward: &Ward) -> String {
+    ward.json("list devices --filter has:seen")[0]["id"].as_str().unwrap().to_owned()
 }
 
 fn a_listed_finding_can_be_acknowledged(ward: &Ward) {
     let queue = ward.shown("list findings");
     assert_eq!(headings(&queue), ["ID", "TITLE", "SEVERITY", "STATUS"]);
     assert_eq!(headings(&ward.shown("list findings --columns rule")), ["ID", "TITLE", "RULE"]);
-    assert_eq!(headings(&ward.piped("list findings"))[0], "TITLE");
+    assert_eq!(headings(&ward.piped("list findings")), headings(&queue));
     let id = queue.lines().nth(1).unwrap().split(' ').next().unwrap();
     ward.piped(&format!("findings ack {id}"));
     assert_eq!(ward.json(&format!("findings get {id}"))["status"], "ack");
     ward.piped(&format!("findings resolve {id}"));
-    assert!(!ward.shown("list findings").contains(id) && ward.shown("findings list").contains(id));
+    assert!(!ward.shown("list findings").contains(id));
+    assert!(ward.piped("list findings --filter status:resolved").contains(id));
 }
 
 fn the_list_exports_devices(ward: &Ward) {
@@ -105,40 +97,45 @@ fn status_counts_as_the_list_does(ward: &Ward) {
     };
     let listed = || ward.piped("list devices --count").trim().parse::<usize>().unwrap();
     wait_until("the counts agree", || total(ward.shown("status")) == listed());
-    assert_eq!(total(ward.piped("status")), listed() - 1);
+    assert_eq!(total(ward.piped("status")), listed());
+    assert_eq!(ward.json("status")["devices"]["total"], listed());
     let counted = ward.shown("devices count");
     assert_eq!(counted.split_whitespace().nth(3), Some(&*listed().to_string()), "{counted}");
-    assert_eq!(ward.json("devices count")[0]["count"], listed() - 1);
+    assert_eq!(ward.json("devices count")[0]["count"], listed());
+    assert_eq!(ward.json("devices count --filter has:seen")[0]["count"], listed() - 1);
 }
 
-fn exceptions_replace_their_twins(ward: &Ward) {
-    let device = ward.json("devices list")[0]["id"].take();
-    let device = device.as_str().unwrap();
+fn exceptions_of_each_kind_are_added_and_ended(ward: &Ward) {
+    let device = ward.json(&format!("devices get {}", seen_device(ward)));
+    let (name, device) = (&device["display_name"], device["id"].as_str().unwrap());
     let now = Timestamp::from_nanos(UNIX_EPOCH.elapsed().unwrap().as_nanos() as u64);
     let until = now.plus(Duration::from_secs(86_400));
     let of_device =
         ward.json(&format!("exceptions add --device {device} --until {until} --reason x"));
-    assert_eq!(ward.json("suppressions list")[0]["device"], device);
+    assert_eq!(ward.json("exceptions list")[0]["who"][0], *name);
     ward.piped(&format!("exceptions add --subject printer --until {until} --reason x"));
-    assert_eq!(ward.json("suppressions list")[0]["subject"], "printer");
+    let suppressions = ward.0.mesh.nodes()[0].client().get("/api/v1/suppressions", &[]).unwrap();
+    assert_eq!(suppressions["data"][0]["subject"], "printer");
     ward.piped(&format!("exceptions end {}", of_device["id"].as_str().unwrap()));
-    ward.piped("detection authorise 10.80.0.20 --role scanner");
+    ward.piped("exceptions add --host 10.80.0.20 --role scanner --reason x");
     let exceptions = ward.json("exceptions list");
     assert_eq!(exceptions.as_array().unwrap().len(), 2, "{exceptions}");
     ward.piped(&format!("exceptions end {}", exceptions[0]["id"].as_str().unwrap()));
-    assert_eq!(ward.json("detection hosts"), serde_json::json!([]));
+    let left = ward.json("exceptions list");
+    assert!(left[0]["kind"] == "suppression" && left[1].is_null(), "{left}");
 }
 
-fn models_reviews_a_model(ward: &Ward) {
-    let released = ward.piped("model Flowline --vendor Invented");
-    assert_eq!(ward.piped("models get Flowline --vendor Invented"), released);
-}
-
-fn only_a_terminal_has_the_current_words(ward: &Ward) {
-    assert!(ward.piped("models get Flowline --vendor Invented").contains("1 listed units"));
-    assert!(ward.piped("overview").contains("Not in the CMMS"));
-    assert!(ward.shown("overview").contains("Not in an equipment list"));
-    assert!(ward.shown("models get Flowline --vendor Invented").contains("1 listed devices"));
-    assert!(headings(&ward.piped("utilisation")).contains(&"UNITS"));
-    assert!(!ward.shown("utilisation").contains("UNITS"));
+fn a_pipe_has_the_words_of_a_terminal(ward: &Ward) {
+    let device = seen_device(ward);
+    for (line, words) in [
+        ("models get Flowline --vendor Invented", "1 listed devices"),
+        ("overview", "Not in an equipment list"),
+        ("utilisation", "DEVICES"),
+        (&*format!("devices get {device}"), "Addresses"),
+        (&*format!("devices label {device} --owner Biomed"), "Labelled 1 device."),
+    ] {
+        for text in [ward.shown(line), ward.piped(line)] {
+            assert!(text.contains(words), "{line}: {text}");
+        }
+    }
 }

@@ -42,7 +42,8 @@ fn a_watch_matches_new_traffic_across_a_failover() {
         counts(&cli(&world, &format!("hunts get {kept}"))) == expected
     });
     assert_eq!(counts(&cli(&world, &format!("hunts get {stopped}"))), expected[..1]);
-    let finding = &cli(&world, "findings list --rule indicator-seen")[0];
+    let id = cli(&world, "list findings --filter rule:indicator-seen")[0]["id"].take();
+    let finding = cli(&world, &format!("findings get {}", id.as_str().unwrap()));
     assert_eq!(finding["count"], expected.iter().sum::<u64>());
     assert_eq!(
         cli(&world, &format!("events get {}", finding["evidence"][0].as_str().unwrap()))["site"],

@@ -1,4 +1,4 @@
-"""Validates `devices list -o fhir` with Medplum's validator and with HL7's JSON schema.
+"""Validates `list devices -o fhir` with Medplum's validator and with HL7's JSON schema.
 
 Usage: WARDMESH_BIN=target/debug python3 tests/system/fhir.py FOLDER
 FOLDER has the npm packages @medplum/core, @medplum/definitions and ajv.
@@ -40,19 +40,21 @@ def errors(bundle: str) -> str:
 def export(folder: str, url: str) -> tuple[str, str]:
     """Returns the bundle of all devices, one of them fully labelled, and an empty bundle."""
 
-    def devices(*words: str) -> str:
+    def wardmesh(*words: str) -> str:
         access = ["--server", url, "--token-file", "data/admin-token"]
-        return subprocess.check_output([PROGRAM, "devices", *words, *access], cwd=folder, text=True)
+        return subprocess.check_output([PROGRAM, *words, *access], cwd=folder, text=True)
 
     deadline = time.monotonic() + 60
-    while len(found := json.loads(devices("list", "-o", "json"))) < 20:
+    while len(found := json.loads(wardmesh("list", "devices", "-o", "json"))) < 20:
         assert time.monotonic() < deadline, "the capture was not replayed"
         time.sleep(0.5)
     labels = ["name", "owner", "location", "serial", "asset-tag", "vendor", "model", "os", "firmware"]
-    devices("label", found[0]["id"], "--lifecycle=retired", *(f'--{name}=Süd\u00a0"7" <b>' for name in labels))
+    flags = [f'--{name}=Süd\u00a0"7" <b>' for name in labels]
+    wardmesh("devices", "label", found[0]["id"], "--lifecycle=retired", *flags)
     # The capture is old, so the retired device has left the default list.
-    lifecycles = [f"--lifecycle={name}" for name in ("discovered", "proposed", "approved", "retired")]
-    return devices("list", "--all", *lifecycles, "-o", "fhir"), devices("list", "--search", "no-such-device", "-o", "fhir")
+    export_of = ["list", "devices", "--all", "-o", "fhir", "--filter"]
+    every_device = "lifecycle:discovered,proposed,approved,retired"
+    return wardmesh(*export_of, every_device), wardmesh(*export_of, "q:no-such-device")
 
 
 def main() -> None:

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{Parser, Subcommand};
 use wardmesh_common::config::{ConfigError, EXIT_CODE, Layers};
 use wardmesh_common::{shutdown, supervisor, telemetry};
 use wardmesh_connectors::clickhouse::History;
@@ -31,10 +31,6 @@ pub enum Command {
     Config(ConfigCommand),
 }
 
-/// The name of the `config show --defaults` flag. It is not a field, because adding one would break
-/// the released enum variant.
-const DEFAULTS: &str = "defaults";
-
 /// See [`Command::Config`].
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -49,7 +45,6 @@ pub enum ConfigCommand {
     #[command(
         after_help = "Example:\n  wardmesh-aggregator config show --config aggregator.toml --origin"
     )]
-    #[command(arg = Arg::new(DEFAULTS).long(DEFAULTS).action(ArgAction::SetTrue).help("Also print the defaults of the keys that are not set"))]
     Show {
         /// Read the configuration from this TOML file
         #[arg(short, long, value_name = "FILE", env = "WARDMESH_CONFIG")]
@@ -57,6 +52,9 @@ pub enum ConfigCommand {
         /// Show the source of each value
         #[arg(long)]
         origin: bool,
+        /// Also print the defaults of the keys that are not set
+        #[arg(long)]
+        defaults: bool,
     },
 }
 
@@ -71,24 +69,17 @@ struct Arguments {
 /// Parses the command line of `wardmesh-aggregator` and runs the command.
 pub fn start() -> ExitCode {
     wardmesh_common::name_service::use_built_in_services();
-    let matches = Arguments::command().get_matches();
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    run_parsed(arguments.command, &matches)
+    run(Arguments::parse().command)
 }
 
 /// Runs a command, and prints any error to standard error.
 pub fn run(command: Command) -> ExitCode {
-    run_parsed(command, &ArgMatches::default())
-}
-
-/// Like [`run`]. Reads the flags that are not fields of [`Command`] from `matches`.
-pub fn run_parsed(command: Command, matches: &ArgMatches) -> ExitCode {
-    let mut levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
-    let defaults = levels.any(|level| matches!(level.try_get_one(DEFAULTS), Ok(Some(true))));
     let done = match command {
         Command::Run { config } => run_node(&config),
         Command::Config(ConfigCommand::Check { config }) => check(&config),
-        Command::Config(ConfigCommand::Show { config, origin }) => show(&config, origin, defaults),
+        Command::Config(ConfigCommand::Show { config, origin, defaults }) => {
+            show(&config, origin, defaults)
+        }
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -163,7 +154,7 @@ mod tests {
         let commands = [
             Command::Run { config: config() },
             Command::Config(ConfigCommand::Check { config: config() }),
-            Command::Config(ConfigCommand::Show { config: config(), origin: true }),
+            Command::Config(ConfigCommand::Show { config: config(), origin: true, defaults: true }),
         ];
         for command in commands {
             let text = format!("{command:?}");

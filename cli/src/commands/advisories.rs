@@ -131,7 +131,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Get { id } => {
             let path = format!("/api/v1/advisories/{}", segment(id));
             let advisory = access.client().get(&path, &[])?;
-            match output::is_for_terminal(access.output) {
+            match access.output == Format::Table {
                 true => Ok(summary::print(&advisory, out)?),
                 false => Ok(output::thing(&advisory, access.output, out)?),
             }

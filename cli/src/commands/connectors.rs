@@ -173,10 +173,7 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
             let mut body = json!(add);
             body["ca"] = add.source_ca.as_deref().map(input::text).transpose()?.into();
             body["site_map"] = add.site_map.iter().cloned().collect();
-            // Older nodes refuse this member.
-            if !add.field.is_empty() {
-                body["fields"] = add.field.iter().cloned().collect();
-            }
+            body["fields"] = add.field.iter().cloned().collect();
             let summary = format!(
                 "Added connector {0}. Preview it with 'wardmesh connectors test {0}', and start it with 'wardmesh connectors sync {0}'.",
                 add.name

@@ -31,11 +31,8 @@ enum Verb {
         site: SiteId,
     },
     /// Add a contact, or change the one with this role and name
-    #[command(
-        alias = "add",
-        after_help = "Example:\n  \
-        wardmesh contacts set north --role clinical --name 'Nursing supervisor' --phone x4400"
-    )]
+    #[command(after_help = "Example:\n  \
+        wardmesh contacts set north --role clinical --name 'Nursing supervisor' --phone x4400")]
     Set {
         #[command(flatten)]
         contact: Key,

@@ -138,11 +138,8 @@ mod tests {
 
     use std::io::Read;
 
-    use clap::Parser;
-
     use super::*;
-    use crate::cli::{Arguments, Command};
-    use crate::testing::Fake;
+    use crate::testing::{Fake, run_line};
 
     #[test]
     fn no_secret_of_a_configuration_is_packed() {
@@ -168,6 +165,7 @@ mod tests {
                 "/api/v1/cluster" => {
                     return (200, json!({"cluster": "c-1", "leader": 1}).to_string());
                 }
+                "/api/v1/totals" => return (200, json!({"by_class": {"pump": 1}}).to_string()),
                 "/api/v1/devices" => json!([{"class": "pump", "name": "PUMP-OF-ROOM-7"}]),
                 _ => json!([]),
             };
@@ -176,8 +174,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("debug.tar.gz");
         let line = ["wardmesh", "debug", "bundle", file.to_str().unwrap(), "--server", &server.url];
-        let Command::Ask(ask) = Arguments::try_parse_from(line).unwrap().command else { panic!() };
-        ask.run(&mut Vec::new()).unwrap();
+        run_line(line, &mut Vec::new()).unwrap();
         let packed = flate2::read::GzDecoder::new(std::fs::File::open(&file).unwrap());
         let mut archive = tar::Archive::new(packed);
         let mut texts = Vec::new();

@@ -75,10 +75,8 @@ const EVIDENCE: &[Column] = &[
     wardmesh list devices --filter site:a\n  \
     wardmesh devices get pump-3\n  \
     wardmesh devices evidence pump-3")]
-#[command(mut_arg("output", fhir::with_fhir))]
+#[command(mut_arg("output", |output| output.value_parser(fhir::formats())))]
 pub struct Args {
-    #[command(flatten)]
-    fhir: fhir::Flag,
     #[command(subcommand)]
     verb: Verb,
     #[command(flatten)]
@@ -87,17 +85,6 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// List, search and export devices
-    #[command(
-        hide = true,
-        after_help = "Examples:\n  wardmesh devices list --search infusomat\n  \
-        wardmesh devices list --class infusion-pump --firmware 2.6.1\n  \
-        wardmesh devices list --subnet 10.20.1.0/24 --sort risk\n  \
-        wardmesh devices list --columns name,serial,firmware,risk\n  \
-        wardmesh devices list --all -o csv > inventory.csv   # every row and field\n  \
-        wardmesh devices list --all -o fhir > bundle.json"
-    )]
-    List(Box<query::List>),
     /// Count devices by model, firmware or any other filter
     #[command(after_help = "Examples:\n  wardmesh devices count --by site,risk\n  \
         wardmesh devices count --class infusion-pump --by model,firmware")]
@@ -171,12 +158,6 @@ enum Verb {
         #[command(flatten)]
         history: super::utilisation::History,
     },
-    /// List the devices at each site that rely on a server
-    #[command(
-        hide = true,
-        after_help = "Example:\n  wardmesh devices dependents pacs-1 --since=-30d"
-    )]
-    Dependents(crate::commands::flows::Dependents),
     /// Merge duplicate devices, such as two interfaces of one machine
     #[command(after_help = "Example:\n  wardmesh devices merge pump-3 \
         10.20.1.8 --reason 'wired and wireless interface of one pump'")]
@@ -261,27 +242,26 @@ enum Verb {
 /// # Errors
 /// [`Failure`]: of the cluster, of the way to it, or of the output.
 pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
-    let (access, is_fhir) = (&args.access, args.fhir.0);
-    if is_fhir && !matches!(args.verb, Verb::List(_) | Verb::Get { .. }) {
+    let access = &args.access;
+    if access.output == Format::Fhir && !matches!(args.verb, Verb::Get { .. }) {
         return Err(Failure::Usage("-o fhir is for `list devices` and `devices get`".to_owned()));
     }
     let client = access.client();
     let path = |device: &str, rest: &str| {
         resolve::any_device(&client, device).map(|id| format!("/api/v1/devices/{id}{rest}"))
     };
-    let show = |device, out| Ok(query::show(device, access.output, is_fhir, out)?);
-    let changed = |device: serde_json::Value, what: &str, out: &mut dyn Write| {
-        match crate::output::is_for_terminal(access.output) {
-            true => Ok(crate::output::wrapped(
-                what,
-                &crate::output::summary::joined(&device, &["/display_name", "/id"], " "),
-                out,
-            )?),
-            false => Ok(query::show(device, access.output, is_fhir, out)?),
-        }
+    let show = |device, out| Ok(query::show(device, access.output, out)?);
+    let changed = |device: serde_json::Value, what: &str, out: &mut dyn Write| match access.output
+        == Format::Table
+    {
+        true => Ok(crate::output::wrapped(
+            what,
+            &crate::output::summary::joined(&device, &["/display_name", "/id"], " "),
+            out,
+        )?),
+        false => Ok(query::show(device, access.output, out)?),
     };
     match &args.verb {
-        Verb::List(list) => list.saved(&client)?.as_ref().unwrap_or(list).run(access, is_fhir, out),
         Verb::Count(count) => count.run(access, out),
         Verb::Get { device } => show(client.get(&path(device, "")?, &[])?, out),
         Verb::Explain { device } => {
@@ -309,10 +289,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Utilisation { device, history } => {
             super::utilisation::device(access, &path(device, "/utilisation")?, history, out)
         }
-        Verb::Dependents(dependents) => dependents.run(access, out),
-        Verb::Label(label)
-            if label.has_filter() || crate::output::is_for_terminal(access.output) =>
-        {
+        Verb::Label(label) if label.has_filter() || access.output == Format::Table => {
             let summary = label.apply_together(&client)?;
             match access.output {
                 crate::output::Format::Table => {
@@ -324,7 +301,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Label(label) => match <[_; 1]>::try_from(label.apply(&client)?) {
             Ok([only]) => show(only, out),
             Err(several) => {
-                let mut lister = crate::output::Lister::new(access.output, columns::TERMINAL, out);
+                let mut lister = crate::output::Lister::new(access.output, columns::TABLE, out);
                 lister.page(several)?;
                 Ok(lister.finish()?)
             }

@@ -17,7 +17,7 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  wardmesh doctor\n  \
     Results: ✓ passed, ! warning, ✗ failed. Exits with 1 if any check fails.\n\
     To diagnose a sensor, run 'wardmesh-sensor doctor' on its host.";
 
-/// See [`crate::cli::Ask::Doctor`].
+/// Arguments of `wardmesh doctor`.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// Also exit with 1 after a warning, such as a check that could not run
@@ -34,7 +34,7 @@ pub struct Args {
 pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let format = match args.access.output {
         Format::Table | Format::Csv => doctor::Format::Text,
-        Format::Json | Format::Ndjson => doctor::Format::Json,
+        Format::Json | Format::Ndjson | Format::Fhir => doctor::Format::Json,
     };
     let mut has_doubt = false;
     let healthy = doctor::report(format, out, |say| {

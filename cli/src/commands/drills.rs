@@ -46,11 +46,8 @@ enum Verb {
     #[command(after_help = "Example:\n  wardmesh drills list")]
     List,
     /// Run an exercise and show the debrief
-    #[command(
-        alias = "start",
-        after_help = "Examples:\n  wardmesh drills run ransomware\n  \
-        wardmesh drills run pump-advisory --choices a,b,c,d,a -o json"
-    )]
+    #[command(after_help = "Examples:\n  wardmesh drills run ransomware\n  \
+        wardmesh drills run pump-advisory --choices a,b,c,d,a -o json")]
     Run {
         /// Select the exercise by name
         exercise: String,
@@ -68,7 +65,7 @@ enum Verb {
         script: Script,
     },
     /// Show a drill's debrief, or its current step
-    #[command(alias = "debrief", after_help = "Example:\n  wardmesh drills show 412")]
+    #[command(after_help = "Example:\n  wardmesh drills show 412")]
     Show {
         /// Select the drill by ID
         id: u64,
@@ -81,7 +78,7 @@ enum Verb {
 #[derive(clap::Args, Debug)]
 struct Script {
     /// Answer with these letters instead of reading standard input
-    #[arg(long, alias = "answers", value_name = "LETTERS", value_delimiter = ',')]
+    #[arg(long, value_name = "LETTERS", value_delimiter = ',')]
     choices: Vec<String>,
 }
 

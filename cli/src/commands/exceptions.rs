@@ -2,13 +2,14 @@
 
 use clap::ArgGroup;
 
-use super::detection::{HOSTS_PATH, ROLES};
-use super::suppressions;
 use crate::api::segment;
 use crate::commands::prelude::*;
 use crate::{list, resolve};
 
 const PATH: &str = "/api/v1/exceptions";
+const HOSTS_PATH: &str = "/api/v1/detection/hosts";
+const ROLES: [&str; 7] =
+    ["scanner", "monitoring", "proxy", "dhcp-server", "dns-server", "router", "pump-server"];
 
 fn or(one: &Value, member: &str, otherwise: &str) -> String {
     Some(at(one, member)).filter(|text| !text.is_empty()).unwrap_or_else(|| otherwise.to_owned())
@@ -25,6 +26,8 @@ const LIST: &[Column] = &[
     Column { heading: "UNTIL", cell: |one| at(one, "/until") },
     Column { heading: "APPLIED", cell: |one| at(one, "/applied") },
     Column { heading: "REASON", cell: |one| at(one, "/reason") },
+    Column { heading: "BY", cell: |one| at(one, "/by") },
+    Column { heading: "HIDES", cell: |one| at(one, "/hidden") },
 ];
 
 #[derive(clap::Args, Debug)]
@@ -128,18 +131,12 @@ fn add(access: &Access, new: &New, out: &mut dyn Write) -> Result<(), Failure> {
         note("findings that were already raised stay open until you resolve them");
         return print(access, list::query([("site", site)]), out);
     }
-    let mut body = json!({"rule": rule, "site": site, "until": until, "reason": reason});
-    // An older node refuses a member that it does not know, even a null one.
-    for (member, value) in [("tz", tz), ("subject", subject)] {
-        if value.is_some() {
-            body[member] = json!(value);
-        }
-    }
+    let mut body =
+        json!({"rule": rule, "site": site, "subject": subject, "until": until, "reason": reason});
     let answer = if let Some(device) = device {
         // Only the route of suppressions takes a device. It answers with the bare number.
         body["device"] = resolve::device(&client, device)?.to_string().into();
-        let mut answer =
-            client.post(&format!("{}?preview={preview}", suppressions::PATH), &body)?;
+        let mut answer = client.post(&format!("/api/v1/suppressions?preview={preview}"), &body)?;
         if let Some(number) = answer["id"].as_u64() {
             answer["id"] = format!("suppression-{number}").into();
         }
@@ -148,6 +145,7 @@ fn add(access: &Access, new: &New, out: &mut dyn Write) -> Result<(), Failure> {
         body["hosts"] = json!(host);
         body["target"] = json!(target);
         body["from"] = json!(from);
+        body["tz"] = json!(tz);
         client.post(&format!("{PATH}?preview={preview}"), &body)?
     };
     match preview {

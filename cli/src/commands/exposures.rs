@@ -2,13 +2,9 @@
 
 mod set;
 
-use std::io::{self, IsTerminal};
-
-use wardmesh_domain::state::vulnerabilities::feeds::Feed;
-
 use crate::commands::prelude::*;
 use crate::feeds;
-use crate::list::{self, repeated};
+use crate::list;
 
 /// Columns for CSV. Scripts rely on their order, so new ones go last.
 pub(crate) const LIST: &[Column] = &[
@@ -36,17 +32,6 @@ pub(crate) const LIST: &[Column] = &[
 const PRIORITY: Column = Column { heading: "PRIORITY", cell: priority };
 const ADVISORY: Column = Column { heading: "ADVISORY", cell: advisory };
 
-/// Columns for a table in a pipe: the first of those for CSV.
-const PIPE: [Column; 17] = {
-    let (mut columns, mut at) = ([PRIORITY; 17], 1);
-    while at < columns.len() {
-        columns[at] = Column { heading: LIST[at].heading, cell: LIST[at].cell };
-        at += 1;
-    }
-    columns[2] = ADVISORY;
-    columns
-};
-
 /// The priority on the scale of the risk score, from 0 to 100.
 pub(crate) fn priority(row: &Value) -> String {
     let score = row["priority"]["score"].as_u64().or(row["score"].as_u64());
@@ -64,8 +49,8 @@ pub(crate) fn advisory(row: &Value) -> String {
     }
 }
 
-/// Columns for a terminal, which leaves out the last ones if it is narrow.
-const TERMINAL: &[Column] = &[
+/// A narrow terminal leaves out the last of these columns.
+const TABLE: &[Column] = &[
     Column { heading: "ACT", cell: |one| at(one, "/urgency") },
     PRIORITY,
     Column { heading: "STATE", cell: |one| at(one, "/state") },
@@ -96,23 +81,17 @@ const DISPOSITIONS: &[Column] = &[
 
 pub(crate) fn columns(access: &Access) -> &'static [Column] {
     match access.output {
-        Format::Table if io::stdout().is_terminal() => TERMINAL,
-        Format::Table => &PIPE,
+        Format::Table => TABLE,
         _ => LIST,
     }
 }
 
-/// Asks for one row for each software with many CVEs, if the output is a table and the server can fold it.
+/// Asks for one row for each software with many CVEs, if the output is a table.
 pub(crate) fn grouping(access: &Access) -> Query {
-    let is_known = || {
-        access
-            .client()
-            .get(feeds::PATH, &[])
-            .is_ok_and(|status| !feeds::row(&status, Feed::Nvd).is_null())
-    };
-    Vec::from_iter(
-        (access.output == Format::Table && is_known()).then(|| ("group", "software".to_owned())),
-    )
+    match access.output {
+        Format::Table => vec![("group", "software".to_owned())],
+        _ => Vec::new(),
+    }
 }
 
 /// Rank vulnerable devices by risk and record dispositions
@@ -130,40 +109,6 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// List exposures (pairs of device and advisory), highest risk first
-    #[command(
-        hide = true,
-        after_help = "Examples:\n  wardmesh exposures list --state affected --site a\n  \
-        wardmesh exposures list --advisory CVE-2022-2119\n  \
-        wardmesh exposures list --device pump-3 --software 'Windows 7'\n  \
-        wardmesh exposures list -o json | jq '.[] | select(.known_exploited != [])'\n\n\
-        Standard error says how many devices could not be checked, and why.\n\
-        A table has one row for a software with many CVEs; --software lists them.\n\
-        Without --state, every status is listed, including not_affected.\n\
-        Statuses: affected, likely, unknown, mitigated, accepted, fixed, not_affected"
-    )]
-    List {
-        /// Filter by site (repeatable)
-        #[arg(long)]
-        site: Vec<String>,
-        /// Filter by advisory ID or CVE (repeatable)
-        #[arg(long, alias = "cve")]
-        advisory: Vec<String>,
-        /// Filter by exposure status (repeatable; see the list below)
-        #[arg(long)]
-        state: Vec<String>,
-        /// Filter by a device's ID, name, address or serial number (repeatable)
-        #[arg(long)]
-        device: Vec<String>,
-        /// List each CVE of a software, named with or without its version (repeatable)
-        #[arg(long, value_name = "NAME")]
-        software: Vec<String>,
-        /// Show only listed equipment that no sensor has seen
-        #[arg(long)]
-        unseen: bool,
-        #[command(flatten)]
-        limit: Limit,
-    },
     /// Count matching devices per advisory and site
     #[command(after_help = "Example:\n  wardmesh exposures matrix")]
     Matrix {
@@ -207,17 +152,6 @@ const MATRIX_TABLE: &[Column] = &[
 pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let access = &args.access;
     match &args.verb {
-        Verb::List { site, advisory, state, device, software, unseen, limit } => {
-            let mut asked = repeated("site", site);
-            asked.extend(repeated("advisory", advisory));
-            asked.extend(repeated("state", state));
-            asked.extend(unseen.then(|| ("seen", "false".to_owned())));
-            asked.extend(
-                repeated("device", device).into_iter().chain(repeated("software", software)),
-            );
-            asked.extend(if software.is_empty() { grouping(access) } else { Vec::new() });
-            print(access, ("/api/v1/exposures", asked), *limit, columns(access), out)
-        }
         Verb::Matrix { limit } => {
             let columns = if access.output == Format::Table { MATRIX_TABLE } else { MATRIX };
             print(access, ("/api/v1/exposures/matrix", grouping(access)), *limit, columns, out)

@@ -1,4 +1,4 @@
-//! `wardmesh findings`: lists, shows and triages findings.
+//! `wardmesh findings`: shows and triages findings.
 
 use clap::ArgGroup;
 use wardmesh_common::id::FindingId;
@@ -15,17 +15,6 @@ mod show;
 mod triage;
 
 use triage::Change;
-
-const LIST: &[Column] = &[
-    Column { heading: "ID", cell: |finding| at(finding, "/id") },
-    Column { heading: "SEVERITY", cell: |finding| at(finding, "/severity") },
-    Column { heading: "STATUS", cell: |finding| at(finding, "/status") },
-    Column { heading: "RULE", cell: |finding| at(finding, "/rule") },
-    Column { heading: "SITES", cell: |finding| at(finding, "/sites") },
-    Column { heading: "COUNT", cell: |finding| at(finding, "/count") },
-    Column { heading: "LAST SEEN", cell: |finding| at(finding, "/last_seen") },
-    Column { heading: "TITLE", cell: title },
-];
 
 pub(super) const ONLY_WATCHED: &str =
     "note: only watched behaviours raise findings; `wardmesh detection coverage` lists them";
@@ -45,14 +34,6 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// List findings
-    #[command(
-        hide = true,
-        after_help = "Examples:\n  wardmesh findings list --status open\n  \
-        wardmesh findings list --site a --since=-24h --sort severity -o ndjson\n  \
-        wardmesh findings list --rule identity-moved -o json | jq '.[].title'"
-    )]
-    List(Filter),
     /// Show a finding's source, ports, devices, evidence and notes
     #[command(after_help = "Examples:\n  wardmesh findings get fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX\n  \
         wardmesh findings get fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX -o json | jq -r '.devices[]'")]
@@ -146,15 +127,12 @@ const SECTIONS: &[(&str, &str)] = &[
     ("READ MORE", "references"),
 ];
 
-/// The filters that listing and bulk triage share.
+/// The filters of bulk triage.
 #[derive(clap::Args, Debug)]
 struct Selection {
     /// Filter by terms, such as 'severity:>=high -rule:host-scan'; see 'list --fields'
     #[arg(long, value_name = "TERMS", allow_hyphen_values = true)]
     filter: Vec<String>,
-    /// Read the terms' times in this zone, as a saved view does
-    #[arg(long, hide = true, requires = "filter")]
-    filter_tz: Option<String>,
     /// Filter by site (repeatable)
     #[arg(long)]
     site: Vec<String>,
@@ -175,39 +153,13 @@ struct Selection {
 impl Selection {
     fn query(&self) -> Query {
         let mut query = list::query([("since", &self.since)]);
-        query.extend(super::lists::terms_query(&self.filter, self.filter_tz.as_ref()));
+        query.extend(super::lists::terms_query(&self.filter, None));
         query.extend(repeated("site", &self.site));
         query.extend(repeated("device", &self.device));
         query.extend(repeated("severity", &self.severity));
         query.extend(repeated("rule", &self.rule));
         query
     }
-}
-
-#[derive(clap::Args, Debug)]
-struct Filter {
-    /// Use the filters of a saved view
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["Selection", "status", "assignee", "verdict", "search"])]
-    view: Option<String>,
-    /// Filter by assignee, or none (repeatable)
-    #[arg(long)]
-    assignee: Vec<String>,
-    /// Filter by verdict: true_positive, benign or false_positive (repeatable)
-    #[arg(long)]
-    verdict: Vec<String>,
-    /// Search titles, notes, and the names and addresses of hosts
-    #[arg(short = 'q', long, value_name = "TEXT")]
-    search: Option<String>,
-    /// Filter by status: open, ack, in_progress, suppressed or resolved (repeatable)
-    #[arg(long)]
-    status: Vec<String>,
-    #[command(flatten)]
-    selection: Selection,
-    /// Sort by this key (default: severity in tables, newest in other formats)
-    #[arg(long, value_parser = ["severity", "newest"])]
-    sort: Option<String>,
-    #[command(flatten)]
-    limit: Limit,
 }
 
 /// Carries the command out.
@@ -217,8 +169,7 @@ struct Filter {
 pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let access = &args.access;
     let whole = |id: &FindingName| id.resolve(&access.client());
-    let filter = match &args.verb {
-        Verb::List(filter) => filter,
+    match &args.verb {
         Verb::Get { id } => {
             let path = format!("/api/v1/findings/{}", whole(id)?);
             let finding = access.client().get(&path, &[])?;
@@ -231,15 +182,15 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
                     "if this is your own {role} host: wardmesh exceptions add --host {host} --role {role} --site {site} --reason TEXT"
                 ));
             }
-            return Ok(());
+            Ok(())
         }
-        Verb::Tail(tail) => return tail::run(access, tail, out),
-        Verb::Export(export) => return export::run(access, export, out),
-        Verb::Explain { id } => return explain(access, whole(id)?, out),
+        Verb::Tail(tail) => tail::run(access, tail, out),
+        Verb::Export(export) => export::run(access, export, out),
+        Verb::Explain { id } => explain(access, whole(id)?, out),
         Verb::Devices { id, role, limit } => {
             let (path, query) =
                 (format!("/api/v1/findings/{}/devices", whole(id)?), list::query([("role", role)]));
-            return list::print(access, (&path, query), *limit, show::DEVICES, out);
+            list::print(access, (&path, query), *limit, show::DEVICES, out)
         }
         Verb::Expect { id, reason } => {
             access.client().post(
@@ -249,51 +200,18 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             note(
                 "marked as expected and resolved; `wardmesh exceptions list` shows all such decisions",
             );
-            return Ok(());
+            Ok(())
         }
-        Verb::Ack(change) => return change.run(access, Some("ack"), out),
-        Verb::Resolve(change) => return change.run(access, Some("resolved"), out),
+        Verb::Ack(change) => change.run(access, Some("ack"), out),
+        Verb::Resolve(change) => change.run(access, Some("resolved"), out),
         Verb::Note { id, text } => {
-            return triage::change_one(access, whole(id)?, None, &json!({"note": text}), out);
+            triage::change_one(access, whole(id)?, None, &json!({"note": text}), out)
         }
-        Verb::Set { status, change } => return change.run(access, status.as_deref(), out),
-    };
-    let saved: Option<Filter> = filter
-        .view
-        .as_ref()
-        .map(|name| super::views::flags(&access.client(), name, "findings"))
-        .transpose()?;
-    let (limit, filter) = (filter.limit, saved.as_ref().unwrap_or(filter));
-    let mut asked = filter.selection.query();
-    asked.extend(
-        [
-            repeated("assignee", &filter.assignee),
-            repeated("verdict", &filter.verdict),
-            list::query([("q", &filter.search)]),
-        ]
-        .concat(),
-    );
-    asked.extend(repeated("status", &filter.status));
-    if output::is_for_terminal(access.output) {
-        asked.extend(filter.status.is_empty().then(|| ("status", "any".to_owned())));
-        asked.extend(filter.sort.clone().filter(|key| key == "newest").map(|key| ("sort", key)));
-        return super::lists::print_twin("findings", asked, limit, access, out).map(drop);
+        Verb::Set { status, change } => change.run(access, status.as_deref(), out),
     }
-    if filter.sort.as_ref().map_or(access.output == Format::Table, |key| key == "severity") {
-        asked.push(("sort", "severity".to_owned()));
-    }
-    let mut lister = Lister::new(access.output, LIST, out);
-    let fetched =
-        list::fetch(access, ("/api/v1/findings", asked), limit, |items| lister.page(items))?;
-    lister.finish()?;
-    fetched.explain(out)?;
-    if fetched.rows == 0 {
-        note(ONLY_WATCHED);
-    }
-    Ok(())
 }
 
-/// Gives a row of `/lists/findings` the short ID and the title that a terminal shows.
+/// Gives a row of `/lists/findings` the short ID and the title that a table shows.
 pub(super) fn shorten_row(row: &mut Value) {
     row["cells"]["id"] = short_id(row).into();
     if row["finding"].is_object() {
@@ -313,10 +231,7 @@ fn title(finding: &Value) -> String {
         Some("reached") => "Reached, and did not answer: ",
         _ => "",
     };
-    match output::is_for_terminal(Format::Table) {
-        true => format!("{part}{}", wardmesh_console::finding_title(finding)),
-        false => format!("{part}{}", at(finding, "/title")),
-    }
+    format!("{part}{}", wardmesh_console::finding_title(finding))
 }
 
 /// The finding in one sentence, and the guide of its rule.

@@ -9,7 +9,7 @@ use crate::resolve;
 
 mod groups;
 
-pub(crate) use groups::{Dependents, Span};
+pub(crate) use groups::Span;
 
 const TABLE: &[Column] = &[
     Column { heading: "FROM", cell: |flow| at(flow, "/from").replace(":00.000Z", "Z") },

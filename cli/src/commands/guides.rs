@@ -21,7 +21,7 @@ pub(crate) struct Args {
     /// Show the cards of this rule (default: list the guides)
     rule: Option<String>,
     /// Show only this staff group's card (repeatable)
-    #[arg(long, alias = "role", requires = "rule", value_parser = ["security", "biomedical", "network", "clinical"])]
+    #[arg(long, requires = "rule", value_parser = ["security", "biomedical", "network", "clinical"])]
     audience: Vec<String>,
     /// Include this site's contacts
     #[arg(long, requires = "rule")]

@@ -2,8 +2,8 @@
 
 use crate::commands::prelude::*;
 use crate::commands::{devices, findings};
+use crate::list;
 use crate::output::summary::items;
-use crate::{list, resolve};
 
 pub(crate) const KINDS: [&str; 8] = [
     "devices",
@@ -75,10 +75,9 @@ pub(crate) fn zone_pair(pairs: &[(String, String)]) -> Option<(&'static str, Str
     wardmesh list findings --filter 'severity:>=high status:pending'\n  \
     wardmesh list connections --filter 'server.category:medical -hour:6..21' --group client --count\n  \
     wardmesh list exposures --fields")]
-#[command(mut_arg("output", devices::fhir::with_fhir), disable_help_flag = true, arg = short_help())]
+#[command(mut_arg("output", |output| output.value_parser(devices::fhir::formats())))]
+#[command(disable_help_flag = true, arg = short_help())]
 pub(crate) struct Args {
-    #[command(flatten)]
-    fhir: devices::fhir::Flag,
     /// List this kind of row
     #[arg(value_parser = KINDS)]
     kind: String,
@@ -127,15 +126,16 @@ fn short_help() -> clap::Arg {
 pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let Args { kind, access, .. } = args;
     let client = access.client();
-    if args.at.is_some() || args.fhir.0 || args.columns.as_deref() == Some("all") {
+    if args.at.is_some() || access.output == Format::Fhir || args.columns.as_deref() == Some("all")
+    {
         return export_devices(args, out);
     }
     if args.fields {
         let kinds = client.whole("/api/v1/lists")?.items;
         let fields =
             kinds.iter().filter(|one| one["name"] == **kind).flat_map(|one| items(&one["fields"]));
-        let is_terminal = output::is_for_terminal(access.output);
-        let fields = fields.filter(|field| !(is_terminal && field["superseded"] == true));
+        let is_table = access.output == Format::Table;
+        let fields = fields.filter(|field| !(is_table && field["superseded"] == true));
         return list::print_rows(
             (access.output, FIELDS),
             Limit::ALL,
@@ -167,42 +167,21 @@ fn export_devices(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         let rule = "--at, --columns all and -o fhir are for `list devices`, without --group, --count or --fields";
         return Err(Failure::Usage(rule.to_owned()));
     }
-    // Equipment lists keep no history.
-    let seen = if args.at.is_some() { "true" } else { "any" };
-    let columns = args.columns.iter().flat_map(|names| names.split(','));
-    let list = devices::query::List {
-        view: args.view.clone(),
-        sort: args.sort.clone(),
-        columns: columns.map(str::to_owned).collect(),
-        at: args.at.clone(),
-        limit: args.limit,
-        filter: devices::filter::Filter::of_terms(args.filter.clone(), args.tz.clone(), seen),
+    let mut export = match &args.view {
+        Some(name) => super::views::device_flags(&args.access.client(), name)?,
+        None => {
+            // Equipment lists keep no history.
+            let seen = if args.at.is_some() { "true" } else { "any" };
+            let filter =
+                devices::filter::Filter::of_terms(args.filter.clone(), args.tz.clone(), seen);
+            devices::query::Export { sort: None, columns: Vec::new(), at: args.at.clone(), filter }
+        }
     };
-    list.saved(&args.access.client())?.unwrap_or(list).run(&args.access, args.fhir.0, out)
-}
-
-/// Prints the selection of a noun's hidden `list` as `wardmesh list` does. Returns the number of rows.
-pub(super) fn print_twin(
-    kind: &str,
-    mut released: Query,
-    limit: Limit,
-    access: &Access,
-    out: &mut dyn Write,
-) -> Result<u64, Failure> {
-    let client = access.client();
-    resolve::in_query(&client, &mut released)?;
-    resolve::check_filters(&client, &released, false)?;
-    let mut query =
-        Vec::from_iter(released.extract_if(.., |(name, _)| matches!(*name, "filter" | "tz")));
-    if query.iter().all(|(name, _)| *name != "tz") {
-        query.extend(own_zone().map(|zone| ("tz", zone)));
+    if let Some(names) = &args.columns {
+        export.columns = names.split(',').map(str::to_owned).collect();
     }
-    if !released.is_empty() {
-        let encoded =
-            url::form_urlencoded::Serializer::new(String::new()).extend_pairs(&released).finish();
-        query.push(("query", encoded));
-    }
-    Rows { kind, query, limit, is_counted: false }.print(access, out)
+    export.sort = args.sort.clone().or(export.sort);
+    export.run(&args.access, args.limit, out)
 }
 
 /// A request to `/lists`.
@@ -224,7 +203,7 @@ impl Rows<'_> {
             matches!(kind, "connections" | "policy-rules").then(|| ("max_age", "1m".to_owned())),
         );
         // As in the console, an incident stands for its parts.
-        let is_queue = kind == "findings" && output::is_for_terminal(access.output);
+        let is_queue = kind == "findings" && access.output == Format::Table;
         query.extend(is_queue.then(|| ("nested", "true".to_owned())));
         if is_queue && !chooses_columns(&query) {
             query.push(("columns", QUEUE_COLUMNS.to_owned()));

@@ -130,13 +130,7 @@ fn sign_in(anonymous: &Client, body: &Value, mark: &ClientMark) -> Result<String
     if let Some(mark) = mark.load() {
         marked["client_mark"] = json!(mark);
     }
-    let answer = match anonymous.post(PATH, &marked) {
-        // A node of 0.4.0 refuses the member.
-        Err(Failure::Problem(problem)) if problem.status == 400 && marked != *body => {
-            anonymous.post(PATH, body)?
-        }
-        answer => answer?,
-    };
+    let answer = anonymous.post(PATH, &marked)?;
     answer["client_mark"].as_str().map_or(Ok(()), |text| mark.store(text))?;
     Ok(at(&answer, "/token"))
 }

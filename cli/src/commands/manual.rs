@@ -7,14 +7,14 @@ use clap_complete::Shell;
 
 use crate::commands::prelude::*;
 
-/// See [`crate::cli::Command::Completions`].
+/// Arguments of `wardmesh completions`.
 #[derive(clap::Args, Debug)]
 pub struct Completions {
     /// Generate completions for this shell
     shell: Shell,
 }
 
-/// See [`crate::cli::Command::Man`].
+/// Arguments of `wardmesh man`.
 #[derive(clap::Args, Debug)]
 pub struct Man {
     /// Write one page per command to this directory, creating it if needed
@@ -47,21 +47,21 @@ pub fn pages(Man { folder }: &Man, command: Command) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use clap::{CommandFactory, ValueEnum};
+    use clap::ValueEnum;
 
     use super::*;
-    use crate::cli::Arguments;
+    use crate::cli::commands;
 
     #[test]
     fn every_shell_and_every_command_has_its_file() {
         for shell in Shell::value_variants() {
             let mut script = Vec::new();
-            let done = complete(&Completions { shell: *shell }, Arguments::command(), &mut script);
+            let done = complete(&Completions { shell: *shell }, commands(), &mut script);
             let script = String::from_utf8_lossy(&script);
             assert!(done.is_ok() && script.contains("transfer-leader"), "{shell}");
         }
         let folder = std::env::temp_dir().join(format!("wardmesh-man-{}", std::process::id()));
-        let done = pages(&Man { folder: folder.clone() }, Arguments::command());
+        let done = pages(&Man { folder: folder.clone() }, commands());
         let page = std::fs::read_to_string(folder.join("wardmesh-cluster-prune.1"));
         let hidden = folder.join("wardmesh-node.1").exists();
         // Whatever was found, nothing is left behind.

@@ -54,7 +54,6 @@ pub(crate) mod sinks;
 pub mod sites;
 pub mod snapshot;
 pub mod status;
-pub mod suppressions;
 pub mod tokens;
 pub mod top;
 pub(crate) mod undo;

@@ -1,4 +1,4 @@
-//! `wardmesh models get` and its hidden twin `wardmesh model`: a model's devices, advisories and recalls, and what its newer firmware adds.
+//! `wardmesh models get`: a model's devices, advisories and recalls, and what its newer firmware adds.
 
 use wardmesh_common::text::visible;
 
@@ -9,7 +9,7 @@ use crate::output::wrapped;
 const UNITS: &[Column] = &[
     Column { heading: "SITE", cell: |one| at(one, "/site") },
     Column { heading: "FIRMWARE", cell: |one| at(one, "/firmware") },
-    Column { heading: "UNITS", cell: |one| at(one, "/count") },
+    Column { heading: "DEVICES", cell: |one| at(one, "/count") },
 ];
 
 const ADVISORIES: &[Column] = &[
@@ -35,17 +35,8 @@ const CONNECTIONS: &[Column] = &[
                 .join(", ")
         },
     },
-    Column { heading: "UNITS", cell: |one| pairs(&one["versions"]) },
+    Column { heading: "DEVICES", cell: |one| pairs(&one["versions"]) },
 ];
-
-#[derive(clap::Args, Debug)]
-#[command(after_help = "Example:\n  wardmesh model 'Alaris 8015' --vendor BD --firmware 9.33")]
-pub(crate) struct Args {
-    #[command(flatten)]
-    review: Review,
-    #[command(flatten)]
-    access: Access,
-}
 
 #[derive(clap::Args, Debug)]
 pub(super) struct Review {
@@ -76,10 +67,6 @@ fn pairs(members: &Value) -> String {
     })
     .collect::<Vec<_>>()
     .join(", ")
-}
-
-pub(crate) fn run(Args { review, access }: &Args, out: &mut dyn Write) -> Result<(), Failure> {
-    print(review, access, out)
 }
 
 pub(super) fn print(
@@ -126,7 +113,7 @@ pub(super) fn print(
             review["unseen"]
                 .as_u64()
                 .filter(|count| *count > 0)
-                .map(|count| format!("{count} listed {}", output::worded("devices", "units")))
+                .map(|count| format!("{count} listed devices"))
                 .unwrap_or_default(),
         ),
     ];

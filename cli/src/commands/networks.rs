@@ -7,7 +7,6 @@ use wardmesh_common::id::SiteId;
 
 use crate::api::patch;
 use crate::commands::prelude::*;
-use crate::failure::Exit;
 use crate::list::{self, repeated};
 use crate::table_import::{self, TableOptions};
 
@@ -323,8 +322,6 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
 
 /// The configured networks that no sensor sees. A server from before site networks has none.
 pub(crate) fn blind_spots(client: &Client) -> Result<Vec<Value>, Failure> {
-    match client.pages(PATH, vec![("blind_spot", "true".to_owned())], usize::MAX).collect_items() {
-        Err(failure) if failure.exit() == Exit::NotFound => Ok(Vec::new()),
-        page => Ok(page?.items),
-    }
+    let query = vec![("blind_spot", "true".to_owned())];
+    Ok(client.pages(PATH, query, usize::MAX).collect_items()?.items)
 }

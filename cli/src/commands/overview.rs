@@ -4,9 +4,9 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::wording::counted;
 
 use super::prelude::*;
-use crate::output::{Lister, is_for_terminal};
+use crate::output::Lister;
 
-/// The figures whose released titles have older words, with their titles on a terminal.
+/// The figures whose titles in the API have other words than the console, with the console's.
 const RETITLED: [(&str, &str); 2] = [
     ("exploited", "With a known exploited vulnerability"),
     ("unlisted", "Not in an equipment list"),
@@ -53,8 +53,8 @@ pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         args.access.client().pages("/api/v1/figures", query, usize::MAX).collect_items()?;
     let mut figures = figures.items;
     let mut only_listed = 0;
-    // Scripts rely on the released count, which has only seen devices.
-    if is_for_terminal(args.access.output) {
+    // JSON has both counts, as `value` and `with_listed`.
+    if matches!(args.access.output, Format::Table | Format::Csv) {
         only_listed = DeviceCount::of(&figures, "devices").unwrap_or_default().only_listed;
         for figure in figures.iter_mut().filter(|figure| figure["with_listed"].is_number()) {
             figure["value"] = figure["with_listed"].take();

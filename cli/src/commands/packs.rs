@@ -128,15 +128,11 @@ fn read(files: &[PathBuf]) -> Result<Vec<(String, Proof)>, Failure> {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use clap::Parser;
-
     use super::*;
 
     fn test(line: &str) -> (Result<(), Failure>, String) {
-        let cli = crate::cli::Arguments::parse_from(line.split(' '));
-        let crate::cli::Command::Ask(ask) = cli.command else { return (Ok(()), String::new()) };
         let mut out = Vec::new();
-        let done = ask.run(&mut out);
+        let done = crate::testing::run_line(line.split(' '), &mut out);
         (done, String::from_utf8(out).unwrap())
     }
 

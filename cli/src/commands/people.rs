@@ -7,19 +7,8 @@ use wardmesh_common::text::visible;
 use wardmesh_domain::state::resources::credentials::Role;
 
 use super::prelude::*;
-use crate::list;
 
 const PATH: &str = "/api/v1/people";
-
-const LIST: &[Column] = &[
-    Column { heading: "ID", cell: |one| at(one, "/id") },
-    Column { heading: "NAME", cell: |one| at(one, "/name") },
-    Column { heading: "STATE", cell: |one| at(one, "/state") },
-    Column { heading: "ROLE", cell: |one| at(one, "/roles") },
-    Column { heading: "SITES", cell: |one| at(one, "/sites") },
-    Column { heading: "TEAMS", cell: |one| at(one, "/teams") },
-    Column { heading: "METHOD", cell: |one| at(one, "/method") },
-];
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = "Examples:\n  \
@@ -35,15 +24,6 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// List people with their rights, last sign-in, second factor and tokens
-    #[command(
-        hide = true,
-        after_help = "Examples:\n  wardmesh people list\n  wardmesh people list --all -o csv > access-review.csv"
-    )]
-    List {
-        #[command(flatten)]
-        limit: Limit,
-    },
     /// Show a person with their tokens and open work
     #[command(after_help = "Example:\n  wardmesh people get biomed@example.org")]
     Get {
@@ -150,10 +130,6 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
     let change =
         |id: &str, body: &Value| client.patch(&format!("{PATH}/{}", segment(id)), "*", body);
     let mut answer = match verb {
-        Verb::List { limit } if output::is_for_terminal(access.output) => {
-            return super::lists::print_twin("people", Vec::new(), *limit, access, out).map(drop);
-        }
-        Verb::List { limit } => return list::print(access, (PATH, Vec::new()), *limit, LIST, out),
         Verb::Invite { address, fields } => {
             let mut body = fields.body();
             body["address"] = json!(address);
@@ -210,7 +186,7 @@ fn offer_hand_over(person: &Value) {
 /// Warns of an owner or assignee that names nobody, where there are people to choose from.
 pub(crate) fn check_owner(client: &Client, owner: Option<&str>) {
     let Some(owner) = owner.filter(|owner| !owner.is_empty()) else { return };
-    // An older server has no such list.
+    // The check is only advice, so its failure must not stop the change.
     let known = client.whole("/api/v1/owners").map(|page| page.items).unwrap_or_default();
     let ids: Vec<_> = known.iter().map(|one| at(one, "/id")).collect();
     if let Some(nearest) =

@@ -184,7 +184,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let access = &args.access;
     match &args.verb {
         Verb::List { peer: None } => {
-            list::print_all(access, "/api/v1/policies", show::policy_columns(access.output), out)
+            list::print_all(access, "/api/v1/policies", show::POLICIES, out)
         }
         Verb::List { peer: Some(peer) } => {
             let device = access.client().get(&format!("/api/v1/devices/{}", segment(peer)), &[])?;
@@ -192,8 +192,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
                 .client()
                 .pages("/api/v1/policies", vec![("peer", at(&device, "/id"))], usize::MAX)
                 .collect_items()?;
-            let columns = show::policy_columns(access.output);
-            list::print_rows((access.output, columns), list::Limit::ALL, named.items, out)
+            list::print_rows((access.output, show::POLICIES), list::Limit::ALL, named.items, out)
         }
         Verb::Rollout(verb) => verb.run(access, out),
         Verb::Review(verb) => verb.run(access, out),
@@ -202,12 +201,9 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Edit(verb) => verb.run(access, out),
         Verb::Learn { name, selector, network, except, level, period, reason } => {
             let mut body = period.added_to(selector.body(reason));
-            // Older servers refuse a member that they do not know.
-            level.iter().for_each(|level| body["level"] = json!(level));
-            if !network.is_empty() {
-                body["networks"] = json!(network);
-                body["except"] = json!(except);
-            }
+            body["level"] = json!(level);
+            body["networks"] = json!(network);
+            body["except"] = json!(except);
             let policy = access.client().post(&path(name, "/learn"), &body)?;
             if level.is_none() && network.is_empty() {
                 note(

@@ -26,7 +26,7 @@ const SUBJECTS: &[Column] = &[
 ];
 
 const UNITS: &[Column] = &[
-    Column { heading: "UNIT TO CHECK", cell: |one| at(one, "/display_name") },
+    Column { heading: "DEVICE TO CHECK", cell: |one| at(one, "/display_name") },
     Column { heading: "IP", cell: super::devices::columns::ip },
     Column { heading: "MAC", cell: |one| at(one, "/macs") },
     Column { heading: "CLASS", cell: |one| at(one, "/class") },
@@ -37,7 +37,7 @@ const OFFERS: &[Column] = &[
     Column { heading: "LIKELY CLASS", cell: |one| at(one, "/class") },
     Column { heading: "VENDOR", cell: |one| at(one, "/vendor") },
     Column { heading: "MODEL", cell: |one| at(one, "/model") },
-    Column { heading: "IN THE CMMS", cell: |one| at(one, "/listed") },
+    Column { heading: "LISTED", cell: |one| at(one, "/listed") },
     Column { heading: "MEMBERS THAT AGREE", cell: |one| at(one, "/joined") },
 ];
 
@@ -153,11 +153,10 @@ fn show_look_alikes(question: &Value, access: &Access, out: &mut dyn Write) -> R
     if !offers.is_empty() {
         table(OFFERS, offers.to_vec(), out)?;
     }
-    let advice = output::worded(
-        "Check these devices, then answer with their class. To join them to the equipment list, import",
-        "Check these units, then answer with their class. To join them to the CMMS exactly, import",
-    );
-    writeln!(out, "\n{advice}")?;
+    writeln!(
+        out,
+        "\nCheck these devices, then answer with their class. To join them to the equipment list, import"
+    )?;
     Ok(writeln!(
         out,
         "their own server's list of serial numbers and addresses with 'wardmesh devices import'."

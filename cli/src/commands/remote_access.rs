@@ -29,7 +29,7 @@ const VENDORS: &[Column] = &[
     Column { heading: "WINDOWS", cell: |vendor| or_any(vendor, "/windows") },
     Column { heading: "TOOLS", cell: |vendor| or_any(vendor, "/tools") },
     Column { heading: "CLASSES", cell: |vendor| or_any(vendor, "/classes") },
-    Column { heading: "MANUFACTURERS", cell: |vendor| or_any(vendor, "/manufacturers") },
+    Column { heading: "DEVICE VENDORS", cell: |vendor| or_any(vendor, "/manufacturers") },
 ];
 
 fn or_any(vendor: &Value, pointer: &str) -> String {

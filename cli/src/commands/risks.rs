@@ -107,14 +107,14 @@ fn rank(Args { by, limit, access, filter, .. }: &Args, out: &mut dyn Write) -> R
         By::Device => ("/api/v1/risks", DEVICES),
         By::Action => ("/api/v1/risks/actions", ACTIONS),
     };
-    let is_for_terminal = access.output == Format::Table && terminal_width().is_some();
+    let is_table = access.output == Format::Table;
     let mut request = (path, filter.query());
-    if is_for_terminal && matches!(by, By::Action) {
+    if is_table && matches!(by, By::Action) {
         request.1.push(("sort", "urgency".to_owned()));
         request.1.push(("findings", "false".to_owned()));
     }
     // Reasons and remedies are sentences, which no terminal has room for in columns.
-    let fetched = if is_for_terminal {
+    let fetched = if is_table && terminal_width().is_some() {
         list::fetch(access, request, *limit, |rows| {
             rows.iter().try_for_each(|row| paragraph(row, out))
         })?

@@ -33,7 +33,7 @@ pub(crate) struct Args {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// Attach an SBOM, VEX documents or both to a model and firmware
-    #[command(after_help = EXAMPLES, alias = "attach")]
+    #[command(after_help = EXAMPLES)]
     Import {
         /// Read this CycloneDX or SPDX file; its components replace the stored ones
         #[arg(required_unless_present = "vex")]

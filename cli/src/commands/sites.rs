@@ -60,7 +60,7 @@ enum Verb {
         #[arg(long)]
         title: Option<String>,
         /// Retire the site after this day (UTC), at this time, or after a duration such as 30d
-        #[arg(long, value_name = "WHEN", aliases = ["until", "end-date"])]
+        #[arg(long, value_name = "WHEN")]
         ends: Option<String>,
     },
     /// Set or clear the end date of a site
@@ -71,7 +71,7 @@ enum Verb {
         #[command(flatten)]
         site: Target,
         /// Retire the site after this day (UTC), at this time, after a duration, or 'never'
-        #[arg(long, value_name = "WHEN", aliases = ["until", "end-date"])]
+        #[arg(long, value_name = "WHEN")]
         ends: String,
     },
     /// Retire a site: revoke its sensors and enrolment tokens, and keep its history
@@ -125,11 +125,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         }
         Verb::Add { id, title, ends } => {
             let title = title.as_deref().unwrap_or(id.as_str());
-            let mut body = json!({"site": id.as_str(), "title": title});
-            // Released servers refuse the member.
-            if let Some(ends) = ends {
-                body["ends_at"] = json!(ends);
-            }
+            let body = json!({"site": id.as_str(), "title": title, "ends_at": ends});
             client.post("/api/v1/sites", &body)?
         }
         Verb::Set { site: Target { id, reason }, ends } => {
@@ -146,11 +142,8 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
                 None if !yes => Some(ask_about_equipment(&mut io::stdin().lock())?),
                 given => given.clone(),
             };
-            let mut body = json!({"reason": reason});
-            // Released servers refuse the member.
-            if equipment.as_deref() == Some("retired") {
-                body["equipment"] = json!(equipment);
-            }
+            let body =
+                json!({"reason": reason, "equipment": equipment.as_deref().unwrap_or("moved")});
             client.post(&format!("/api/v1/sites/{id}/retire"), &body)?
         }
         Verb::Reopen(Target { id, reason }) => {

@@ -205,11 +205,8 @@ fn downloader(access: &Access) -> Client {
 mod tests {
     #![allow(clippy::unwrap_used, clippy::panic)]
 
-    use clap::Parser;
-
     use super::*;
-    use crate::cli::{Arguments, Command};
-    use crate::testing::Fake;
+    use crate::testing::{Fake, run_line};
 
     #[test]
     fn what_does_not_arrive_whole_replaces_nothing() {
@@ -222,8 +219,7 @@ mod tests {
         std::fs::write(&file, "the one before").unwrap();
         let (url, file) = (&server.url, file.to_str().unwrap());
         let line = ["wardmesh", "snapshot", "save", file, "--server", url];
-        let Command::Ask(ask) = Arguments::try_parse_from(line).unwrap().command else { panic!() };
-        let failure = ask.run(&mut Vec::new()).unwrap_err().to_string();
+        let failure = run_line(line, &mut Vec::new()).unwrap_err().to_string();
         assert!(failure.contains("not whole") && failure.contains("ends early"), "{failure}");
         assert_eq!(std::fs::read_to_string(file).unwrap(), "the one before");
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1, "nothing is left behind");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::api::{Page, Pages};
+use crate::api::Page;
 use crate::commands::networks;
 use crate::commands::overview::DeviceCount;
 use crate::commands::prelude::*;
@@ -21,7 +21,7 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  wardmesh status\n  \
     wardmesh status --consistency local -o json | jq .devices.by_class\n\n\
     Exit codes: 0 healthy, 7 no leader, 8 unreachable member or incomplete status";
 
-/// See [`crate::cli::Ask::Status`].
+/// Arguments of `wardmesh status`.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// Wait up to --timeout for a leader and for every member to be reachable
@@ -58,19 +58,6 @@ impl Gathered {
         });
         self.add(name, items);
     }
-
-    /// Adds how many items a list has of each kind, page by page: a fleet's devices are many.
-    fn count(&mut self, name: &'static str, mut pages: Pages<'_>, (pointer, by): (&str, &str)) {
-        let mut tally = Tally::default();
-        let failed = pages.find_map(|page| match page {
-            Ok(page) => {
-                tally.add(&page.items, pointer);
-                None
-            }
-            Err(failure) => Some(failure),
-        });
-        self.add(name, failed.map_or_else(|| Ok(tally.json(by)), Err));
-    }
 }
 
 /// Carries the command out.
@@ -87,15 +74,10 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         })?;
     }
     let mut gathered = gather(&client);
-    if gathered.parts.iter().all(|(name, part)| part.is_null() || name == "blind_spots")
-        && !gathered.missing.is_empty()
-    {
+    if gathered.parts.values().all(Value::is_null) && !gathered.missing.is_empty() {
         return Err(gathered.missing.swap_remove(0).1);
     }
-    let mut status = Value::Object(std::mem::take(&mut gathered.parts));
-    if output::is_for_terminal(args.access.output) {
-        count_as_overview(&client, &mut status);
-    }
+    let status = Value::Object(std::mem::take(&mut gathered.parts));
     match args.access.output {
         Format::Table => screen::write(&status, out)?,
         format => output::json(&status, format, out)?,
@@ -162,27 +144,10 @@ fn gather(client: &Client) -> Gathered {
     for (name, path) in [("sites", "/api/v1/sites"), ("sensors", "/api/v1/sensors")] {
         gathered.list(name, pages(path, Vec::new()).collect_items());
     }
-    match client.get("/api/v1/totals", &[]) {
-        Ok(totals) if totals["by_class"].is_object() => {
-            for (name, by) in [("devices", "by_class"), ("findings_open", "by_severity")] {
-                gathered.add(name, Ok(Tally::of(&totals[by]).json(by)));
-            }
-        }
-        // An older server has no totals. Any other failure recurs, and is then reported for each list.
-        _ => {
-            gathered.count("devices", pages("/api/v1/devices", Vec::new()), ("/class", "by_class"));
-            let open = pages("/api/v1/findings", vec![("status", "open".to_owned())]);
-            gathered.count("findings_open", open, ("/severity", "by_severity"));
-        }
-    }
-    match client.get(feeds::PATH, &[]) {
-        // An older server has no feed status.
-        Err(failure) if failure.exit() == Exit::NotFound => {}
-        feeds => gathered.add("feeds", feeds),
-    }
+    gathered.add("devices", devices(client));
+    gathered.add("findings_open", pending_findings(client));
+    gathered.add("feeds", client.get(feeds::PATH, &[]));
     match client.whole("/api/v1/sinks") {
-        // An older server has no sinks.
-        Err(failure) if failure.exit() == Exit::NotFound => {}
         // Most roles may not list them, which does not make the status incomplete.
         Err(failure) if failure.exit() == Exit::Auth => gathered.add("sinks", Ok(Value::Null)),
         sinks => gathered.add("sinks", sinks.map(|page| Tally::json_of(&page.items, "status"))),
@@ -191,24 +156,24 @@ fn gather(client: &Client) -> Gathered {
     gathered
 }
 
-/// Replaces the released counts with those of the console, where the server has them.
-fn count_as_overview(client: &Client, status: &mut Value) {
-    if let Ok(pending) = pending_findings(client) {
-        status["findings_open"] = pending;
+/// Counts as the overview does: the total includes the devices that only equipment lists have.
+fn devices(client: &Client) -> Result<Value, Failure> {
+    let totals = client.get("/api/v1/totals", &[])?;
+    let mut devices = Tally::of(&totals["by_class"]).json("by_class");
+    if let Some(count) = DeviceCount::of(&client.whole("/api/v1/figures")?.items, "devices") {
+        devices["total"] = count.all.into();
+        devices["only_listed"] = count.only_listed.into();
     }
-    if let Ok(figures) = client.whole("/api/v1/figures")
-        && let Some(count) = DeviceCount::of(&figures.items, "devices")
-    {
-        status["devices"]["total"] = count.all.into();
-        status["devices"]["only_listed"] = count.only_listed.into();
-    }
+    Ok(devices)
 }
 
 /// Counts as the overview does: acknowledged findings too, and an incident without its parts.
 fn pending_findings(client: &Client) -> Result<Value, Failure> {
     let query =
         [("status", "open"), ("status", "ack"), ("status", "in_progress"), ("nested", "true")];
-    client.get("/api/v1/findings/counts", &query.map(|(name, value)| (name, value.to_owned())))
+    let counts = client
+        .get("/api/v1/findings/counts", &query.map(|(name, value)| (name, value.to_owned())))?;
+    Ok(Tally::of(&counts["by_severity"]).json("by_severity"))
 }
 
 /// How many there are, and how many of each kind.

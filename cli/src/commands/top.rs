@@ -37,7 +37,7 @@ const SITES: &[Column] = &[
     Column { heading: "LAST EVENT", cell: |site| at(site, "/last_event") },
 ];
 
-/// See [`crate::cli::Ask::Top`].
+/// Arguments of `wardmesh top`.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// Refresh at this interval in seconds (1 to 3600)
@@ -82,7 +82,9 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
                     Format::Table | Format::Csv => write_screen(&view, out)?,
                     // What goes on is a line each time.
                     Format::Json if args.once => output::json(&view, Format::Json, out)?,
-                    Format::Json | Format::Ndjson => output::json(&view, Format::Ndjson, out)?,
+                    Format::Json | Format::Ndjson | Format::Fhir => {
+                        output::json(&view, Format::Ndjson, out)?
+                    }
                 }
                 before = now;
             }

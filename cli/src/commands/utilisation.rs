@@ -7,14 +7,14 @@ use crate::list;
 
 const FLEETS: &[Column] = &[
     Column { heading: "FLEET", cell: fleet },
-    Column { heading: "UNITS", cell: |one| at(one, "/units") },
+    Column { heading: "DEVICES", cell: |one| at(one, "/units") },
     Column { heading: "PEAK", cell: |one| at(one, "/peak") },
     Column { heading: "NEVER USED", cell: |one| at(one, "/never_used") },
     Column { heading: "UNKNOWN", cell: |one| at(one, "/unknown") },
     Column { heading: "IN USE %", cell: |one| at(one, "/percent_in_use") },
     Column { heading: "OBSERVED %", cell: |one| at(one, "/percent_observed") },
     Column { heading: "EXAMINATIONS", cell: |one| at(one, "/examinations") },
-    Column { heading: "NEVER-USED UNITS", cell: never_used },
+    Column { heading: "NEVER-USED DEVICES", cell: never_used },
 ];
 
 const AFFECTED: &[Column] = &[

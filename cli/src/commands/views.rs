@@ -2,10 +2,12 @@
 
 use std::ffi::OsString;
 
+use clap::{Args as _, FromArgMatches};
 use url::form_urlencoded;
 use wardmesh_common::text::visible;
 
 use super::devices::filter::Filter;
+use super::devices::query::Export;
 use crate::commands::prelude::*;
 use crate::list;
 
@@ -123,49 +125,34 @@ pub(crate) fn list_query(client: &Client, name: &str, list: &str) -> Result<Stri
     Ok(if list == "devices" && !chooses { format!("{query}&seen=true") } else { query })
 }
 
-/// A saved view of a list, as that list's own flags.
-pub(crate) fn flags<T: clap::Args + clap::FromArgMatches>(
-    client: &Client,
-    name: &str,
-    list: &str,
-) -> Result<T, Failure> {
-    let query = stored_query(client, name, list)?;
+/// A saved view of devices, read as flags.
+pub(crate) fn device_flags(client: &Client, name: &str) -> Result<Export, Failure> {
+    let query = stored_query(client, name, "devices")?;
     let mut pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
     if pairs.iter().any(|(name, _)| name == "filter") {
         if pairs.extract_if(.., |(name, _)| matches!(&**name, "columns" | "sort" | "group")).count()
             > 0
         {
-            note(&format!(
-                "note: 'wardmesh list {list} --view' also has this view's columns, order and groups"
-            ));
+            note(
+                "note: 'wardmesh list devices --view' also has this view's columns, order and groups",
+            );
         }
         pairs.extend(
             pairs.iter().all(|(name, _)| name != "tz").then(|| ("tz".into(), "UTC".into())),
         );
     }
     let has = |wanted: &str| pairs.iter().any(|(name, _)| name == wanted);
-    // The console's queue shows pending findings unless it is told otherwise.
-    let is_pending =
-        list == "findings" && !["status", "q", "verdict", "filter"].into_iter().any(has);
-    let pending = ["open", "ack", "in_progress"]
-        .into_iter()
-        .filter(|_| is_pending)
-        .map(|status| format!("--status={status}"));
-    let own = pairs.iter().filter(|(name, value)| (&**name, &**value) != ("status", "any")).map(
-        |(name, value)| match (&**name, &**value) {
-            ("q", text) => format!("--search={text}"),
-            ("tz", zone) => format!("--filter-tz={zone}"),
-            ("sort", "risk") => "--sort=risk:asc".to_owned(),
-            (name, value) => format!("--{}={value}", name.replace('_', "-")),
-        },
-    );
-    let inside = (list == "devices" && !has("external") && !has("filter"))
-        .then(|| "--external=false".to_owned());
-    let command = T::augment_args(clap::Command::new("view").no_binary_name(true));
-    let matches =
-        command.try_get_matches_from(own.chain(pending).chain(inside).map(OsString::from));
+    let own = pairs.iter().map(|(name, value)| match (&**name, &**value) {
+        ("q", text) => format!("--search={text}"),
+        ("tz", zone) => format!("--filter-tz={zone}"),
+        ("sort", "risk") => "--sort=risk:asc".to_owned(),
+        (name, value) => format!("--{}={value}", name.replace('_', "-")),
+    });
+    let inside = (!has("external") && !has("filter")).then(|| "--external=false".to_owned());
+    let command = Export::augment_args(clap::Command::new("view").no_binary_name(true));
+    let matches = command.try_get_matches_from(own.chain(inside).map(OsString::from));
     matches
-        .and_then(|matches| T::from_arg_matches(&matches))
+        .and_then(|matches| Export::from_arg_matches(&matches))
         .map_err(|cause| Failure::Usage(format!("view '{}': {}", visible(name), cause.kind())))
 }
 

@@ -213,7 +213,7 @@ struct Fields {
 #[command(group(ArgGroup::new("subject").required(true).args(["advisory", "recall", "remedy", "finding", "devices", "filter"])))]
 struct Create {
     /// Fix this advisory or CVE
-    #[arg(long, value_name = "ID", alias = "cve")]
+    #[arg(long, value_name = "ID")]
     advisory: Option<String>,
     /// Follow this recall
     #[arg(long, value_name = "ID")]
@@ -222,7 +222,7 @@ struct Create {
     #[arg(long, value_name = "KEY")]
     remedy: Option<String>,
     /// Respond to this incident or finding
-    #[arg(long, value_name = "ID", alias = "incident")]
+    #[arg(long, value_name = "ID")]
     finding: Option<String>,
     /// Work on this device, by ID, name, address or serial number (repeatable; needs --title)
     #[arg(long = "device", value_name = "DEVICE", requires = "title")]
@@ -298,7 +298,7 @@ fn show(
             .filter(|count| *count > 0)
             .map(|count| format!(", {count} accepted, mitigated or out of service"))
             .unwrap_or_default();
-        let urgency = item["urgency"].as_str().filter(|_| output::is_for_terminal(access.output));
+        let urgency = item["urgency"].as_str();
         let rank = urgency.map_or_else(|| at(&item, "/severity"), |word| format!("urgency {word}"));
         let lines = [
             ("Status    ", format!("{}, {rank}, due {}", at(&item, "/status"), due(&item))),

@@ -14,15 +14,6 @@ const TEXT_WIDTH_MIN: usize = 16;
 /// The longest identifier that is kept whole: an IPv6 address.
 const IDENTIFIER_WIDTH_MAX: usize = 39;
 
-/// Released headings, and their wording on a terminal.
-const REWORDED: [(&str, &str); 5] = [
-    ("UNITS", "DEVICES"),
-    ("NEVER-USED UNITS", "NEVER-USED DEVICES"),
-    ("UNIT TO CHECK", "DEVICE TO CHECK"),
-    ("IN THE CMMS", "LISTED"),
-    ("MANUFACTURERS", "DEVICE VENDORS"),
-];
-
 /// `COLUMNS` if it is exported, or else the width of the terminal; `None` for a pipe or a file.
 pub(crate) fn terminal_width() -> Option<usize> {
     let exported = std::env::var_os("COLUMNS").and_then(|text| text.to_str()?.parse().ok());
@@ -48,11 +39,6 @@ pub(crate) fn wrapped(label: &str, text: &str, out: &mut dyn Write) -> io::Resul
 impl Table {
     /// Writes a table with headings, fitted to the terminal. Omitted columns are named on standard error.
     pub(crate) fn print(mut self, out: &mut dyn Write) -> io::Result<()> {
-        for heading in self.rows.iter_mut().take(1).flatten() {
-            if let Some((released, current)) = REWORDED.iter().find(|(old, _)| old == heading) {
-                super::worded(current, released).clone_into(heading);
-            }
-        }
         let omitted = terminal_width().map(|width| self.fit(width)).unwrap_or_default();
         self.write(out)?;
         if !omitted.is_empty() {

@@ -1,4 +1,4 @@
-//! One object for a person at a terminal. Redirected output has every member under its API name.
+//! One object for a person to read. JSON and CSV have every member under its API name.
 
 use std::io::{self, Write};
 
@@ -6,7 +6,7 @@ use serde_json::Value;
 use wardmesh_common::text::visible;
 use wardmesh_common::wording::label;
 
-use super::{Format, is_for_terminal, text, thing, wrapped};
+use super::{Format, text, thing, wrapped};
 
 /// API members whose names mislead.
 const RENAMED: [(&str, &str); 6] = [
@@ -45,14 +45,14 @@ pub(super) fn members(members: &serde_json::Map<String, Value>) -> Vec<(String, 
     each.collect()
 }
 
-/// Confirms a change: with `line` on a terminal, and otherwise with the API's answer.
+/// Confirms a change: with `line` in place of a table, and otherwise with the API's answer.
 pub(crate) fn changed(
     answer: &Value,
     line: &str,
     format: Format,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    if is_for_terminal(format) {
+    if format == Format::Table {
         writeln!(out, "{}", visible(line))
     } else {
         thing(answer, format, out)

@@ -69,11 +69,10 @@ fn one_thing_is_a_line_a_member() {
     let mut out = Vec::new();
     thing(&device, Format::Table, &mut out).unwrap();
     let expected = "\
-id        dev_1
-model     -
-router    no
-ips       10.0.0.1, 10.0.0.2
-services  transport=tcp port=104
+ID        dev_1
+Router    no
+Ips       10.0.0.1, 10.0.0.2
+Services  transport=tcp port=104
           transport=udp
 ";
     assert_eq!(String::from_utf8(out).unwrap(), expected);

@@ -159,7 +159,7 @@ fn count(desk: &Desk, command: &str) -> usize {
 fn assert_complete(desk: &Desk) {
     assert_eq!(current(desk), FEEDS);
     // One CVE of each year, two of the package, and the advisory.
-    assert_eq!(count(desk, "exposures list"), usize::from(this_year() - 2001) + 3);
+    assert_eq!(count(desk, "list exposures --filter *"), usize::from(this_year() - 2001) + 3);
     assert_eq!(count(desk, "recalls list --matched"), 3);
 }
 
@@ -243,7 +243,11 @@ fn an_update_is_filtered_locally_and_then_incremental() {
     let requests = mirror.update_all(&desk, "", None);
     assert!(!requests.concat().to_lowercase().contains("aerolo"), "{requests:?}");
     assert_complete(&desk);
-    assert!(desk.run("exposures list --advisory CVE-2020-9002", 0).1.contains("was filtered out"));
+    assert!(
+        desk.run("list exposures --filter advisory:CVE-2020-9002", 0)
+            .1
+            .contains("was filtered out")
+    );
 
     mirror.put_nvd("modified", &[cve("CVE-2020-9003", "o:example_medical:aerolo_firmware:2.4.1")]);
     let mut requests = mirror.update_all(&desk, "", None);
@@ -256,7 +260,7 @@ fn an_update_is_filtered_locally_and_then_incremental() {
             "/osv/npm/modified_id.csv"
         ]
     );
-    assert_eq!(count(&desk, "exposures list --advisory CVE-2020-9003"), 1);
+    assert_eq!(count(&desk, "list exposures --filter advisory:CVE-2020-9003"), 1);
 }
 
 #[test]
@@ -266,7 +270,7 @@ fn a_server_that_allows_few_requests_is_read_in_several_updates() {
     let first = mirror.update_all(&desk, "", Some((40, Fault::RateLimit)));
     assert!(
         !current(&desk).contains(&"nvd")
-            && desk.run("exposures list", 0).1.contains("NVD's CVE records are partial")
+            && desk.run("list exposures", 0).1.contains("NVD's CVE records are partial")
     );
     let second = mirror.update_all(&desk, "", None);
     let latest = format!("/nvd/nvdcve-2.0-{}.json.gz", this_year());
@@ -310,5 +314,5 @@ fn a_saved_folder_is_current_offline_only_if_it_is_complete() {
     mirror.update_all(&desk, " --save usb", None);
     desk.run("advisories import usb", 0);
     assert_eq!(current(&desk), FEEDS);
-    assert_eq!(count(&desk, "exposures list --advisory EX-NPM-1 --advisory CVE-2002-9001"), 2);
+    assert_eq!(count(&desk, "list exposures --filter advisory:EX-NPM-1,CVE-2002-9001"), 2);
 }

@@ -110,8 +110,9 @@ fn scheduled_backups_are_encrypted_pruned_watched_and_restored() {
     );
     let (expected, server) =
         (machine.expected_events(), machine.serve(&format!("{REPLAY} {schedule}")));
-    let finding =
-        || server.ask("findings list --rule backup-failing --status open")[0]["title"].clone();
+    let finding = || {
+        server.ask("list findings --filter rule:backup-failing --filter status:open")[0]["values"]["title"][0].clone()
+    };
     wait_until("the failure", || {
         finding().as_str().is_some_and(|title| title.contains("cannot create"))
     });

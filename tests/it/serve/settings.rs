@@ -125,7 +125,7 @@ fn the_recovery_file_needs_a_second_factor_and_each_access_after_its_set_up_is_a
     fs::write(machine.path("downloaded"), person.set_up(&server, "recovery-file", &[]).bytes)
         .unwrap();
     let accesses =
-        || server.ask("findings list --rule recovery-file-access").as_array().unwrap().len();
+        || server.ask("list findings --filter rule:recovery-file-access").as_array().unwrap().len();
     assert_eq!(accesses(), 0);
     person.set_up(&server, "recovery-file", &[]);
     person.set_up(&server, "recovery", &[("recipient", &key)]);
@@ -271,7 +271,7 @@ fn a_failing_daily_update_is_a_failed_check_and_a_finding() {
         machine.serve(&format!("{LISTEN} --update-advisories=--kev-url=http://{closed}/kev.json"));
     wait_until("the check", || server.failures().contains("feeds: the vulnerability feeds cannot"));
     wait_until("the finding", || {
-        server.ask("findings list --rule feeds-failing")[0]["status"] == "open"
+        server.ask("list findings --filter rule:feeds-failing")[0]["values"]["status"][0] == "open"
     });
 }
 

@@ -26,7 +26,7 @@ fn a_siem_gets_every_finding_after_an_outage_and_a_crash() {
         assert_eq!(server.ask("sinks test siem")["name"], "siem");
     });
 
-    let devices = server.ask("devices list");
+    let devices = server.devices();
     server.ask(&format!("hunts start {}", devices[0]["ips"][0].as_str().unwrap()));
     wait_until("a failed delivery", || {
         // Closing with unread data resets the connection.

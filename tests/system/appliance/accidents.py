@@ -177,7 +177,7 @@ def restoring(clinic: Clinic) -> Iterator[None]:
     yield
     clinic.restore(backup)
     clinic.server.await_api()
-    assert clinic.server.devices()[later]["display_name"] != clinic.ledger[later], "a write outlived the restore"
+    assert clinic.server.devices()[later]["name"] != clinic.ledger[later], "a write outlived the restore"
     clinic.ledger[later] = None
     page = person.inventory()
     assert page.status in (303, 401), f"a session from before the restore was not sent to sign in: {page}"

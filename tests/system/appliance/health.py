@@ -64,7 +64,7 @@ def check_ledger(clinic: Clinic) -> None:
     ledger = clinic.ledger.copy()
     devices = clinic.server.devices()
     assert ledger.keys() <= devices.keys(), f"devices are lost: {sorted(ledger.keys() - devices.keys())}"
-    lost = [label for mac, label in ledger.items() if label and devices[mac]["display_name"] != label]
+    lost = [label for mac, label in ledger.items() if label and devices[mac]["name"] != label]
     assert not lost, f"labels are lost: {lost}"
 
 

@@ -53,8 +53,9 @@ class Server(Machine):
         return Diagnosis(done.returncode, done.stdout, done.stderr)
 
     def devices(self) -> dict[str, Any]:
-        """Return the inventory by MAC address."""
-        return {mac: device for device in self.ask("devices list --all") for mac in device["macs"]}
+        """Return the name and the first sighting of each device, by MAC address."""
+        rows = [row["values"] for row in self.ask("list devices --all --columns name,mac,first_seen")]
+        return {mac: {field: row[field][0] for field in ("name", "first_seen")} for row in rows for mac in row["mac"]}
 
     def await_api(self) -> None:
         until("the API", lambda: self.ask("sites list"))

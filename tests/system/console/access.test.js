@@ -247,7 +247,7 @@ scenario("age decrypts a scheduled backup, and a cluster restored from it has th
   assert.equal(ask(`snapshot restore ${backup} --identity key.txt --data new/node/data`).digest, digest);
   const restored = await serve("new");
   assert.equal(await digestAt(restored, index + 1e9), digest);
-  assert.deepEqual(ask("people list", restored).map((one) => one.state), ["disabled", "active"]);
+  assert.deepEqual(ask("list people --sort id", restored).map((one) => one.values.state[0]), ["disabled", "active"]);
   assert.doesNotMatch(restored.banner, /invitation/);
 });
 

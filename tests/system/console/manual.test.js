@@ -146,7 +146,7 @@ after(async () => {
 test("wrong output, an unknown flag and a block that is not run are noticed", async () => {
   const shown = ["a  … c", "…", "due 2026-01-05", "a b", "a.b c"];
   assert.deepEqual(missing(shown, "a b   c\ndue 2030-12-31\n"), ["a b", "a.b c"]);
-  await assert.rejects(checkFlags("devices list --sit a"), /--sit is unknown/);
+  await assert.rejects(checkFlags("devices count --sit a"), /--sit is unknown/);
   await assert.rejects(checkFlags("devices lost"));
   await assert.rejects(checkBlock({ kind: "console", body: "$ curl x\n" }), /only wardmesh/);
   await assert.rejects(checkBlock({ kind: "bash", body: "wardmesh status\n" }), /not checked/);

@@ -25,7 +25,8 @@ class Ward:
     def __init__(self, server: Server, hooks: Hooks, real: Receivers) -> None:
         self.server, self.hooks, self.real = server, hooks, real
         server.replay(leaks(1, 3))
-        found = until("the findings", lambda: len(found := server(f"findings list --rule {RULE}")) == 3 and found)
+        line = f"list findings --filter rule:{RULE}"
+        found = until("the findings", lambda: len(found := server(line)) == 3 and found)
         self.ids: list[str] = [finding["id"] for finding in found]
         self.set(self.ids, "resolved")
 
@@ -60,7 +61,8 @@ class Ward:
         return sink
 
     def complaints(self) -> list[str]:
-        return [finding["title"] for finding in self.server("findings list --rule sink-failing --status open")]
+        rows = self.server("list findings --filter 'rule:sink-failing status:open'")
+        return [self.server(f"findings get {row['id']}")["title"] for row in rows]
 
     def expect_finding(self, name: str, text: str) -> None:
         def is_raised() -> bool:

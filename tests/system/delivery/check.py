@@ -53,7 +53,7 @@ def add_sinks(server: Server, sinks: Sinks) -> None:
 
 
 def await_findings(server: Server, count: int, rule: str = RULE) -> list[Any]:
-    line = f"findings list --rule {rule} --limit {2 * FINDINGS}"
+    line = f"list findings --filter rule:{rule} --limit {2 * FINDINGS}"
     return list(until(f"{count} findings of {rule}", lambda: len(found := server(line)) == count and found))
 
 
@@ -188,7 +188,7 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
     for name in ("json", "tls", "tcp"):
         arrived = dict.fromkeys(re.findall(r"chg_\w+", str(sinks[name][1]())))
         assert [key for key in arrived if key in keys] == keys, f"{name} is out of order"
-    until("recovery", lambda: not first("findings list --rule sink-failing --status open"))
+    until("recovery", lambda: not first("list findings --filter 'rule:sink-failing status:open'"))
 
     first(f"hunts start {LEAK_ADDRESS}")
     (campaign,) = await_findings(first, 1, "campaign")

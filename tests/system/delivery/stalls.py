@@ -49,8 +49,9 @@ def repeated_exposure(ward: Ward) -> Case:
     heartbeat = await_heartbeat(heartbeat)
     (second,) = until("the repeated exposure", lambda: (now := ends("exposure")) != [first] and now)
     assert second > first
-    (exposure,) = ward.server("exposures list --state affected")
-    ward.server(f"exposures set {exposure['device']} {exposure['advisory']} --state mitigated --reason isolated")
+    (exposure,) = ward.server("list exposures --filter state:affected")
+    device, advisory = exposure["id"].split("~")
+    ward.server(f"exposures set {device} {advisory} --state mitigated --reason isolated")
     yield
     await_heartbeat(heartbeat)
     assert ends("exposure") == [second]

@@ -100,7 +100,7 @@ def install(reader, machine, folder):
     mirror.asking.start()
     mirror.play(folder / "hospital.pcap")
     until("pumps, monitors and scanners are known", lambda: {"patient-monitor", "ct-scanner", "pacs"} <= {
-        device["class"] for device in reader.wm("devices", "list")})
+        group["values"]["class"] for group in reader.wm("devices", "count", "--by", "class")})
     return mirror
 
 
@@ -169,7 +169,7 @@ def count(reader, mirror):
 
 def restore(reader):
     """A backup is made, all volumes are lost, and the sensor goes on with what was restored."""
-    kubernetes, known = reader.kubernetes, len(reader.wm("devices", "list"))
+    kubernetes, known = reader.kubernetes, len(reader.wm("list", "devices"))
     reader.run("backup", "helm upgrade wardmesh deploy/helm/wardmesh-aggregator -n wardmesh --reset-then-reuse-values "
                "--set backup.enabled=true --wait && kubectl -n wardmesh create job now --from=cronjob/wardmesh-backup-monday "
                "&& kubectl -n wardmesh wait --for=condition=complete job/now --timeout=120s")
@@ -180,9 +180,9 @@ def restore(reader):
     reader.follow("Restore", 1)
     reader.rollout()
     until("the sensor is heard again", lambda: any(event["kind"] for event in reader.wm("events", "list", "--since=-1h")))
-    if len(reader.wm("devices", "list")) < known:
+    if len(reader.wm("list", "devices")) < known:
         raise SystemExit("devices are missing after the backup was restored")
-    rules = {finding["rule"] for finding in reader.wm("findings", "list")}
+    rules = {row["values"]["rule"][0] for row in reader.wm("list", "findings", "--filter", "*", "--columns", "rule")}
     if raised := {rule for rule in rules if rule.startswith(("sensor-", "node-", "clock-"))}:
         raise SystemExit(f"raised without a reason: {raised}")
 

@@ -33,9 +33,9 @@ def play(hospital: Hospital, settle: int) -> list[str]:
     print(f"\nStarting the intrusion from {intruder.NAME}")
     intruder.work(hospital)
     product.settle(bed, max(settle, product.FLOW_REPORT_SECONDS))
-    incidents = bed.ask("findings list --all --rule incident")
+    incidents = bed.rows("findings", rule="incident")
     answers = product.answers(bed)
-    bed.write("answers-intrusion.json", json.dumps(answers.others["findings list --all"], indent=1))
+    bed.write("answers-intrusion.json", json.dumps(answers.findings, indent=1))
     faults = leaks.search(answers, product.files(bed), bed.folder / "backup")
     if len(incidents) != 1:
         faults.append(f"the intrusion is {len(incidents)} incidents")

@@ -60,4 +60,4 @@ class Inventory:
             hosts = self.subjects(finding)
             return bool(hosts) and all(finding["rule"] in host.findings for host in hosts)
 
-        return [finding for finding in self.answers.others["findings list --all"] if not is_true(finding)]
+        return [finding for finding in self.answers.findings if not is_true(finding)]

@@ -34,7 +34,7 @@ def check_capture(capture: Path) -> None:
 
 def search(answers: Answers, files: list[Path], archive: Path) -> list[str]:
     """Describes each leak. `archive` holds some of the files, and must have every batch that the answers count."""
-    contents = {"devices list": json.dumps(answers.devices).encode()}
+    contents = {"devices": json.dumps(answers.devices).encode(), "findings": json.dumps(answers.findings).encode()}
     contents |= {question: json.dumps(answer).encode() for question, answer in answers.others.items()}
     archived: dict[stored.BatchId, bytes] = {}
     for path in files:

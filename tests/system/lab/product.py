@@ -17,7 +17,6 @@ DEVICE_VERBS = ("get", "explain", "evidence", "history", "software")
 LISTS = (
     "events list --all",
     "flows list --all",
-    "findings list --all",
     "sensors list",
     "audit list",
     "networks uses",
@@ -28,6 +27,7 @@ LISTS = (
 @dataclass(frozen=True)
 class Answers:
     devices: list[Any]
+    findings: list[Any]
     # By command line, such as `devices software ID`.
     others: dict[str, Any]
 
@@ -44,8 +44,9 @@ def end_learning(bed: Testbed, seconds: int) -> None:
 
 
 def settle(bed: Testbed, seconds: int) -> None:
-    def identities() -> str:
-        return run(bed.command("devices list --all --columns id,class,vendor,model,mac,ip,name -o csv"))
+    def identities() -> list[list[Any]]:
+        members = ("id", "class", "vendor", "model", "macs", "ips", "display_name")
+        return [[row.get(member) for member in members] for row in bed.rows("devices")]
 
     def is_steady() -> bool:
         before = identities()
@@ -57,7 +58,7 @@ def settle(bed: Testbed, seconds: int) -> None:
 
 
 def answers(bed: Testbed) -> Answers:
-    devices = bed.ask("devices list --all")
+    devices = bed.rows("devices")
     questions = [*LISTS, *(f"devices {verb} {row['id']}" for row in devices for verb in DEVICE_VERBS)]
     others = {question: bed.ask(question) for question in questions}
     for row in devices:
@@ -65,7 +66,7 @@ def answers(bed: Testbed) -> Answers:
         row.update({member: others[f"devices get {row['id']}"][member] for member in ("macs", "ips")})
     [sensor] = others["sensors list"]
     assert sensor["lost_events"] == 0 and sensor["dropped"] == 0, f"the sensor lost traffic: {sensor}"
-    return Answers(devices, others)
+    return Answers(devices, bed.rows("findings"), others)
 
 
 def files(bed: Testbed) -> list[Path]:

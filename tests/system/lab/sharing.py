@@ -50,10 +50,10 @@ def report(inventory: Inventory) -> list[str]:
 def report_balancers(bed: Testbed) -> list[str]:
     """Returns the findings above low about a balancer. This runs last, because some rules take minutes to decide."""
     addresses = {BY_NAME[name].address() for name in (*BALANCERS, SERVICE.name)}
-    rows = {row["id"] for row in bed.ask("devices list --all") if addresses & set(row["ips"])}
+    rows = {row["id"] for row in bed.rows("devices") if addresses & set(row["ips"])}
     faults = [
         f"a balancer is blamed: {one['severity']} {one['rule']}: {one['title']}"
-        for one in bed.ask("findings list --all")
+        for one in bed.rows("findings")
         if one["severity"] not in QUIET and rows & set(one["devices"])
     ]
     print(f"\nfindings above low about the balancers: {len(faults)}")

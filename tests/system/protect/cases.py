@@ -33,7 +33,7 @@ class Case:
         if is_advisory(subject):
             self.policy = subject
             run(lab.command(f"advisories import {advisory_file(subject)}"))
-            lab.ask(f"patches create {subject}")
+            lab.ask(f"policies patch {subject}")
         else:
             self.policy = "learned"
             lab.ask(f"policies learn {self.policy} --class {subject}")
@@ -72,8 +72,8 @@ class Case:
         return wrong
 
     def is_mitigated(self, form: str) -> bool:
-        self.lab.ask(f"patches confirm {self.policy} --site local --format {form}")
-        exposures = self.lab.ask(f"exposures list --advisory {self.policy} --state affected --state mitigated")
+        self.lab.ask(f"policies confirm {self.policy} --site local --format {form}")
+        exposures = self.lab.rows("exposures", advisory=self.policy, state=["affected", "mitigated"])
         assert exposures
         return any(one["state"] == "mitigated" for one in exposures)
 
@@ -92,7 +92,7 @@ def right_in_all(case: Case) -> None:
 
 def finding_names_address(case: Case) -> None:
     def findings() -> list[object]:
-        found = case.lab.ask("findings list --rule policy-interruption")
+        found = case.lab.rows("findings", rule="policy-interruption")
         return [one for one in found if one["severity"] == "critical" and NEW_CLOUD_ADDRESS in json.dumps(one)]
 
     if case.expect(FORMATS, excused=NEW_CLOUD_ADDRESS):
@@ -111,7 +111,7 @@ def port_acls_are_refused(case: Case) -> None:
 
 def claim_changes_nothing(case: Case) -> None:
     case.ingest("between.pcap", time.time())
-    assert case.lab.ask(f"devices list --ip {OFFICE}")
+    assert case.lab.rows("devices", ip=OFFICE)
     case.expect(FORMATS)
 
 
@@ -127,7 +127,7 @@ def stopped_or_not_mitigated(case: Case) -> None:
 
 
 def verify_fails(case: Case) -> None:
-    verify = f"patches verify {case.policy} --site local"
+    verify = f"policies verify {case.policy} --site local"
     assert case.lab.ask(verify)["verified"]
     done = attempt(case.lab.command(f"{verify} --capture {case.capture('later.pcap')} -o json"))
     assert done.returncode and STANDBY_ENGINE in done.stdout + done.stderr, done

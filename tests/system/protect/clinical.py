@@ -64,14 +64,14 @@ def prepare(lab: Lab) -> None:
         lab.start(f"{host} {ENDPOINT} serve {','.join(addresses)} {FEED}", "ready")
     with lab.recording() as capture:
         assert known_traffic_passes(lab)
-    wait_for("the device", lambda: lab.ask(f"devices list --ip {DEVICE[1]}"))
-    device = lab.ask(f"devices list --ip {DEVICE[0]}")[0]["id"]
+    wait_for("the device", lambda: lab.rows("devices", ip=DEVICE[1]))
+    device = lab.rows("devices", ip=DEVICE[0])[0]["id"]
     lab.ask(f"devices label {device} --class lab-analyser --vendor Glucolux --model 'DropGas 2' --reason test")
     learn = f"policies learn {POLICY} --class lab-analyser"
     wait_for("traffic", lambda: succeeds(lab.command(learn)) and len(lab.ask(learn)["definition"]["entries"]) >= 6)
     run(lab.command(f"advisories import {HERE}/../../../cli/demo/advisory.json"))
-    lab.ask(f"patches create {PATCH}")
-    print(run(lab.command(f"patches verify {PATCH} --site local --capture {capture}")), end="")
+    lab.ask(f"policies patch {PATCH}")
+    print(run(lab.command(f"policies verify {PATCH} --site local --capture {capture}")), end="")
     for name in (POLICY, PATCH):
         assert not succeeds(lab.command(f"policies export {name} --site local --format nftables --enforce"))
         assert lab.approve(name)["blocked"] == []
@@ -101,15 +101,15 @@ def drift_and_block(lab: Lab) -> None:
     """Confirms a patch that is not loaded, then blocks the stranger of the drift finding for a short time."""
     # The last packets of the stranger's earlier connections would be drift too.
     wait_for("closed connections", lambda: not run(f"{lab.device} ss -Hnt sport = :{FEED}"))
-    lab.ask(f"patches confirm {PATCH} --site local")
+    lab.ask(f"policies confirm {PATCH} --site local")
     with lab.recording():
         assert stores(lab, lab.stranger, DEVICE[0])
-    wait_for("drift", lambda: lab.ask(f"patches get {PATCH}")["sites"][0]["status"] == "drifted")
-    finding = lab.ask("findings list --rule policy-drift")[0]["id"]
+    wait_for("drift", lambda: lab.ask(f"policies get {PATCH}")["sites"][0]["status"] == "drifted")
+    finding = lab.rows("findings", rule="policy-drift")[0]["id"]
     # The stranger has stored images, so it passes for a care host.
     name = lab.ask(f"policies block {finding} --peer {STRANGER[0]} --for 25s")["name"]
     offender = lab.ask(f"policies get {name}")["definition"]["bindings"]["local"]["role:offender"]
-    assert offender == STRANGER[:1], (offender, lab.ask("findings list --rule policy-drift"))
+    assert offender == STRANGER[:1], (offender, lab.rows("findings", rule="policy-drift"))
     lab.approve(name)
     with lab.nftables(name):
         assert not stores(lab, lab.stranger, DEVICE[0])

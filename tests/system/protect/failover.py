@@ -69,7 +69,7 @@ def check(lab: Lab) -> None:
     with lab.recording(LINK):
         ward.lease()
         ward.use(ward.primaries, "learning")
-    device = lab.ask(f"devices list --ip {MODALITY}")[0]["id"]
+    device = lab.rows("devices", ip=MODALITY)[0]["id"]
     lab.ask(f"devices label {device} --class ct-scanner --reason test")
     lab.ask(f"policies learn {POLICY} --class ct-scanner")
     assert lab.approve(POLICY)["blocked"] == []

@@ -7,6 +7,8 @@ import shlex
 import shutil
 import subprocess
 import time
+import urllib.parse
+import urllib.request
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,6 +23,7 @@ DEVICE = ["10.1.0.10", "fd01::10"]
 PEER = ["10.2.0.5", "fd02::5"]
 STRANGER = ["10.3.0.66", "fd03::66"]
 SERVER = "http://127.0.0.1:8443"
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 SURICATA = "%YAML 1.1\n---\nexception-policy: ignore\nunix-command: {enabled: no}\n"
 run = Runner(timeout=180)
 attempt = run.attempt
@@ -68,6 +71,19 @@ class Testbed:
 
     def ask(self, arguments: str) -> Any:
         return json.loads(run(self.command(f"{arguments} -o json")))
+
+    def rows(self, path: str, **query: str | list[str]) -> list[Any]:
+        """Reads every page of a list of the API, whose records have more members than the rows of `wardmesh list`."""
+        headers = {"Authorization": f"Bearer {(self.data / 'admin-token').read_text().strip()}"}
+        rows: list[Any] = []
+        while True:
+            url = f"{SERVER}/api/v1/{path}?limit=1000&{urllib.parse.urlencode(query, doseq=True)}".rstrip("&")
+            with HTTP.open(urllib.request.Request(url, headers=headers), timeout=60) as response:
+                page = json.load(response)
+            rows += page["data"]
+            if not (cursor := page["page"].get("next")):
+                return rows
+            query["cursor"] = cursor
 
     def approve(self, name: str) -> Any:
         result = self.ask(f"policies simulate {name}")
@@ -124,8 +140,8 @@ class Lab(Testbed):
         self.stop_node()
         self.node = self.start(f"{PROGRAM} serve --data {self.data} --replay {capture}", "capture imported")
 
-        def state() -> list[str]:
-            return [run(self.command(f"{one} -o csv")) for one in ("devices list", "flows list --since -30d")]
+        def state() -> tuple[list[Any], str]:
+            return self.rows("devices"), run(self.command("flows list --since -30d -o csv"))
 
         def is_steady() -> bool:
             before = state()

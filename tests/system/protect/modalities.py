@@ -56,7 +56,7 @@ def check(lab: Lab) -> None:
             run(f"{lab.host(f'room{subnet}', subnet, [address])} {sender} {PEER[0]} 11112 {path}")
             if subnet == 40:
                 run(f"{lab.peer} {sender} {STRANGER[0]} 11112 {path}")
-    devices = lab.ask("devices list")
+    devices = lab.rows("devices")
     for address, fields in expected.items():
         [row] = [row for row in devices if address in row["ips"]]
         assert {field: row[field] for field in TAGS} == fields, f"{address}: {row}, not {fields}"

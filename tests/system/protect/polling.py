@@ -99,7 +99,7 @@ def recordings(lab: Lab) -> None:
     sources = [source(lab, [address], community=walk.stem) for address, walk in walks.items()]
     with polled(lab, [*sources, source(lab, ["127.0.1.99"], community="none")], len(walks) + 1) as switches:
         for address, walk in walks.items():
-            found, listed = attachments(lab, f"--switch {address}"), recorded(walk)
+            found, listed = attachments(lab, switch=address), recorded(walk)
             wrong = [mac for mac, one in found.items() if (one["port"] or one["access_point"]) not in listed[mac]]
             assert not wrong and len(found) == switches[address]["stations"], (walk, wrong, len(found), switches[address])
             print(f"polling: {walk.stem}: {len(found)} of {len(listed)} attached; {switches[address]['fault']}")

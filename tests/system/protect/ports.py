@@ -55,8 +55,8 @@ def announce(lab: Lab, macs: set[str]) -> None:
     lab.ingest(path)
 
 
-def attachments(lab: Lab, arguments: str = "") -> dict[str, Any]:
-    rows = lab.ask(f"devices list --all {arguments}")
+def attachments(lab: Lab, **query: str) -> dict[str, Any]:
+    rows = lab.rows("devices", **query)
     return {digits(mac): row["attachment"] for row in rows if "attachment" in row for mac in row["macs"]}
 
 

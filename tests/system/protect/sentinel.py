@@ -26,7 +26,7 @@ def observe(lab: Lab, folder: Path, frames: list[pcap.Frame]) -> None:
     lab.forget()
     lab.ingest(pcap.write(lab.folder / "sentinel.pcap", frames))
     mac = (folder / "expected/_iotdevice-mac.txt").read_text().strip()
-    lab.ask(f"devices label {lab.ask(f'devices list --mac {mac}')[0]['id']} --model subject --reason test")
+    lab.ask(f"devices label {lab.rows('devices', mac=mac)[0]['id']} --model subject --reason test")
 
 
 def simulate(lab: Lab, definition: Any) -> Any:

@@ -80,20 +80,13 @@ impl Report {
             Format::Csv => output::csv(LIST, &self.devices, true, out),
             Format::Table => {
                 let by_id = self.devices.iter().map(|device| (&device["id"], device)).collect();
-                let is_terminal = output::is_for_terminal(output::Format::Table);
-                if is_terminal {
-                    self.write_summary(out)?;
-                } else {
-                    self.write_devices(usize::MAX, out)?;
-                }
+                self.write_summary(out)?;
                 self.write_findings(&by_id, out)?;
                 self.write_exposures(&by_id, out)?;
                 self.write_risks(out)?;
-                if is_terminal {
-                    writeln!(out)?;
-                    self.write_devices(TERMINAL_DEVICES_MAX, out)?;
-                }
-                Ok(())
+                writeln!(out)?;
+                let most = output::terminal_width().map_or(usize::MAX, |_| TERMINAL_DEVICES_MAX);
+                self.write_devices(most, out)
             }
         }
     }

@@ -143,20 +143,14 @@ pub(super) fn caught_up(answer: &Value, wanted: &str) -> Result<(), Failure> {
 mod tests {
     #![allow(clippy::unwrap_used, clippy::panic)]
 
-    use clap::Parser;
-
     use super::*;
-    use crate::cli::{Arguments, Command};
     use crate::failure::Exit;
-    use crate::testing::Fake;
+    use crate::testing::{Fake, run_line};
 
     fn ask(server: &Fake, line: &str) -> Result<String, Failure> {
         let line = format!("wardmesh cluster {line} -o json --server {}", server.url);
-        let Command::Ask(ask) = Arguments::try_parse_from(line.split(' ')).unwrap().command else {
-            panic!("{line} asks no cluster");
-        };
         let mut out = Vec::new();
-        ask.run(&mut out)?;
+        run_line(line.split(' '), &mut out)?;
         Ok(String::from_utf8(out).unwrap())
     }
 

@@ -166,11 +166,7 @@ fn instruct(args: &Args, root: &Path, out: &mut dyn Write) -> io::Result<()> {
             writeln!(out, "  wardmesh-aggregator run --config {}", path(host, CONFIG))?;
         }
     } else {
-        writeln!(
-            out,
-            "Copy the contents of each directory to {CONFIG_FOLDER} on its {}:",
-            output::worded("machine", "host")
-        )?;
+        writeln!(out, "Copy the contents of each directory to {CONFIG_FOLDER} on its machine:")?;
         args.hosts.iter().try_for_each(|host| writeln!(out, "  {}", path(host, "")))?;
         writeln!(out, "Start each node:\n  chown -R wardmesh-aggregator: {CONFIG_FOLDER}")?;
         writeln!(out, "  systemctl enable --now wardmesh-aggregator")?;

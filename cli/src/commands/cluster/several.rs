@@ -140,20 +140,14 @@ mod tests {
 
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use clap::Parser;
-
     use super::*;
-    use crate::cli::{Arguments, Command};
     use crate::failure::Exit;
-    use crate::testing::Fake;
+    use crate::testing::{Fake, run_line};
 
     fn ask(server: &Fake, line: &str) -> (Result<(), Failure>, Value) {
         let line = format!("wardmesh cluster {line} -o json --server {}", server.url);
-        let Command::Ask(ask) = Arguments::try_parse_from(line.split(' ')).unwrap().command else {
-            panic!("{line} asks no cluster");
-        };
         let mut out = Vec::new();
-        let done = ask.run(&mut out);
+        let done = run_line(line.split(' '), &mut out);
         (done, serde_json::from_slice(&out).unwrap_or_default())
     }
 

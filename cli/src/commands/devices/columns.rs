@@ -19,15 +19,15 @@ macro_rules! columns {
     };
 }
 
-/// For pipes and files. Scripts read these by position, so new ones go last.
+/// For CSV. Scripts read these by position, so new ones go last.
 pub(crate) const LIST: &[Column] = columns! {
     "ID": ["id"], "SITES": ["sites"], "CLASS": ["class"], "VENDOR": ["vendor"], "MODEL": ["model"],
     "MAC": ["mac"], "IP": ["ip"], "NAME": name, "LAST SEEN": ["last_seen"], "CATEGORY": ["category"],
     "OS": ["os"], "FIRMWARE": ["firmware"], "SERIAL": ["serial"], "ZONE": zone, "RISK": ["risk"],
 };
 
-/// For a terminal, which may have no room for the last ones.
-pub(super) const TERMINAL: &[Column] = columns! {
+/// For tables. A terminal may have no room for the last ones.
+pub(super) const TABLE: &[Column] = columns! {
     "NAME": name, "IP": ip, "RISK": ["risk"], "CLASS": ["class"], "MODEL": ["model"], "SITES": ["sites"],
     "VENDOR": ["vendor"], "FIRMWARE": ["firmware"], "MAC": "/macs/0", "OS": ["os"], "ID": ["id"],
 };

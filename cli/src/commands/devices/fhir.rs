@@ -2,44 +2,20 @@
 
 use std::io;
 
+use clap::ValueEnum;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use clap::{ArgMatches, Command, ValueEnum};
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::SensorId;
 
 use crate::commands::prelude::*;
 
-/// Whether `--output` is `fhir`. Declare it before `Access`, which consumes the value.
-#[derive(Debug)]
-pub(crate) struct Flag(pub(crate) bool);
-
-impl clap::FromArgMatches for Flag {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(Self(matches.get_raw("output").into_iter().flatten().any(|value| value == "fhir")))
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        Self::from_arg_matches(matches).map(|flag| *self = flag)
-    }
-}
-
-impl clap::Args for Flag {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
-}
-
-/// Adds `fhir` to the values of `--output`, where it reads as JSON: [`Format`] is public and exhaustive.
-pub(crate) fn with_fhir(output: clap::Arg) -> clap::Arg {
+/// The values of `--output` for the commands that offer [`Format::Fhir`].
+pub(crate) fn formats() -> impl TypedValueParser<Value = Format> {
     let fhir = PossibleValue::new("fhir")
         .help("Print FHIR R4 Device resources (`list devices` and `devices get` only)");
     let formats = Format::value_variants().iter().filter_map(Format::to_possible_value);
     let parser = PossibleValuesParser::new(formats.chain([fhir]));
-    output.value_parser(parser.map(|name| Format::from_str(&name, false).unwrap_or(Format::Json)))
+    parser.map(|name| Format::from_str(&name, false).unwrap_or(Format::Fhir))
 }
 
 /// Writes a collection Bundle as its devices arrive, one entry a line.

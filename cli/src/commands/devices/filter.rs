@@ -1,4 +1,4 @@
-//! The flags that select devices, for `devices list`, `devices count` and `risks`. They are frozen: a new field gets a term.
+//! The flags that select devices, for `devices count`, `risks` and saved views. They are frozen: a new field gets a term.
 
 use crate::commands::prelude::*;
 use crate::list::{query, repeated};

@@ -64,19 +64,14 @@ impl Import {
         asked.extend(repeated("status", &self.status));
         asked.extend(repeated("class", &self.class));
         let is_brief = access.output == Format::Table;
+        if is_brief {
+            asked.push(("max_rows", SHOWN_MAX.to_string()));
+        }
         let text = self.table.upload(
             &self.file,
             ("/api/v1/devices/import", asked),
             |path, kind, bytes| {
-                let client = table_import::client(access, bytes.len());
-                let limit = if is_brief { format!("&max_rows={SHOWN_MAX}") } else { String::new() };
-                match client.post_unparsed(&format!("{path}{limit}"), kind, bytes.clone()) {
-                    // Earlier releases have no `max_rows`.
-                    Err(Failure::Problem(problem)) if problem.code == "unknown-parameter" => {
-                        client.post_unparsed(path, kind, bytes)
-                    }
-                    answer => answer,
-                }
+                table_import::client(access, bytes.len()).post_unparsed(path, kind, bytes)
             },
         )?;
         let counts: Counts = serde_json::from_str(&text).map_err(std::io::Error::from)?;

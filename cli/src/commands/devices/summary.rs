@@ -1,4 +1,4 @@
-//! `devices get` on a terminal.
+//! `devices get` as text.
 
 use std::io;
 

@@ -137,11 +137,9 @@ mod tests {
 
     use std::sync::atomic::{AtomicU64, Ordering};
 
-    use clap::Parser;
     use serde_json::json;
 
-    use crate::cli::{Arguments, Command};
-    use crate::testing::Fake;
+    use crate::testing::{Fake, run_line};
 
     #[test]
     fn what_comes_is_shown_once_and_a_lost_leader_is_waited_for() {
@@ -160,11 +158,8 @@ mod tests {
             (200, json!({"data": data, "meta": {"applied_index": 41}}).to_string())
         });
         let line = format!("wardmesh events tail --site a --for 4 -o json --server {}", server.url);
-        let Command::Ask(ask) = Arguments::try_parse_from(line.split(' ')).unwrap().command else {
-            panic!("it asks")
-        };
         let mut out = Vec::new();
-        ask.run(&mut out).unwrap();
+        run_line(line.split(' '), &mut out).unwrap();
         let text = String::from_utf8(out).unwrap();
         assert_eq!(text.lines().count(), 1, "{text}");
         let requests = server.requests();

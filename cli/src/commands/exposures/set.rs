@@ -52,24 +52,17 @@ pub(super) fn run(args: &Args, access: &Access, out: &mut dyn Write) -> Result<(
         args;
     let targets: Vec<_> = std::iter::once(first).chain(rest).cloned().collect();
     let (client, state) = (access.client(), Some(state).filter(|state| !state.is_empty()));
-    // Earlier releases refuse the member.
-    let widened = |mut body: Value| {
-        if *whole_software {
-            body["whole_software"] = true.into();
-        }
-        body
-    };
     let answers = match (model, targets.split_last()) {
         (Some(model), Some((advisory, []))) => {
             let body = json!({"advisory": advisory, "model": model, "vendor": vendor, "firmware": firmware,
-                "site": site, "state": state, "until": until, "reason": reason});
-            vec![client.post("/api/v1/dispositions", &widened(body))?]
+                "site": site, "state": state, "until": until, "reason": reason, "whole_software": whole_software});
+            vec![client.post("/api/v1/dispositions", &body)?]
         }
         (None, Some((advisory, devices @ [_, ..]))) => treat(
             &client,
             devices,
             advisory,
-            &widened(json!({"state": state, "until": until, "reason": reason})),
+            &json!({"state": state, "until": until, "reason": reason, "whole_software": whole_software}),
         )?,
         _ => {
             return Err(Failure::Usage(

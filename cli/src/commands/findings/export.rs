@@ -8,7 +8,7 @@ use crate::resolve::FindingName;
     wardmesh findings export fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX > campaign.json\n  \
     wardmesh findings export fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX --redact")]
 pub(super) struct Args {
-    /// Select the finding by ID, as shown by `findings list --rule campaign`
+    /// Select the finding by ID, as shown by `list findings --filter rule:campaign`
     id: FindingName,
     /// Write this format
     #[arg(long, default_value = "stix", value_parser = ["stix"])]

@@ -13,12 +13,7 @@ pub(super) const DEVICES: &[Column] = &[
     Column { heading: "IP", cell: |host| at(host, "/ip") },
     Column { heading: "MAC", cell: |host| at(host, "/mac") },
     Column { heading: "CLASS", cell: |host| at(host, "/class") },
-    Column {
-        heading: "ROLE",
-        cell: |host| {
-            at(host, if output::is_for_terminal(Format::Table) { "/part" } else { "/role" })
-        },
-    },
+    Column { heading: "ROLE", cell: |host| at(host, "/part") },
     Column {
         heading: "DETAIL",
         cell: |host| {
@@ -30,13 +25,6 @@ pub(super) const DEVICES: &[Column] = &[
 const HOST: usize = 5;
 
 const TIMELINE: &[Column] = &[
-    Column { heading: "BEGAN", cell: |step| at(step, "/at") },
-    Column { heading: "FINDING", cell: |step| at(step, "/finding") },
-    Column { heading: "TITLE", cell: |step| at(step, "/title") },
-];
-
-/// The timeline on a terminal.
-const STEPS: &[Column] = &[
     Column { heading: "BEGAN", cell: |step| at(step, "/at") },
     Column { heading: "FINDING", cell: |step| at(step, "/finding") },
     Column { heading: "SEVERITY", cell: |step| at(step, "/severity") },
@@ -112,10 +100,8 @@ fn summary(finding: &Value, members: &[&str], out: &mut dyn Write) -> io::Result
     for member in members {
         let (value, transport) = (&finding[*member], at(finding, "/transport"));
         let text = match *member {
-            "subject" | "revision" if output::is_for_terminal(Format::Table) => continue,
-            "title" if output::is_for_terminal(Format::Table) => {
-                wardmesh_console::finding_title(finding)
-            }
+            "subject" | "revision" => continue,
+            "title" => wardmesh_console::finding_title(finding),
             "source" | "peer" => {
                 let parts = ["/name", "/ip", "/mac", "/class", "/device", "/attachment"]
                     .map(|part| at(value, part));
@@ -144,14 +130,13 @@ fn summary(finding: &Value, members: &[&str], out: &mut dyn Write) -> io::Result
     let advice = items(&finding["advice"]).iter().map(|one| at(one, "/text"));
     let account =
         Vec::from_iter(items(&finding["at_stake"]).iter().map(output::text).chain(advice));
-    if output::is_for_terminal(Format::Table) && !account.is_empty() {
+    if !account.is_empty() {
         writeln!(out)?;
         account.iter().try_for_each(|sentence| writeln!(out, "{}", visible(sentence)))?;
     }
     if let steps @ [_, ..] = items(&finding["timeline"]) {
         writeln!(out, "\nTIMELINE")?;
-        let columns = if output::is_for_terminal(Format::Table) { STEPS } else { TIMELINE };
-        Table::of(columns.iter(), steps).write(out)?;
+        Table::of(TIMELINE, steps).write(out)?;
     }
     if finding["source"].is_null() || finding["device_count"].as_u64() > Some(1) {
         hosts(finding, ("DEVICES", "named_devices", "device_count"), out)?;

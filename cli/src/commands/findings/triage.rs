@@ -63,7 +63,7 @@ impl Change {
             })?;
             updated += answer["updated"].as_u64().unwrap_or_default();
         }
-        if output::is_for_terminal(access.output) {
+        if access.output == Format::Table {
             return Ok(writeln!(
                 out,
                 "Findings updated: {updated}. `wardmesh undo` lists what can be undone."
@@ -115,13 +115,14 @@ pub(super) fn change_one(
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     let (client, path) = (access.client(), format!("/api/v1/findings/{id}"));
-    let too_old = || Failure::Usage("the server is too old to change findings".to_owned());
     let revision = match revision {
         Some(revision) => revision,
-        None => client.get(&path, &[])?["revision"].as_u64().ok_or_else(too_old)?,
+        None => client.get(&path, &[])?["revision"]
+            .as_u64()
+            .context("the server's answer has no revision")?,
     };
     let finding = client.patch(&path, &format!("\"{revision}\""), body)?;
-    if output::is_for_terminal(access.output) {
+    if access.output == Format::Table {
         return Ok(output::wrapped(
             &format!("Now {}: ", at(&finding, "/status")),
             &wardmesh_console::finding_title(&finding),

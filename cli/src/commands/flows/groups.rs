@@ -1,11 +1,8 @@
-//! `wardmesh flows matrix` and `wardmesh devices dependents`: traffic totalled over a whole span.
-
-use std::collections::BTreeMap;
+//! `wardmesh flows matrix`: traffic totalled over a whole span.
 
 use super::size;
 use crate::commands::prelude::*;
 use crate::list::{self, query};
-use crate::resolve;
 
 const MATRIX: &[Column] = &[
     Column { heading: "FROM", cell: |cell| at(cell, "/from") },
@@ -15,17 +12,6 @@ const MATRIX: &[Column] = &[
     Column { heading: "BYTES", cell: |cell| at(cell, "/bytes") },
     Column { heading: "SERVICES", cell: services },
     Column { heading: "ANSWERED", cell: |cell| at(cell, "/answered") },
-];
-
-const DEPENDENTS: &[Column] = &[
-    Column { heading: "SITE", cell: |host| at(host, "/site") },
-    Column { heading: "NAME", cell: |host| at(host, "/name") },
-    Column { heading: "CLASS", cell: |host| at(host, "/class") },
-    Column { heading: "IP", cell: |host| at(host, "/ip") },
-    Column { heading: "SERVICES", cell: services },
-    Column { heading: "BYTES", cell: |host| at(host, "/bytes") },
-    Column { heading: "LAST SEEN", cell: |host| at(host, "/last_seen") },
-    Column { heading: "ID", cell: |host| at(host, "/id") },
 ];
 
 fn services(row: &Value) -> String {
@@ -100,37 +86,4 @@ pub(super) fn matrix(
         })
     };
     span.print(access, ("/api/v1/flows/matrix", vec![("by", by.to_owned())]), MATRIX, hint, out)
-}
-
-#[derive(clap::Args, Debug)]
-pub(crate) struct Dependents {
-    /// Select the server by ID, name or address
-    id: String,
-    /// Also list the devices that the server connects to, as when it polls them
-    #[arg(long)]
-    contacted: bool,
-    #[command(flatten)]
-    span: Span,
-}
-
-impl Dependents {
-    pub(crate) fn run(&self, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
-        let path =
-            format!("/api/v1/devices/{}/dependents", resolve::device(&access.client(), &self.id)?);
-        let by_site = |rows: &[Value]| {
-            let mut counts = BTreeMap::<String, usize>::new();
-            rows.iter().for_each(|row| *counts.entry(at(row, "/site")).or_default() += 1);
-            let counts: Vec<_> =
-                counts.iter().map(|(site, count)| format!("{count} at {site}")).collect();
-            (access.output == Format::Table)
-                .then(|| format!("dependents listed: {}", counts.join(", ")))
-        };
-        self.span.print(
-            access,
-            (&path, vec![("contacted", self.contacted.to_string())]),
-            DEPENDENTS,
-            by_site,
-            out,
-        )
-    }
 }

@@ -39,7 +39,7 @@ pub(super) struct Start {
     #[arg(long)]
     watch: bool,
     /// End the watch after this duration or at this time (default: 30d)
-    #[arg(long, value_name = "TIME", requires = "watch", alias = "until")]
+    #[arg(long, value_name = "TIME", requires = "watch")]
     expires: Option<String>,
     /// Wait for the archive search and print its hits (default for a lookup's table)
     #[arg(long)]
@@ -56,25 +56,9 @@ impl Start {
         list.fit();
         let client = access.client();
         let stix = self.stix.as_deref().map(input::json).transpose()?;
-        let mut body = json!({"indicators": list.lines(), "stix": stix, "since": self.since, "reason": self.reason});
-        // Older nodes refuse these members.
-        if self.lookup || self.watch || !self.site.is_empty() {
-            (body["sites"], body["lookup"]) = (json!(self.site), json!(self.lookup));
-            (body["watch"], body["expires"]) = (json!(self.watch), json!(self.expires));
-        }
-        let mut answer = client.post("/api/v1/hunts", &body);
-        // An older node cannot read an indicator with its terms.
-        for forget in [IndicatorList::forget_terms, IndicatorList::forget_periods] {
-            if answer
-                .as_ref()
-                .is_err_and(|cause| cause.to_string().contains("is not an IP address"))
-            {
-                forget(&mut list);
-                body["indicators"] = json!(list.lines());
-                answer = client.post("/api/v1/hunts", &body);
-            }
-        }
-        let mut hunt = answer?;
+        let body = json!({"indicators": list.lines(), "stix": stix, "since": self.since, "reason": self.reason,
+            "sites": self.site, "lookup": self.lookup, "watch": self.watch, "expires": self.expires});
+        let mut hunt = client.post("/api/v1/hunts", &body)?;
         let sources = [&json!(list.remarks), &hunt["remarks"]];
         let remarks = ["skipped", "widened"].map(|kind| (kind, report(kind, sources)));
         while (self.wait || (self.lookup && access.output == Format::Table))

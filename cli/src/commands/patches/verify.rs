@@ -1,4 +1,4 @@
-//! `wardmesh patches verify`: has Suricata judge a stranger's and the known peers' connections.
+//! `wardmesh policies verify`: has Suricata judge a stranger's and the known peers' connections.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

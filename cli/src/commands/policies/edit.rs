@@ -62,7 +62,7 @@ pub(super) enum Verb {
         reason: Reason,
     },
     /// List the revisions of a policy
-    #[command(after_help = "Example:\n  wardmesh policies revisions pumps", alias = "history")]
+    #[command(after_help = "Example:\n  wardmesh policies revisions pumps")]
     Revisions {
         /// Select the policy by name
         name: String,
@@ -85,7 +85,7 @@ pub(super) enum Verb {
         /// Select the policy by name
         name: String,
         /// Restore this revision [default: the one before the latest]
-        #[arg(long, value_name = "REVISION", alias = "revision")]
+        #[arg(long, value_name = "REVISION")]
         to: Option<u64>,
         #[command(flatten)]
         reason: Reason,

@@ -123,10 +123,7 @@ fn review(review: &Value, format: Format, out: &mut dyn Write) -> Result<(), Fai
         number("/revision"),
         number("/devices"),
     )?;
-    // Scripts rely on the released columns, so only a terminal gets the last one.
-    let columns =
-        if output::is_for_terminal(format) { GROUPS } else { &GROUPS[..GROUPS.len() - 1] };
-    show::section(columns, items(&review["groups"]), out)?;
+    show::section(GROUPS, items(&review["groups"]), out)?;
     let mut questions = items(&review["questions"]).to_vec();
     for question in &mut questions {
         question["answer"] = review["answers"][at(question, "/id")].clone();

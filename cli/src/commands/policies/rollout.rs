@@ -25,8 +25,7 @@ impl Chosen {
 pub(crate) enum Verb {
     /// Show the entries, bindings and status at each site
     #[command(
-        after_help = "Examples:\n  wardmesh policies get pumps --toml\n  wardmesh policies get ICSMA-22-174-01",
-        alias = "show"
+        after_help = "Examples:\n  wardmesh policies get pumps --toml\n  wardmesh policies get ICSMA-22-174-01"
     )]
     Get {
         #[command(flatten)]
@@ -90,11 +89,8 @@ pub(crate) enum Verb {
         reason: Reason,
     },
     /// End the approval and deployment at a site, after unloading the rules
-    #[command(
-        after_help = "Examples:\n  wardmesh policies withdraw pumps --site south\n  \
-        wardmesh policies withdraw ICSMA-22-174-01 --site south",
-        alias = "retire"
-    )]
+    #[command(after_help = "Examples:\n  wardmesh policies withdraw pumps --site south\n  \
+        wardmesh policies withdraw ICSMA-22-174-01 --site south")]
     Withdraw {
         /// Select the policy by name, or the patch by its advisory's ID
         name: String,
@@ -136,9 +132,7 @@ impl Verb {
                 (path(&policy.name, "/approve"), body)
             }
             Self::Confirm { policy, place, format, loaded, reason } => {
-                let mut body = json!({"site": place.site, "networks": place.network, "revision": policy.revision, "reason": reason.text});
-                // Older servers refuse a member that they do not know.
-                format.iter().for_each(|format| body["format"] = json!(format));
+                let mut body = json!({"site": place.site, "networks": place.network, "revision": policy.revision, "reason": reason.text, "format": format});
                 if let Some(file) = loaded {
                     body["loaded"] = crate::input::text(file)?.into();
                 }

@@ -2,7 +2,6 @@
 
 use crate::commands::prelude::*;
 use crate::output::text;
-use std::io::IsTerminal;
 
 macro_rules! columns {
     ($($heading:literal $pointer:literal),*) => {
@@ -11,7 +10,7 @@ macro_rules! columns {
 }
 pub(super) use columns;
 
-const POLICIES: &[Column] = &[
+pub(super) const POLICIES: &[Column] = &[
     Column { heading: "NAME", cell: |policy| at(policy, "/name") },
     Column { heading: "CLASS", cell: |policy| at(policy, "/class") },
     Column { heading: "VENDOR", cell: |policy| at(policy, "/vendor") },
@@ -23,11 +22,6 @@ const POLICIES: &[Column] = &[
     Column { heading: "REVISION", cell: |policy| at(policy, "/revision") },
     Column { heading: "REVIEW BY", cell: |policy| at(policy, "/review_due") },
 ];
-
-/// Scripts rely on the released columns, so only a terminal gets the last one.
-pub(super) fn policy_columns(format: Format) -> &'static [Column] {
-    if output::is_for_terminal(format) { POLICIES } else { &POLICIES[..POLICIES.len() - 1] }
-}
 
 pub(super) const REVISIONS: &[Column] =
     columns!("REVISION" "/revision", "ORIGIN" "/origin", "BY" "/by", "AT" "/at");
@@ -284,11 +278,8 @@ pub(super) fn simulation(
     if format == Format::Table {
         totals(result, out)?;
         section(BLOCKED, items(&result["blocked"]), out)?;
-        // Redirected output keeps its released tables. Open needs are warnings there.
-        if std::io::stdout().is_terminal() {
-            section(LEVELS, &of_each_site(result, "levels"), out)?;
-            section(NEEDS, &of_each_site(result, "needs"), out)?;
-        }
+        section(LEVELS, &of_each_site(result, "levels"), out)?;
+        section(NEEDS, &of_each_site(result, "needs"), out)?;
     } else {
         plain(result, (BLOCKED, &result["blocked"]), format, out)?;
     }

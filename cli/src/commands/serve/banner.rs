@@ -64,8 +64,7 @@ fn write(
     }
     if is_member {
         writeln!(out, "Next, list the devices:")?;
-        let list = crate::output::worded("list devices", "devices list");
-        writeln!(out, "  wardmesh {list} --server {} {access}", quoted(&url))
+        writeln!(out, "  wardmesh list devices --server {} {access}", quoted(&url))
     } else {
         let address = quoted(&config.raft.advertise);
         writeln!(out, "Next, add this node to the cluster:")?;

@@ -2,12 +2,10 @@
 
 #![allow(clippy::unwrap_used, clippy::panic)]
 
-use clap::Parser;
 use serde_json::{Value, json};
 
-use crate::cli::{Arguments, Ask, Command};
 use crate::failure::{Exit, Failure};
-use crate::testing::{Answer, Fake};
+use crate::testing::{Answer, Fake, run_line};
 
 fn list(items: Value) -> Answer {
     (200, json!({"data": items, "page": {"next": null}, "meta": {"partial_sites": []}}).to_string())
@@ -31,10 +29,10 @@ fn cluster(line: &str, _: &str) -> Answer {
             list(json!([{"id": "5f0c1c3e", "site": "a", "name": "span\u{1b}[2J", "state": "online",
             "events": 90, "last_received": "2026-01-05T08:05:01.000Z"}]))
         }
-        "devices" => {
-            list(json!([{"class": "ct-scanner"}, {"class": null}, {"class": "ct-scanner"}]))
-        }
-        "findings" => list(json!([{"severity": "medium"}])),
+        "totals" => (200, json!({"by_class": {"ct-scanner": 2, "unknown": 1}}).to_string()),
+        "findings/counts" => (200, json!({"by_severity": {"medium": 1}}).to_string()),
+        "feeds" => (200, json!({}).to_string()),
+        "figures" | "sinks" | "networks" => list(json!([])),
         "cluster/init" => (201, json!({"cluster": "c-1", "admin_token": "wm_secret"}).to_string()),
         _ => (404, json!({"title": "Not found"}).to_string()),
     }
@@ -42,10 +40,8 @@ fn cluster(line: &str, _: &str) -> Answer {
 
 fn run(server: &Fake, line: &str) -> (Result<(), Failure>, String) {
     let line = format!("wardmesh {line} --server {}", server.url);
-    let parsed = Arguments::try_parse_from(line.split(' ')).unwrap();
-    let Command::Ask(ask) = parsed.command else { panic!("{line} asks nothing") };
     let mut out = Vec::new();
-    let done = ask.run(&mut out);
+    let done = run_line(line.split(' '), &mut out);
     (done, String::from_utf8(out).unwrap())
 }
 
@@ -138,8 +134,8 @@ fn the_exit_code_says_who_is_missing() {
 fn each_command_asks_its_route() {
     let cases = [
         (
-            "devices list --site a --site b --class ct --seen-since -24h --consistency linearizable",
-            "GET /api/v1/devices?seen_since=-24h&site=a&site=b&class=ct&limit=1000&consistency=linearizable ",
+            "devices count --site a --site b --seen-since -24h --consistency linearizable",
+            "GET /api/v1/devices/counts?seen_since=-24h&site=a&site=b&seen=any&limit=1000&consistency=linearizable ",
         ),
         (
             "devices get dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX",
@@ -150,8 +146,8 @@ fn each_command_asks_its_route() {
             "GET /api/v1/devices/dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX/evidence ",
         ),
         (
-            "findings list --status open -n 7",
-            "GET /api/v1/findings?status=open&sort=severity&limit=7 ",
+            "list findings --filter status:open --tz UTC -o json",
+            "GET /api/v1/lists/findings?tz=UTC&filter=status",
         ),
         (
             "findings get fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX",
@@ -241,21 +237,13 @@ fn a_strict_status_needs_every_sink_to_deliver() {
 }
 
 #[test]
-fn a_terminal_counts_devices_as_the_console_does() {
+fn devices_are_counted_as_the_console_does() {
     let server = Fake::serve(|line, body| match line.contains("/figures") {
         true => list(json!([{"key": "devices", "value": 3, "with_listed": 5}])),
         false => cluster(line, body),
     });
-    let parsed =
-        Arguments::try_parse_from(["wardmesh", "status", "--server", &server.url]).unwrap();
-    let Command::Ask(ask) = parsed.command else { panic!("it asks nothing") };
-    let Ask::Status(args) = *ask else { panic!("it is no status") };
-    let client = args.access.client();
-    let mut status = super::known(&client);
-    super::count_as_overview(&client, &mut status);
-    let mut screen = Vec::new();
-    super::screen::write(&status, &mut screen).unwrap();
-    let screen = String::from_utf8(screen).unwrap();
+    let (_, screen) = run(&server, "status");
     assert!(screen.contains("5: 2 ct-scanner, 1 unknown, 2 only listed"), "{screen}");
-    assert!(run(&server, "status").1.contains("3: 2 ct-scanner, 1 unknown\n"));
+    let status: Value = serde_json::from_str(&run(&server, "status -o json").1).unwrap();
+    assert_eq!(status["devices"]["total"], 5);
 }
