@@ -3,14 +3,24 @@
 use std::borrow::Cow;
 use std::io::Read;
 
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
+use wardmesh_common::wording::sentence;
 
 use super::{FILE_BYTES_MAX, FileError, Packing, line_at};
 
-pub(super) const BOM: &[u8] = b"\xef\xbb\xbf";
+/// The bytes that name the encoding, from the first that is not ASCII: the longest UTF-8 character. With more, the
+/// detector takes a Windows-1252 list that repeats `5 µg` for Big5, and one that repeats `®` for Shift JIS.
+pub(super) const SAMPLE_BYTES: usize = 4;
 
-/// Decodes UTF-8, UTF-16 or Windows-1252, which may be compressed with gzip. Byte order marks are dropped.
+/// The ASCII bytes before the sample that the detector weighs.
+pub(super) const CONTEXT_BYTES: usize = 2;
+
+/// A top-level domain for which the detector expects Windows-1252.
+const WESTERN: &[u8] = b"fr";
+
+/// Decodes UTF-8, Windows-1252, or UTF-16 with a byte order mark, which may be compressed with gzip.
 ///
 /// # Errors
 /// The file is too large, damaged or binary.
@@ -18,8 +28,8 @@ pub fn text(bytes: &[u8]) -> Result<Cow<'_, str>, FileError> {
     Ok(decode(bytes)?.0)
 }
 
-/// The text, and the first line for which Windows-1252 was assumed.
-pub(super) fn decode(bytes: &[u8]) -> Result<(Cow<'_, str>, Option<usize>), FileError> {
+/// The text, and a remark if its encoding is a guess.
+pub(super) fn decode(bytes: &[u8]) -> Result<(Cow<'_, str>, Option<String>), FileError> {
     if Packing::of(bytes) != Some(Packing::Gzip) {
         return decode_plain(bytes);
     }
@@ -27,31 +37,32 @@ pub(super) fn decode(bytes: &[u8]) -> Result<(Cow<'_, str>, Option<usize>), File
     let read =
         MultiGzDecoder::new(bytes).take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut expanded);
     read.map_err(|cause| FileError::invalid(format!("the gzip data is damaged: {cause}")))?;
-    decode_plain(&expanded).map(|(text, assumed)| (Cow::Owned(text.into_owned()), assumed))
+    decode_plain(&expanded).map(|(text, remark)| (Cow::Owned(text.into_owned()), remark))
 }
 
-fn decode_plain(mut bytes: &[u8]) -> Result<(Cow<'_, str>, Option<usize>), FileError> {
+fn decode_plain(bytes: &[u8]) -> Result<(Cow<'_, str>, Option<String>), FileError> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(FileError::TooLarge);
     }
-    while let Some(rest) = bytes.strip_prefix(BOM) {
-        bytes = rest;
-    }
-    let (text, assumed) = match (wide_encoding(bytes)?, str::from_utf8(bytes)) {
-        (Some(encoding), _) => (utf16(encoding, bytes)?, None),
-        (None, Ok(text)) => (Cow::Borrowed(text), None),
-        (None, Err(cause)) => {
-            (Cow::Owned(legacy(bytes)), Some(line_at(bytes, cause.valid_up_to())))
-        }
-    };
-    match text.trim_end_matches('\0').find('\0').map(|at| line_at(text.as_bytes(), at)) {
-        Some(line) => Err(binary_data(line)),
-        None => Ok((text, assumed)),
-    }
+    refuse_workbook(bytes)?;
+    let (text, encoding, is_damaged) = detect(bytes).decode(bytes);
+    refuse_second_mark(&text)?;
+    let decoded = Decoded { text: &text, earlier_lines: 0, encoding, is_damaged };
+    decoded.check()?;
+    let remark = decoded.remark();
+    Ok((text, remark))
 }
 
-/// The kind of UTF-16 that the start of a file shows, if any. Fails for a workbook.
-pub(super) fn wide_encoding(head: &[u8]) -> Result<Option<&'static Encoding>, FileError> {
+/// The encoding of a file, unless its decoder finds a byte order mark. `bytes` hold the whole sample, or end the file.
+pub(super) fn detect(bytes: &[u8]) -> &'static Encoding {
+    let end = Encoding::ascii_valid_up_to(bytes) + SAMPLE_BYTES;
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    let start = end.saturating_sub(CONTEXT_BYTES + SAMPLE_BYTES);
+    detector.feed(&bytes[start..end.min(bytes.len())], end > bytes.len());
+    detector.guess(Some(WESTERN), Utf8Detection::Allow)
+}
+
+pub(super) fn refuse_workbook(head: &[u8]) -> Result<(), FileError> {
     match head {
         [0xd0, 0xcf, 0x11, 0xe0, ..] => Err(FileError::invalid(
             "this is an .xls or password-protected workbook: save it as .xlsx or CSV",
@@ -59,30 +70,58 @@ pub(super) fn wide_encoding(head: &[u8]) -> Result<Option<&'static Encoding>, Fi
         [b'P', b'K', 3, 4, ..] => {
             Err(FileError::invalid("this is a workbook or ZIP archive, not text"))
         }
-        [0xff, 0xfe, ..] | [1..=127, 0, _, 0, ..] => Ok(Some(UTF_16LE)),
-        [0xfe, 0xff, ..] | [0, 1..=127, 0, ..] => Ok(Some(UTF_16BE)),
-        _ => Ok(None),
+        _ => Ok(()),
     }
 }
 
-pub(super) fn binary_data(line: usize) -> FileError {
-    FileError::invalid(format!("binary data at line {line}: save the file as UTF-8 text"))
-}
-
-pub(super) const DAMAGED_UTF_16: &str = "the UTF-16 text is damaged or cut off";
-
-fn utf16<'a>(encoding: &'static Encoding, bytes: &'a [u8]) -> Result<Cow<'a, str>, FileError> {
-    match encoding.decode_with_bom_removal(bytes) {
-        (text, false) => Ok(text),
-        (_, true) => Err(FileError::invalid(DAMAGED_UTF_16)),
+/// The decoder removes one mark. Another would become part of the first value.
+pub(super) fn refuse_second_mark(head: &str) -> Result<(), FileError> {
+    if head.starts_with('\u{feff}') {
+        return Err(FileError::invalid(format!("the byte order mark is repeated: {ADVICE}")));
     }
+    Ok(())
 }
 
-/// Decodes cell by cell, since a file that was pieced together may mix both encodings.
-pub(super) fn legacy(bytes: &[u8]) -> String {
-    let decode = |piece| match str::from_utf8(piece) {
-        Ok(text) => Cow::Borrowed(text),
-        Err(_) => WINDOWS_1252.decode_without_bom_handling(piece).0,
-    };
-    bytes.split_inclusive(|byte| b"\n,;\t".contains(byte)).map(decode).collect()
+const ADVICE: &str = "save the file as UTF-8 text";
+
+/// A decoder's output for a file, or for a block of one.
+pub(super) struct Decoded<'a> {
+    pub(super) text: &'a str,
+    pub(super) earlier_lines: usize,
+    pub(super) encoding: &'static Encoding,
+    /// The decoder replaced invalid bytes.
+    pub(super) is_damaged: bool,
+}
+
+impl Decoded<'_> {
+    /// Refuses NUL characters and invalid bytes.
+    pub(super) fn check(&self) -> Result<(), FileError> {
+        if let Some(at) = memchr::memchr(0, self.text.as_bytes()) {
+            return Err(FileError::invalid(format!(
+                "binary data at line {}, or UTF-16 without a byte order mark: {ADVICE}",
+                self.line(at)
+            )));
+        }
+        if self.is_damaged {
+            let line = self.line(self.text.find(char::REPLACEMENT_CHARACTER).unwrap_or(0));
+            return Err(FileError::invalid(format!(
+                "invalid {} at line {line}, so the file is damaged or mixes encodings: {ADVICE}",
+                self.encoding.name()
+            )));
+        }
+        Ok(())
+    }
+
+    /// Names an encoding other than UTF-8 and UTF-16, and the first line that depends on it.
+    pub(super) fn remark(&self) -> Option<String> {
+        (self.encoding.output_encoding() != UTF_8).then(|| {
+            let line = self.line(Encoding::ascii_valid_up_to(self.text.as_bytes()));
+            let name = sentence(self.encoding.name());
+            format!("line {line}: not UTF-8, so the file was read as {name}")
+        })
+    }
+
+    fn line(&self, offset: usize) -> usize {
+        self.earlier_lines + line_at(self.text.as_bytes(), offset)
+    }
 }

@@ -88,10 +88,6 @@ pub(crate) struct Sheet {
     length: usize,
 }
 
-fn encoding_remark(line: usize) -> String {
-    format!("line {line}: not UTF-8, so the file was read as Windows-1252")
-}
-
 impl Sheet {
     /// Reads a table whose header has a column for each field.
     pub(crate) fn read(bytes: &[u8], fields: &[Headings<'_>]) -> Result<Self, Faults> {
@@ -133,9 +129,9 @@ impl Sheet {
             let mut sheet = Self::sole_table(sheets, |text| locate(text, b","))?;
             return sheet.scan(false).map(|()| sheet);
         }
-        let (text, assumed) = decode(bytes)?;
+        let (text, remark) = decode(bytes)?;
         let mut sheet = locate(&text, DELIMITERS)?;
-        sheet.remarks.extend(assumed.map(encoding_remark));
+        sheet.remarks.extend(remark);
         sheet.scan(true).map(|()| sheet)
     }
 

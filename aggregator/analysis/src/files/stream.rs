@@ -2,10 +2,12 @@
 
 use std::io::{self, BufRead, Cursor, Read};
 
-use encoding_rs::Decoder;
+use encoding_rs::{Decoder, Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
 
-use super::encoding::{BOM, DAMAGED_UTF_16, binary_data, legacy, wide_encoding};
+use super::encoding::{
+    CONTEXT_BYTES, Decoded, SAMPLE_BYTES, detect, refuse_second_mark, refuse_workbook,
+};
 use super::packing::archive_of_one;
 use super::{FILE_BYTES_MAX, FileError, HEAD_BYTES, Packing, STREAM_BYTES_MAX, line_at};
 
@@ -69,7 +71,8 @@ pub(crate) struct Stream<'a> {
     source: Box<dyn Read + 'a>,
     /// The failure to report when the source cannot be read.
     failure: &'static str,
-    utf_16: Option<Decoder>,
+    /// `None` while the file is ASCII.
+    decoder: Option<Decoder>,
     undecoded: Vec<u8>,
     bytes_read: u64,
     is_exhausted: bool,
@@ -79,10 +82,8 @@ pub(crate) struct Stream<'a> {
     holds_return: bool,
     /// Line ends before the block.
     earlier_lines: usize,
-    /// NUL bytes were skipped, which only the end of the file may have.
-    is_padded: bool,
-    /// The first line for which Windows-1252 was assumed.
-    pub(super) assumed: Option<usize>,
+    /// The remark on a guessed encoding.
+    pub(super) remark: Option<String>,
 }
 
 impl<'a> Stream<'a> {
@@ -90,7 +91,7 @@ impl<'a> Stream<'a> {
         let mut stream = Self {
             source,
             failure,
-            utf_16: None,
+            decoder: None,
             undecoded: Vec::new(),
             bytes_read: 0,
             is_exhausted: false,
@@ -98,15 +99,12 @@ impl<'a> Stream<'a> {
             consumed: 0,
             holds_return: false,
             earlier_lines: 0,
-            is_padded: false,
-            assumed: None,
+            remark: None,
         };
         stream.read_more()?;
-        let marks = stream.undecoded.chunks(BOM.len()).take_while(|start| *start == BOM).count();
-        stream.undecoded.drain(..marks * BOM.len());
-        let encoding = wide_encoding(&stream.undecoded)?;
-        stream.utf_16 = encoding.map(|encoding| encoding.new_decoder_with_bom_removal());
+        refuse_workbook(&stream.undecoded)?;
         stream.decode()?;
+        refuse_second_mark(&stream.block)?;
         Ok(stream)
     }
 
@@ -157,46 +155,34 @@ impl<'a> Stream<'a> {
     /// Fills the empty block.
     fn decode(&mut self) -> Result<(), FileError> {
         self.block.extend(self.holds_return.then_some('\r'));
-        if let Some(decoder) = &mut self.utf_16 {
-            self.block.reserve(decoder.max_utf8_buffer_length(self.undecoded.len()).unwrap_or(0));
-            let (_, _, is_damaged) =
-                decoder.decode_to_string(&self.undecoded, &mut self.block, self.is_exhausted);
-            self.undecoded.clear();
-            if is_damaged {
-                return Err(FileError::invalid(DAMAGED_UTF_16));
-            }
-        } else {
-            self.decode_narrow();
-        }
-        let text = self.block.trim_end_matches('\0');
-        let binary = if self.is_padded && !text.is_empty() {
-            Some(0)
-        } else {
-            memchr::memchr(0, text.as_bytes())
-        };
-        if let Some(at) = binary {
-            return Err(binary_data(self.earlier_lines + line_at(text.as_bytes(), at)));
-        }
-        self.is_padded |= text.len() < self.block.len();
-        self.holds_return = !self.is_exhausted && !self.is_padded && text.ends_with('\r');
-        self.block.truncate(text.len() - usize::from(self.holds_return));
+        let (encoding, is_damaged) = self.transcode();
+        let earlier_lines = self.earlier_lines;
+        let decoded = Decoded { text: &self.block, earlier_lines, encoding, is_damaged };
+        decoded.check()?;
+        self.remark = self.remark.take().or_else(|| decoded.remark());
+        self.holds_return = !self.is_exhausted && self.block.ends_with('\r');
+        self.block.truncate(self.block.len() - usize::from(self.holds_return));
         Ok(())
     }
 
-    /// Decodes UTF-8 or Windows-1252. A character that may go on in the next block waits for it.
-    fn decode_narrow(&mut self) {
-        let tail = self.undecoded.iter().rev().take(3).position(|byte| *byte >= 0xc0);
-        let waiting = tail.filter(|_| !self.is_exhausted).map_or(0, |at| at + 1);
-        let ready = &self.undecoded[..self.undecoded.len() - waiting];
-        match str::from_utf8(ready) {
-            Ok(text) => self.block.push_str(text),
-            Err(cause) => {
-                self.assumed
-                    .get_or_insert(self.earlier_lines + line_at(ready, cause.valid_up_to()));
-                self.block.push_str(&legacy(ready));
+    /// Moves the undecoded bytes to the block. Returns their encoding, and whether any were invalid.
+    fn transcode(&mut self) -> (&'static Encoding, bool) {
+        if self.decoder.is_none() && !self.is_exhausted {
+            let ascii = Encoding::ascii_valid_up_to(&self.undecoded);
+            if ascii + SAMPLE_BYTES > self.undecoded.len() {
+                // The sample is yet to come, and its context waits for it.
+                let ready = ascii.saturating_sub(CONTEXT_BYTES);
+                self.block.push_str(&String::from_utf8_lossy(&self.undecoded[..ready]));
+                self.undecoded.drain(..ready);
+                return (UTF_8, false);
             }
         }
-        self.undecoded.drain(..ready.len());
+        let decoder = self.decoder.get_or_insert_with(|| detect(&self.undecoded).new_decoder());
+        self.block.reserve(decoder.max_utf8_buffer_length(self.undecoded.len()).unwrap_or(0));
+        let (_, _, is_damaged) =
+            decoder.decode_to_string(&self.undecoded, &mut self.block, self.is_exhausted);
+        self.undecoded.clear();
+        (decoder.encoding(), is_damaged)
     }
 }
 
@@ -225,7 +211,7 @@ mod tests {
 
     use super::*;
 
-    fn streamed(bytes: &[u8]) -> Result<(String, Option<usize>), FileError> {
+    fn streamed(bytes: &[u8]) -> Result<(String, Option<String>), FileError> {
         with_content(bytes, |content| {
             let Content::Text(mut stream) = content else { panic!("not text") };
             let mut text = String::new();
@@ -233,16 +219,19 @@ mod tests {
                 assert!(!(text.ends_with('\r') && block.starts_with('\n')));
                 text.push_str(block);
             }
-            Ok((text, stream.assumed))
+            Ok((text, stream.remark))
         })?
     }
 
     #[test]
     fn the_end_of_a_block_changes_nothing() {
-        let endings: [&[u8]; 6] = [
+        let endings: [&[u8]; 9] = [
             "é€😀\r\n,x".as_bytes(),
             b"\r\n\r\n\r\nx",
             b",caf\xe9,x\n",
+            b"caf\xe9",
+            b"\xff\xfea,b",
+            b"\xc3\xa9,,,,\n\xe9,x",
             b"a\0\0\0\0\0\0",
             b"\n\0\0\0\0b",
             b"",
@@ -251,12 +240,11 @@ mod tests {
             endings.into_iter().flat_map(|one| (0..10).map(move |shift| (one, shift)))
         {
             let narrow = [&b"abcdefg\n".repeat(BLOCK_BYTES / 8)[shift..], ending].concat();
-            let units = String::from_utf8_lossy(&narrow[BLOCK_BYTES / 2..]).into_owned();
+            let units = format!("\u{feff}{}", String::from_utf8_lossy(&narrow[BLOCK_BYTES / 2..]));
             let wide = Vec::from_iter(units.encode_utf16().flat_map(u16::to_le_bytes));
             for bytes in [narrow, wide] {
                 let whole = crate::files::encoding::decode(&bytes);
-                let whole =
-                    whole.map(|(text, assumed)| (text.trim_end_matches('\0').to_owned(), assumed));
+                let whole = whole.map(|(text, remark)| (text.into_owned(), remark));
                 assert!(streamed(&bytes) == whole, "{ending:?} {shift}");
             }
         }

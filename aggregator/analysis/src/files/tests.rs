@@ -67,6 +67,73 @@ fn workbook(sheets: &[&str], extra: (&str, &[u8])) -> Vec<u8> {
     zip.finish().unwrap().into_inner()
 }
 
+/// UTF-8 without and with a byte order mark, UTF-16 in both orders, and Windows-1252.
+fn encodings(text: &str) -> [Vec<u8>; 5] {
+    let marked = format!("\u{feff}{text}");
+    let wide = |order: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(order).collect();
+    let (little, big) = (wide(u16::to_le_bytes), wide(u16::to_be_bytes));
+    [text.into(), marked.into(), little, big, encoding_rs::WINDOWS_1252.encode(text).0.into()]
+}
+
+/// The last cell of the column `name`, and the number of rows: of the whole file, and of its stream.
+fn last_names(bytes: &[u8]) -> [(String, usize); 2] {
+    let streamed = with_content(bytes, |content| {
+        let Content::Text(mut stream) = content else { panic!("not text") };
+        Sheet::open_stream(&mut stream, &FIELDS).unwrap()
+    });
+    [Sheet::read(bytes, &FIELDS).unwrap(), streamed.unwrap()].map(|mut sheet| {
+        let column = sheet.column(FIELDS[1]);
+        (sheet.rows().last().unwrap().cell(column).unwrap().to_owned(), sheet.rows().count())
+    })
+}
+
+const ACCENTED: &str = "Dräger|Weißenfels|Hôpital Général|Cœur|Muñoz|1ª planta|Tromsø|Århus|Þór|Jyväskylä|\
+    µ|5 µg|®|Alaris®|Infinity™|°|37°C|£5|“Pump”|St Mary’s|„Süd“|Ward\u{a0}5";
+
+#[test]
+fn one_accented_cell_far_down_is_read_alike_in_every_encoding() {
+    // Longer than a block of the stream.
+    let rows = format!("A1,{}\r\n", "x".repeat(3_000)).repeat(100);
+    for cell in ACCENTED.split('|') {
+        let expected = (cell.replace('\u{a0}', " "), 101);
+        for bytes in encodings(&format!("serial,name\r\n{rows}A2,{cell}\r\n")) {
+            assert_eq!(last_names(&bytes), [expected.clone(), expected.clone()]);
+        }
+    }
+}
+
+#[test]
+fn a_repeated_accented_cell_is_read_alike_in_every_encoding() {
+    for cell in ACCENTED.split('|') {
+        let list = format!("serial,name\n{}", format!("A1,{cell}\n").repeat(500));
+        for bytes in encodings(&list) {
+            assert!(text(&bytes).unwrap() == list, "{cell}");
+        }
+    }
+}
+
+#[test]
+fn only_a_guessed_encoding_gets_a_remark() {
+    let remarks = encodings("serial,name\n1,a\n2,Süd\n")
+        .map(|bytes| Sheet::read(&bytes, &FIELDS).unwrap().layout().remarks.concat());
+    assert_eq!(
+        remarks,
+        ["", "", "", "", "line 3: not UTF-8, so the file was read as Windows-1252"]
+    );
+}
+
+#[test]
+fn text_in_no_single_encoding_is_refused() {
+    let [plain, marked, little, big, western] = encodings("serial,name\n1,Süd\n");
+    for unmarked in [&little[2..], &big[2..]] {
+        assert_refused(unmarked, "line 1, or UTF-16 without a byte order mark");
+    }
+    assert_refused([&marked[..3], &marked].concat(), "the byte order mark is repeated");
+    assert_refused([&plain[..], &[0; 8]].concat(), "binary data at line 3");
+    assert_refused(&little[..little.len() - 1], "invalid UTF-16LE at line 2");
+    assert_refused([plain, western].concat(), "invalid UTF-8 at line 4");
+}
+
 #[test]
 fn every_dialect_gives_the_same_row() {
     for text in [
@@ -74,10 +141,7 @@ fn every_dialect_gives_the_same_row() {
         "Serial:;all\r\nName;Serial No. (label)\r\nSüd;'007\r\n;\r\nTotal;1",
         "Serial #|Name\r---|---\r=\"007\"| \"Süd\"\rSerial #|Name\rPage 1 of 1",
     ] {
-        let little: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let big = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect();
-        for bytes in [gzip(&little), little, big, text.chars().map(|letter| letter as u8).collect()]
-        {
+        for bytes in encodings(text).into_iter().flat_map(|bytes| [gzip(&bytes), bytes]) {
             assert_eq!(read(&bytes, &Choices::default()).unwrap(), ["3: 007|Süd"], "{text}");
         }
     }

@@ -1,6 +1,6 @@
 //! Reads CSV of any length in pieces that end between rows.
 
-use super::{DELIMITERS, FAULTS_SHOWN, Faults, Sheet, encoding_remark};
+use super::{DELIMITERS, FAULTS_SHOWN, Faults, Sheet};
 use crate::files::header::Header;
 use crate::files::rows::{rows, terminate, unified};
 use crate::files::{Choices, FILE_BYTES_MAX, FileError, Headings, Stream};
@@ -51,7 +51,7 @@ impl Sheet {
                 last.map(|row| row.start).filter(|start| *start > 0).unwrap_or_else(last_line);
             self.rest = Some(self.text.split_off(end));
         } else {
-            self.remarks.splice(..0, stream.assumed.map(encoding_remark));
+            self.remarks.splice(..0, stream.remark.clone());
         }
         self.scan(self.remarks.len() < FAULTS_SHOWN || self.earlier_lines == 0)
     }
