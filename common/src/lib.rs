@@ -33,6 +33,7 @@
 //! ```
 
 pub mod advisory;
+pub mod atomic_file;
 pub mod calls;
 pub mod clock;
 pub mod config;

@@ -13,6 +13,7 @@ const ALL: &[&str] = &["*"];
 const COMMON: Layers = &[
     ("time", &[]),
     ("net", &[]),
+    ("atomic_file", &[]),
     ("name_service", &[]),
     ("no_proxy", &[]),
     ("map", &[]),

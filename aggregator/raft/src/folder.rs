@@ -4,6 +4,8 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
 
+use wardmesh_common::atomic_file::{self, ORDINARY};
+
 /// For `map_err`: adds the path to an I/O error.
 pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> io::Error {
     move |cause| io::Error::new(cause.kind(), format!("{}: {cause}", path.display()))
@@ -38,15 +40,8 @@ fn sync(folder: &Path) -> io::Result<()> {
 /// Creates the folder if needed. Blocking.
 pub(crate) fn write_line(folder: &Path, name: &str, line: &str) -> io::Result<()> {
     make(folder)?;
-    let temporary = folder.join(format!("{name}.tmp"));
-    let write = || {
-        let mut file = File::create(&temporary)?;
-        writeln!(file, "{line}")?;
-        file.sync_all()?;
-        fs::rename(&temporary, folder.join(name))
-    };
-    write().map_err(at(&temporary))?;
-    sync(folder)
+    let path = folder.join(name);
+    atomic_file::replace(&path, ORDINARY, |file| writeln!(file, "{line}")).map_err(at(&path))
 }
 
 #[cfg(test)]

@@ -8,8 +8,10 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
+use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use wardmesh_common::atomic_file::{self, PRIVATE};
 
 use super::Server;
 
@@ -44,9 +46,7 @@ fn write_private(name: &str, content: &[u8]) -> anyhow::Result<PathBuf> {
     let path = folder.join(name);
     let write = || -> io::Result<()> {
         DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
-        let mut draft = tempfile::NamedTempFile::new_in(&folder)?;
-        draft.write_all(content)?;
-        Ok(draft.persist(&path).map(drop)?)
+        atomic_file::replace(&path, PRIVATE, |file| file.write_all(content))
     };
     write().with_context(|| format!("cannot write {}", path.display()))?;
     Ok(path)
@@ -65,8 +65,7 @@ impl ClientMark {
             tenant.unwrap_or("default"),
             address.trim().to_lowercase()
         );
-        let hash: String =
-            Sha256::digest(account).iter().take(8).map(|byte| format!("{byte:02x}")).collect();
+        let hash = HEXLOWER.encode(&Sha256::digest(account)[..8]);
         Self { file: format!("known-{hash}") }
     }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use wardmesh_common::atomic_file::{self, PRIVATE};
 use wardmesh_common::clock;
 use wardmesh_common::config::{Layers, Origin};
 
@@ -111,11 +112,7 @@ fn line(Origin { key, value, layer }: Origin) -> String {
 
 /// Writes a file, whole or not at all.
 fn save(file: &Path, parts: &[(String, Vec<u8>)]) -> anyhow::Result<()> {
-    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
-    let draft = tempfile::NamedTempFile::new_in(folder.unwrap_or(Path::new(".")))?;
-    pack(&mut &draft, parts)?;
-    draft.persist(file)?;
-    Ok(())
+    Ok(atomic_file::replace(file, PRIVATE, |draft| pack(draft, parts))?)
 }
 
 /// Writes a compressed archive.

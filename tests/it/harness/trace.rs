@@ -75,7 +75,10 @@ fn call(begin: Micros, text: &str) -> Option<Call> {
     let took = took.and_then(micros_of_duration).unwrap_or(0);
     let strings = quoted(arguments);
     let text = |at: usize| -> Option<PathBuf> {
-        Some(PathBuf::from(String::from_utf8_lossy(strings.get(at)?).into_owned()))
+        // Each name of `renameat` follows the folder that it is relative to.
+        let folder = arguments.split(", ").nth(2 * at).filter(|_| name.starts_with("renameat"));
+        let folder = folder.and_then(described).unwrap_or_default();
+        Some(folder.join(&*String::from_utf8_lossy(strings.get(at)?)))
     };
     let named =
         matches!(name, "openat" | "rename" | "renameat" | "renameat2" | "unlink" | "unlinkat");
@@ -156,13 +159,17 @@ mod tests {
 101 10.000900 <... fdatasync resumed>) = 0 <0.000550>
 100 10.001000 fsync(8</a>) = -1 EIO (Input/output error) (INJECTED) <0.000020>
 100 10.002000 rename("\x2f\x61\x2f\x62", "\x2f\x61\x2f\x63") = 0 <0.000020>
+100 10.002100 renameat(8</a>, "\x63", 9</d>, "\x65") = 0 <0.000020>
 101 10.003000 fsync(8</a> <unfinished ...>
 100 10.004000 --- SIGTERM {si_signo=SIGTERM} ---
 100 10.004001 +++ exited with 0 +++
 "#;
         let calls = read(text);
         let names: Vec<_> = calls.iter().map(|call| call.name.as_str()).collect();
-        assert_eq!(names, ["openat", "write", "fdatasync", "writev", "fsync", "rename"]);
+        assert_eq!(
+            names,
+            ["openat", "write", "fdatasync", "writev", "fsync", "rename", "renameat"]
+        );
         assert!(calls[0].creates && calls[0].path == Path::new("/a/b"));
         assert_eq!(calls[1].bytes, [1, 255, 0x41]);
         assert_eq!((calls[2].begin, calls[2].end), (10_000_300, 10_000_850));
@@ -171,5 +178,6 @@ mod tests {
         assert_eq!(calls[4].result, -1);
         assert!(!calls[4].is_sync_of(Path::new("/a")), "it failed");
         assert_eq!(calls[5].to.as_deref(), Some(Path::new("/a/c")));
+        assert_eq!((&calls[6].path, &calls[6].to), (&"/a/c".into(), &Some("/d/e".into())));
     }
 }

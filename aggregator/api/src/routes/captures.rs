@@ -1,12 +1,12 @@
 //! `/captures`: hands a capture file to the built-in sensor of `serve`.
 
 use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
+use wardmesh_common::atomic_file::{self, PRIVATE};
 
 use crate::http::body::Upload;
 use crate::routes::prelude::*;
@@ -50,19 +50,6 @@ fn folder(api: &Api) -> Option<&Path> {
     api.backend.capture_folder().filter(|_| !is_capturing)
 }
 
-/// The sensor never sees a partial file.
-fn store(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
-    let partial = path.with_extension("partial");
-    std::fs::OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&partial)?
-        .write_all(bytes)?;
-    std::fs::rename(partial, path)
-}
-
 /// Import a capture file
 ///
 /// The built-in sensor reads it, and then deletes it.
@@ -93,7 +80,9 @@ async fn import(
     let failed = |cause: std::io::Error| {
         Problem::new(&kinds::UNAVAILABLE, format!("The capture cannot be stored: {cause}."))
     };
-    aside(move || store(&path, &bytes)).await?.map_err(failed)?;
+    // The sensor never sees a partial file.
+    let store = move || atomic_file::replace(&path, PRIVATE, |file| file.write_all(&bytes));
+    aside(store).await?.map_err(failed)?;
     for _ in 0..POLLS_MAX {
         tokio::time::sleep(POLL).await;
         match std::fs::read_to_string(&result) {

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use rustix::fs::Mode;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use wardmesh_common::atomic_file::{self, PRIVATE};
 use wardmesh_common::tls::authority::{Authority, AuthorityFiles};
 use wardmesh_node::backup;
 
@@ -150,15 +151,10 @@ impl Directory {
         if fs::read(&path).is_ok_and(|present| present == content.as_ref()) {
             return Ok(());
         }
-        let staged = path.with_extension("new");
         let folder = path.parent().unwrap_or(&self.root);
         let write = || {
             fs::create_dir_all(folder)?;
-            let mut file = File::create(&staged)?;
-            file.write_all(content.as_ref())?;
-            file.sync_all()?;
-            fs::rename(&staged, &path)?;
-            sync(folder)
+            atomic_file::replace(&path, PRIVATE, |file| file.write_all(content.as_ref()))
         };
         write().with_context(|| format!("cannot write {}", path.display()))
     }

@@ -1,6 +1,7 @@
 //! Has the built-in sensor read the captures that are uploaded through the API.
 
 use std::fs::{self, DirBuilder};
+use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -22,20 +23,31 @@ pub(super) fn prepare(directory: &Directory) -> anyhow::Result<PathBuf> {
         .mode(0o700)
         .create(&folder)
         .with_context(|| folder.display().to_string())?;
-    files(&folder, "partial").try_for_each(fs::remove_file)?;
+    delete_drafts(&folder)?;
     Ok(folder)
 }
 
-fn files(folder: &Path, extension: &'static str) -> impl Iterator<Item = PathBuf> {
-    let paths = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    paths.filter(move |path| path.extension().is_some_and(|own| own == extension))
+fn delete_drafts(folder: &Path) -> io::Result<()> {
+    let is_hidden = |path: &Path| {
+        path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+    };
+    let is_draft = |path: &PathBuf| is_hidden(path) || has_extension(path, "partial");
+    files(folder).filter(is_draft).filter(|path| path.is_file()).try_for_each(fs::remove_file)
+}
+
+fn files(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path())
+}
+
+fn has_extension(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|own| own == extension)
 }
 
 /// Waits for an upload.
 pub(super) async fn next(running: &Running) -> PathBuf {
     let Some(folder) = &running.uploads else { return std::future::pending().await };
     loop {
-        if let Some(path) = files(folder, "pcap").next() {
+        if let Some(path) = files(folder).find(|path| has_extension(path, "pcap")) {
             return path;
         }
         tokio::time::sleep(POLL).await;
@@ -65,4 +77,27 @@ pub(super) async fn read(
     fs::write(&partial, fault.unwrap_or_default())?;
     fs::remove_file(path)?;
     Ok(fs::rename(partial, path.with_extension("result"))?)
+}
+
+#[test]
+fn an_interrupted_upload_is_deleted() -> io::Result<()> {
+    use wardmesh_common::atomic_file::{self, PRIVATE};
+
+    let (folder, crashed) = (tempfile::tempdir()?, tempfile::tempdir()?);
+    // Copies the draft as a crash would leave it.
+    atomic_file::replace(&folder.path().join("a.pcap"), PRIVATE, |_| {
+        for draft in fs::read_dir(folder.path())? {
+            fs::write(crashed.path().join(draft?.file_name()), "")?;
+        }
+        Ok(())
+    })?;
+    for name in ["b.pcap", "c.result", "d.partial"] {
+        fs::write(crashed.path().join(name), "")?;
+    }
+    assert_eq!(files(crashed.path()).count(), 4);
+    delete_drafts(crashed.path())?;
+    let mut kept = Vec::from_iter(files(crashed.path()));
+    kept.sort();
+    assert_eq!(kept, ["b.pcap", "c.result"].map(|name| crashed.path().join(name)));
+    Ok(())
 }

@@ -2,12 +2,12 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read, Seek};
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use sha2::Sha512;
 use wardmesh_analysis::advisories::records::sweep::Sweep;
 use wardmesh_analysis::exposures::WatchList;
+use wardmesh_common::atomic_file::{self, ORDINARY};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
@@ -176,12 +176,7 @@ fn save(folder: &Path, name: &str, from: &mut (impl Read + Seek)) -> Result<(), 
 /// Replaces a file atomically.
 fn write(path: &Path, from: &mut impl Read) -> Result<(), Failure> {
     let folder = path.parent().unwrap_or(path);
-    let written = fs::create_dir_all(folder).and_then(|()| {
-        let mut file = tempfile::Builder::new()
-            .permissions(fs::Permissions::from_mode(0o666))
-            .tempfile_in(folder)?;
-        io::copy(from, &mut file)?;
-        file.persist(path).map(drop).map_err(|cause| cause.error)
-    });
+    let written = fs::create_dir_all(folder)
+        .and_then(|()| atomic_file::replace(path, ORDINARY, |file| io::copy(from, file).map(drop)));
     Ok(written.with_context(|| format!("cannot write {}", path.display()))?)
 }
