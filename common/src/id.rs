@@ -9,6 +9,9 @@ use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
 use siphasher::sip128::{Hasher128, SipHasher13};
+use ulid::Ulid;
+use uuid::fmt::Hyphenated;
+use uuid::{Builder, Uuid};
 
 use crate::time::Timestamp;
 
@@ -135,20 +138,14 @@ macro_rules! uuid {
         impl $type {
             /// Marks 16 random bytes as a UUID of version 4 (RFC 9562 section 5.4).
             #[must_use]
-            pub const fn from_random(mut bytes: [u8; 16]) -> Self {
-                bytes[6] = bytes[6] & 0x0f | 0x40;
-                bytes[8] = bytes[8] & 0x3f | 0x80;
-                Self(bytes)
+            pub const fn from_random(bytes: [u8; 16]) -> Self {
+                Self(Builder::from_random_bytes(bytes).into_uuid().into_bytes())
             }
         }
 
         impl fmt::Display for $type {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                for (at, byte) in self.0.iter().enumerate() {
-                    let hyphen = if matches!(at, 4 | 6 | 8 | 10) { "-" } else { "" };
-                    write!(f, "{hyphen}{byte:02x}")?;
-                }
-                Ok(())
+                write!(f, "{}", Uuid::from_bytes(self.0))
             }
         }
 
@@ -156,7 +153,8 @@ macro_rules! uuid {
             type Err = NotAnId;
 
             fn from_str(text: &str) -> Result<Self, NotAnId> {
-                read_uuid(text).map(Self).ok_or_else(|| not_an_id(text, $expected))
+                let uuid = text.parse::<Hyphenated>().map_err(|_| not_an_id(text, $expected))?;
+                Ok(Self(uuid.into_uuid().into_bytes()))
             }
         }
     };
@@ -165,20 +163,6 @@ macro_rules! uuid {
 uuid!(SensorId, "a sensor's UUID such as 6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f");
 uuid!(ClusterId, "a cluster's UUID such as 6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f");
 
-fn read_uuid(text: &str) -> Option<[u8; 16]> {
-    let hyphens = [8, 13, 18, 23];
-    if text.len() != 36 || !hyphens.iter().all(|&at| text.as_bytes()[at] == b'-') {
-        return None;
-    }
-    let mut digits = text.bytes().enumerate().filter(|(at, _)| !hyphens.contains(at));
-    let mut nibble = || (digits.next()?.1 as char).to_digit(16);
-    let mut bytes = [0; 16];
-    for byte in &mut bytes {
-        *byte = (nibble()? << 4 | nibble()?) as u8;
-    }
-    Some(bytes)
-}
-
 /// An aggregator replica; lives on its volume and is never used again after its removal.
 pub type NodeId = u64;
 
@@ -186,9 +170,6 @@ pub type NodeId = u64;
 /// time. Its text is a ULID (Crockford base 32, 26 digits) after a prefix that names the kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MintedId(pub u128);
-
-const CROCKFORD: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-const ULID_DIGITS: usize = 26;
 
 impl MintedId {
     /// The id of the `ordinal`-th thing that the log entry at `index` makes, at the command's time.
@@ -204,20 +185,14 @@ impl MintedId {
     /// The 26 digits without a prefix.
     #[must_use]
     pub fn to_ulid(self) -> String {
-        let digit = |at: usize| CROCKFORD[(self.0 >> (5 * (ULID_DIGITS - 1 - at))) as usize & 31];
-        (0..ULID_DIGITS).map(|at| char::from(digit(at))).collect()
+        Ulid(self.0).to_string()
     }
 
     fn from_ulid(text: &str) -> Option<Self> {
-        if text.len() != ULID_DIGITS || text.as_bytes()[0] > b'7' {
-            return None;
-        }
-        text.bytes()
-            .try_fold(0_u128, |value, byte| {
-                let digit = CROCKFORD.iter().position(|&c| c == byte.to_ascii_uppercase())?;
-                Some(value << 5 | digit as u128)
-            })
-            .map(Self)
+        // The library drops the bits of a first digit above 7, which would give an ID several texts.
+        let ulid =
+            Ulid::from_string(text).ok().filter(|_| text.starts_with(|first| first <= '7'))?;
+        Some(Self(ulid.0))
     }
 }
 
@@ -297,6 +272,7 @@ mod tests {
         );
         assert_eq!(id.to_string().parse(), Ok(id));
         assert_eq!(id.to_string().len(), 30);
+        assert_eq!(MintedId(u128::MAX - 31).to_ulid(), "7ZZZZZZZZZZZZZZZZZZZZZZZZ0");
         assert!("fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX".parse::<DeviceId>().is_err());
         assert!("dev_8ZZZZZZZZZZZZZZZZZZZZZZZZZ".parse::<DeviceId>().is_err());
     }

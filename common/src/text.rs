@@ -1,4 +1,4 @@
-//! Escapes untrusted text for terminals, JSON and spreadsheets, and decodes users' files.
+//! Escapes untrusted text for terminals, JSON and spreadsheets, and measures edit distances.
 //!
 //! Escape sequences could rewrite the screen or the clipboard, and bidirectional formatting
 //! characters could disguise a name. Escaping JSON does not change the values that a parser reads.
@@ -29,15 +29,6 @@ pub fn visible(text: &str) -> String {
     shown
 }
 
-/// The characters of bytes 0x80 to 0x9f in Windows-1252 (WHATWG Encoding Standard, index
-/// windows-1252). All other bytes equal their Unicode code points.
-const WINDOWS_1252: [char; 32] = [
-    '\u{20ac}', '\u{81}', '\u{201a}', '\u{192}', '\u{201e}', '\u{2026}', '\u{2020}', '\u{2021}',
-    '\u{2c6}', '\u{2030}', '\u{160}', '\u{2039}', '\u{152}', '\u{8d}', '\u{17d}', '\u{8f}',
-    '\u{90}', '\u{2018}', '\u{2019}', '\u{201c}', '\u{201d}', '\u{2022}', '\u{2013}', '\u{2014}',
-    '\u{2dc}', '\u{2122}', '\u{161}', '\u{203a}', '\u{153}', '\u{9d}', '\u{17e}', '\u{178}',
-];
-
 /// Prevents formula injection by putting an apostrophe before a cell's leading `=`, `+`, `-` or
 /// `@`. Does the same after a semicolon, where German and French spreadsheets start a new cell.
 /// Also escapes the text with [`visible`].
@@ -52,27 +43,6 @@ pub fn no_formula(text: &str) -> String {
         begins = letter == ';';
     }
     cell
-}
-
-/// Decodes a user's file in the encodings that spreadsheets write: UTF-16 with a byte order mark,
-/// UTF-8, or else Windows-1252. A UTF-8 byte order mark is not removed.
-#[must_use]
-pub fn decoded(bytes: &[u8]) -> Cow<'_, str> {
-    if let ([mark @ ([0xff, 0xfe] | [0xfe, 0xff]), pairs @ ..], []) = bytes.as_chunks() {
-        let unit = if mark[0] == 0xff { u16::from_le_bytes } else { u16::from_be_bytes };
-        let units: Vec<_> = pairs.iter().copied().map(unit).collect();
-        return Cow::Owned(String::from_utf16_lossy(&units));
-    }
-    match std::str::from_utf8(bytes) {
-        Ok(text) => Cow::Borrowed(text),
-        Err(_) => {
-            let letter = |byte: &u8| match byte {
-                0x80..=0x9f => WINDOWS_1252[usize::from(byte - 0x80)],
-                _ => char::from(*byte),
-            };
-            Cow::Owned(bytes.iter().map(letter).collect())
-        }
-    }
 }
 
 /// A character as a JSON escape such as `\u202e`, or as a surrogate pair above U+FFFF.
@@ -142,17 +112,7 @@ fn write_json_character(character: char, out: &mut Vec<u8>) {
 /// `a` into `b`.
 #[must_use]
 pub fn distance(a: &str, b: &str) -> usize {
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, from) in a.bytes().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, to) in b.bytes().enumerate() {
-            let replaced = diagonal + usize::from(from != to);
-            diagonal = row[j + 1];
-            row[j + 1] = replaced.min(row[j] + 1).min(diagonal + 1);
-        }
-    }
-    row[b.len()]
+    strsim::generic_levenshtein(&Vec::from(a), &Vec::from(b))
 }
 
 #[cfg(test)]
@@ -166,6 +126,11 @@ mod tests {
             visible("a\u{1b}]0;x\u{7}\u{9b}\u{202e}\n\\"),
             "a\\u{1b}]0;x\\u{7}\\u{9b}\\u{202e}\\n\\\\"
         );
+    }
+
+    #[test]
+    fn the_edit_distance_counts_bytes() {
+        assert_eq!((distance("drager", "draeger"), distance("drager", "dräger")), (1, 2));
     }
 
     #[test]

@@ -1,11 +1,17 @@
 //! Points in time as nanoseconds since the Unix epoch, and their RFC 3339 text.
 //!
-//! Pure: nothing here reads a clock (see [`crate::clock`]). The calendar arithmetic is the
-//! proleptic Gregorian one of RFC 3339 section 5; leap seconds are those of the source's clock.
+//! Pure: nothing here reads a clock (see [`crate::clock`]). Leap seconds are those of the
+//! source's clock.
+//!
+//! `jiff` has the calendar. Its printer takes twice as long on the path of every event, and its
+//! parser refuses a tenth fractional digit and reads a leap second as the second before.
 
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
+
+use jiff::civil::Date;
+use jiff::tz::Offset;
 
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
 const SECONDS_PER_DAY: u64 = 86_400;
@@ -108,13 +114,16 @@ impl Timestamp {
 
     /// Puts date and time in their places of an RFC 3339 text.
     fn write_seconds(self, text: &mut [u8]) {
-        let Date { year, month, day } = Date::of(self.0);
-        let second = self.0 / NANOS_PER_SECOND % SECONDS_PER_DAY;
+        let seconds = self.0 / NANOS_PER_SECOND;
+        // The year 2554 is within jiff's range.
+        let instant = jiff::Timestamp::from_second(seconds.cast_signed()).unwrap_or_default();
+        let date = Offset::UTC.to_datetime(instant).date();
+        let (year, second) = (date.year() as u64, seconds % SECONDS_PER_DAY);
         for (at, value) in [
             (0, year / 100),
             (2, year % 100),
-            (5, month),
-            (8, day),
+            (5, date.month() as u64),
+            (8, date.day() as u64),
             (11, second / 3_600),
             (14, second / 60 % 60),
             (17, second % 60),
@@ -156,51 +165,6 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// A civil date; conversions after H. Hinnant, "chrono-Compatible Low-Level Date Algorithms".
-struct Date {
-    year: u64,
-    month: u64,
-    day: u64,
-}
-
-impl Date {
-    fn of(nanos: u64) -> Self {
-        let shifted = nanos / NANOS_PER_SECOND / SECONDS_PER_DAY + 719_468;
-        let (era, day_of_era) = (shifted / 146_097, shifted % 146_097);
-        let year_of_era =
-            (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-        let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        let shifted_month = (5 * day_of_year + 2) / 153;
-        let month = if shifted_month < 10 { shifted_month + 3 } else { shifted_month - 9 };
-        Self {
-            year: year_of_era + era * 400 + u64::from(month <= 2),
-            month,
-            day: day_of_year - (153 * shifted_month + 2) / 5 + 1,
-        }
-    }
-
-    /// Days since 1970-01-01, or `None` before it or for a date that does not exist.
-    fn days(&self) -> Option<u64> {
-        let leap = self.year.is_multiple_of(4)
-            && (!self.year.is_multiple_of(100) || self.year.is_multiple_of(400));
-        let length = match self.month {
-            2 => 28 + u64::from(leap),
-            4 | 6 | 9 | 11 => 30,
-            1..=12 => 31,
-            _ => return None,
-        };
-        if self.day == 0 || self.day > length || self.year < 1970 {
-            return None;
-        }
-        let year = self.year - u64::from(self.month <= 2);
-        let (era, year_of_era) = (year / 400, year % 400);
-        let month = if self.month > 2 { self.month - 3 } else { self.month + 9 };
-        let day_of_year = (153 * month + 2) / 5 + self.day - 1;
-        let day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-        (era * 146_097 + day_of_era).checked_sub(719_468)
-    }
-}
-
 /// A text that is no RFC 3339 time.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("'{0}' is not an RFC 3339 time such as 2026-01-05T08:00:00Z, from 1970 to 2554")]
@@ -222,15 +186,16 @@ fn parse(text: &str) -> Option<Timestamp> {
     if bytes.len() < 20 || separators.iter().any(|&(at, any)| !any.contains(&bytes[at])) {
         return None;
     }
-    let date =
-        Date { year: digits(bytes, 0, 4)?, month: digits(bytes, 5, 2)?, day: digits(bytes, 8, 2)? };
+    let (year, month, day) = (digits(bytes, 0, 4)?, digits(bytes, 5, 2)?, digits(bytes, 8, 2)?);
+    let date = Date::new(year as i16, month as i8, day as i8).ok()?;
+    let midnight = u64::try_from(Offset::UTC.to_timestamp(date.into()).ok()?.as_second()).ok()?;
     let (hour, minute, second) =
         (digits(bytes, 11, 2)?, digits(bytes, 14, 2)?, digits(bytes, 17, 2)?);
     if hour > 23 || minute > 59 || second > 60 {
         return None;
     }
     let (nanos, offset_at) = fraction(bytes)?;
-    let seconds = date.days()? * SECONDS_PER_DAY + hour * 3_600 + minute * 60 + second;
+    let seconds = midnight + hour * 3_600 + minute * 60 + second;
     let seconds = seconds.checked_add_signed(-offset_seconds(bytes, offset_at)?)?;
     seconds.checked_mul(NANOS_PER_SECOND)?.checked_add(nanos).map(Timestamp)
 }
@@ -296,6 +261,7 @@ mod tests {
         check("2000-02-29T12:00:00.5Z", 951_825_600_500_000_000);
         check("2026-01-05T09:30:00+01:30", 1_767_600_000_000_000_000);
         check("2026-01-05t08:00:00.0000000019z", 1_767_600_000_000_000_001);
+        check("2016-12-31T23:59:60Z", 1_483_228_800_000_000_000);
         let end = Timestamp(u64::MAX);
         assert_eq!(end.to_string(), "2554-07-21T23:34:33.709551615Z");
         check(&end.to_string(), u64::MAX);

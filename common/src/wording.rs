@@ -125,11 +125,7 @@ pub fn listed(items: &[String], named_max: usize) -> String {
 
 /// A size in binary units: `1.5 MiB`.
 pub fn bytes(count: u64) -> String {
-    let units = [(40, "TiB"), (30, "GiB"), (20, "MiB"), (10, "KiB")];
-    match units.into_iter().find(|(bits, _)| count >> bits > 0) {
-        Some((bits, unit)) => format!("{:.1} {unit}", count as f64 / 2_f64.powi(bits)),
-        None => format!("{count} B"),
-    }
+    bytesize::ByteSize(count).display().iec().to_string()
 }
 
 /// The text with a capital first letter.
@@ -163,4 +159,10 @@ fn prose_names_sites_and_times_and_leaves_other_words() {
         "pc-1 at Elm Road: opened a session (at 1 Mar 2026, 10:14 UTC), then 1 Mar 2026."
     );
     assert_eq!(["plc", "hmi", "mdns-reflector"].map(label), ["PLC", "HMI", "mDNS reflector"]);
+}
+
+#[test]
+fn sizes_have_binary_units() {
+    let sizes = [1_023, 1_536, (1 << 20) - 1, 50 << 20].map(bytes);
+    assert_eq!(sizes, ["1023 B", "1.5 KiB", "1.0 MiB", "50.0 MiB"]);
 }

@@ -62,11 +62,7 @@ fn service(flow: &Value) -> String {
 
 /// A byte count in decimal units.
 fn size(bytes: &Value) -> String {
-    let bytes = bytes.as_f64().unwrap_or_default();
-    let unit = [(1e12, "TB"), (1e9, "GB"), (1e6, "MB"), (1e3, "kB")]
-        .into_iter()
-        .find(|(unit, _)| bytes >= *unit);
-    unit.map_or_else(|| format!("{bytes} B"), |(unit, name)| format!("{:.1} {name}", bytes / unit))
+    bytesize::ByteSize(bytes.as_u64().unwrap_or_default()).display().si().to_string()
 }
 
 /// Names the span of an empty answer, and the latest event if that is earlier, as after a replay.

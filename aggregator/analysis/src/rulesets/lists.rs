@@ -119,9 +119,7 @@ impl List<'_> {
 
     /// The key as a UUID of version 4, which Check Point requires.
     fn uuid(&self) -> String {
-        let bits = u128::from_be_bytes(self.key) & !(0xf << 76 | 0x3 << 62) | 0x4 << 76 | 0x2 << 62;
-        let text = format!("{bits:032x}");
-        [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| &text[part]).join("-")
+        uuid::Builder::from_random_bytes(self.key).into_uuid().to_string()
     }
 }
 

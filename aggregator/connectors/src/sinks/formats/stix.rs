@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
-use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
+use uuid::{Builder, Variant, Version};
 use wardmesh_analysis::findings::{FindingFacts, Host};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_domain::correlate::{CAMPAIGN, INDICATOR_SEEN};
@@ -73,7 +73,7 @@ pub fn bundle(
             bundle.relate(&subject, verb("uses"), &source);
         }
     }
-    let id = identifier("bundle", &format!("{} {}", bundle.seed, bundle.modified), 4);
+    let id = identifier("bundle", &format!("{} {}", bundle.seed, bundle.modified), Version::Random);
     json!({"type": "bundle", "id": id, "objects": bundle.objects.into_values().collect::<Value>()})
 }
 
@@ -88,7 +88,11 @@ impl Bundle {
     fn add(&mut self, kind: &str, key: &str, mut object: Value) -> String {
         object["created"] = json!(self.created);
         object["modified"] = json!(self.modified);
-        self.insert(kind, identifier(kind, &format!("{} {kind} {key}", self.seed), 4), object)
+        self.insert(
+            kind,
+            identifier(kind, &format!("{} {kind} {key}", self.seed), Version::Random),
+            object,
+        )
     }
 
     fn insert(&mut self, kind: &str, id: String, mut object: Value) -> String {
@@ -139,8 +143,11 @@ impl Bundle {
         for address in host.ip.iter().chain(&host.mac) {
             let (kind, observable) =
                 (address.parse().map_or("mac-addr", address_type), json!({"value": address}));
-            let observable =
-                self.insert(kind, identifier(kind, &observable.to_string(), 5), observable);
+            let observable = self.insert(
+                kind,
+                identifier(kind, &observable.to_string(), Version::Sha1),
+                observable,
+            );
             self.relate(&source, "consists-of", &observable);
         }
         source
@@ -165,12 +172,10 @@ fn pattern(value: &str) -> Option<String> {
 }
 
 /// A name-based UUID. STIX asks for version 5 in observables and for version 4 elsewhere.
-fn identifier(kind: &str, name: &str, version: u8) -> String {
+fn identifier(kind: &str, name: &str, version: Version) -> String {
     let hash =
         digest(&SHA1_FOR_LEGACY_USE_ONLY, &[&NAMESPACE.to_be_bytes(), name.as_bytes()].concat());
-    let mut bytes: [u8; 16] = hash.as_ref().first_chunk().copied().unwrap_or_default();
-    bytes[6] = (bytes[6] & 0x0f) | (version << 4);
-    bytes[8] = (bytes[8] & 0x3f) | 0x80;
-    let groups = [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| HEXLOWER.encode(&bytes[group]));
-    format!("{kind}--{}", groups.join("-"))
+    let bytes = hash.as_ref().first_chunk().copied().unwrap_or_default();
+    let uuid = Builder::from_bytes(bytes).with_variant(Variant::RFC4122).with_version(version);
+    format!("{kind}--{}", uuid.into_uuid())
 }
