@@ -186,10 +186,8 @@ fn value(tag: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// The five entities that every XML document has (XML 1.0 section 4.6).
+/// Resolves entities and character references (XML 1.0 section 4.1). A value with a bare `&` stays as it is.
 fn resolve(text: &str) -> String {
-    const ENTITIES: [(&str, &str); 5] =
-        [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")];
-    let plain = text.trim().to_owned();
-    ENTITIES.iter().fold(plain, |text, (entity, character)| text.replace(entity, character))
+    let text = text.trim();
+    quick_xml::escape::unescape(text).unwrap_or(text.into()).into_owned()
 }

@@ -151,20 +151,19 @@ pub fn text(bytes: &[u8]) -> String {
 /// Text in UTF-16, little endian, as Windows writes it; rendered as by [`text`].
 #[must_use]
 pub fn utf16(bytes: &[u8]) -> String {
-    units(bytes, u16::from_le_bytes)
+    text(String::from_utf16le_lossy(whole_units(bytes)).as_bytes())
 }
 
 /// The same in network byte order (UCS-2, BMPString).
 #[must_use]
 pub fn utf16_be(bytes: &[u8]) -> String {
-    units(bytes, u16::from_be_bytes)
+    text(String::from_utf16be_lossy(whole_units(bytes)).as_bytes())
 }
 
-fn units(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    let (units, _) = bytes.as_chunks();
-    let units = units.iter().take(TEXT_BYTES_MAX).map(|pair| unit(*pair));
-    let characters = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER));
-    text(characters.collect::<String>().as_bytes())
+/// The first [`TEXT_BYTES_MAX`] units of UTF-16, without an odd last byte.
+fn whole_units(bytes: &[u8]) -> &[u8] {
+    let (units, _) = bytes.as_chunks::<2>();
+    units.get(..TEXT_BYTES_MAX).unwrap_or(units).as_flattened()
 }
 
 /// Lower-case hexadecimal with colons, of at most [`TEXT_BYTES_MAX`] characters: `ff:00:1a`.

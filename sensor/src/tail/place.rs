@@ -4,6 +4,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use wildmatch::WildMatch;
+
 use crate::logs::{Tool, is_packed};
 
 /// The reason why a configured path cannot be followed.
@@ -101,7 +103,7 @@ impl Place {
         let Some(pattern) = &self.pattern else {
             return self.tool.reads(name).then_some(Interest::Read);
         };
-        if matches(pattern.as_bytes(), name.as_bytes()) {
+        if WildMatch::new(pattern).matches(name) {
             return Some(Interest::Read);
         }
         // Recognise rotated names by their prefix: `eve.json` becomes `eve.json.1` or
@@ -110,33 +112,6 @@ impl Place {
         let begin = begin.strip_suffix("log").unwrap_or(begin);
         (!begin.is_empty() && name.starts_with(begin)).then_some(Interest::Finish)
     }
-}
-
-/// Whether a name fits a pattern, in which `*` is any text and `?` any byte.
-fn matches(pattern: &[u8], name: &[u8]) -> bool {
-    let (mut at, mut from) = (0, 0);
-    // For backtracking: the index of the last `*`, and the end of the text that it matches so far.
-    let mut star: Option<(usize, usize)> = None;
-    while from < name.len() {
-        match pattern.get(at) {
-            Some(b'*') => {
-                star = Some((at, from));
-                at += 1;
-            }
-            Some(byte) if *byte == b'?' || name.get(from) == Some(byte) => {
-                at += 1;
-                from += 1;
-            }
-            _ => match &mut star {
-                Some((star, end)) => {
-                    *end += 1;
-                    (at, from) = (*star + 1, *end);
-                }
-                None => return false,
-            },
-        }
-    }
-    pattern.get(at..).unwrap_or_default().iter().all(|byte| *byte == b'*')
 }
 
 #[cfg(test)]
@@ -155,10 +130,13 @@ mod tests {
             ("eve*.json", "eve.json.1", false),
             ("*a*b?", "xaybbc", true),
             ("*a*b?", "xayb", false),
+            ("s?d.log", "süd.log", true),
             ("*", "", true),
             ("?", "", false),
         ] {
-            assert_eq!(matches(pattern.as_bytes(), name.as_bytes()), fits, "{pattern} {name}");
+            let place =
+                Place { folder: ".".into(), pattern: Some(pattern.into()), tool: Tool::Zeek };
+            assert_eq!(place.interest(name) == Some(Interest::Read), fits, "{pattern} {name}");
         }
     }
 

@@ -5,7 +5,8 @@ use std::io;
 use std::str::FromStr;
 use std::task::{Context, Poll, Waker};
 
-use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
+use data_encoding::BASE64;
+use percent_encoding::percent_decode_str;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use wardmesh_common::config::check_address;
@@ -43,25 +44,14 @@ impl FromStr for Proxy {
         }
         let decode = |user: &str| {
             let colon = if user.contains(':') { "" } else { ":" };
-            percent_decode(&format!("{user}{colon}")).ok_or("write % in the credentials as %25")
+            percent_decode_str(&format!("{user}{colon}")).collect()
         };
-        Ok(Self { address, credentials: user.map(decode).transpose()?, exceptions: String::new() })
+        Ok(Self { address, credentials: user.map(decode), exceptions: String::new() })
     }
 }
 
 fn is_authority(address: &str) -> bool {
     check_address(address).is_ok() && address.bytes().all(|byte| byte.is_ascii_graphic())
-}
-
-fn percent_decode(text: &str) -> Option<Vec<u8>> {
-    let mut parts = text.split('%').map(str::as_bytes);
-    let mut decoded = parts.next()?.to_vec();
-    for part in parts {
-        let (digits, rest) = part.split_at_checked(2)?;
-        decoded.extend(HEXLOWER_PERMISSIVE.decode(digits).ok()?);
-        decoded.extend(rest);
-    }
-    Some(decoded)
 }
 
 impl Proxy {
@@ -176,12 +166,12 @@ mod tests {
             ("HTTP://[fd00::1]", "[fd00::1]:80", None),
             ("http://AD%5cuser:p@ss%25@proxy:8080", "proxy:8080", Some(r"AD\user:p@ss%")),
             ("http://user@proxy:1", "proxy:1", Some("user:")),
+            ("u:5%z@p:1", "p:1", Some("u:5%z")),
         ] {
             let proxy: Proxy = url.parse().unwrap();
             assert_eq!((&*proxy.address, proxy.credentials), (address, credentials.map(Vec::from)));
         }
-        for url in ["", "socks5://p:1", "https://p:1", "p:99999", "p:1/x.pac", "u:%z@p:1", "p\n:1"]
-        {
+        for url in ["", "socks5://p:1", "https://p:1", "p:99999", "p:1/x.pac", "p\n:1"] {
             assert!(url.parse::<Proxy>().is_err(), "{url}");
         }
     }

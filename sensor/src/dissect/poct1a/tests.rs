@@ -89,3 +89,9 @@ fn limits_hold() {
 fn hostile_bytes_do_no_harm() {
     torture(&Poct1a, format!("{RESULT}{DEVICE}").as_bytes(), HELLO_BYTES_MAX);
 }
+
+#[test]
+fn references_in_a_value_are_resolved() {
+    let values = [" Dr&#228;ger &amp;lt; ", "Drop & Go"].map(super::resolve);
+    assert_eq!(values, ["Dräger &lt;", "Drop & Go"]);
+}
