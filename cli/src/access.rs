@@ -194,8 +194,8 @@ pub(crate) fn confirm(
 
 /// Quotes a word for a POSIX shell if it needs it.
 pub(crate) fn quoted(word: &str) -> String {
-    let is_plain = word.chars().all(|c| c.is_alphanumeric() || "/:._-".contains(c));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+    // Quoting fails only for a NUL, which no path or address has.
+    shlex::try_quote(word).unwrap_or_default().into_owned()
 }
 
 /// A line to people, on standard error; what it quotes is made harmless.

@@ -8,6 +8,7 @@ use std::io::{ErrorKind, Seek};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use ureq::http::Response;
 use ureq::{Agent, Proxy, RequestBuilder};
@@ -484,12 +485,6 @@ pub fn patch<'a>(members: impl IntoIterator<Item = (&'static str, &'a Option<Str
 /// A name as one part of a path: whatever it has in it leads nowhere else (RFC 3986 section 2.1).
 #[must_use]
 pub fn segment(name: &str) -> String {
-    let mut text = String::new();
-    for byte in name.bytes() {
-        match byte {
-            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' => text.push(char::from(byte)),
-            other => text.push_str(&format!("%{other:02X}")),
-        }
-    }
-    text
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+    utf8_percent_encode(name, ESCAPED).to_string()
 }

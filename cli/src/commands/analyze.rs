@@ -21,7 +21,6 @@ mod baseline;
 mod ingest;
 mod inputs;
 mod networks;
-mod progress;
 mod report;
 
 use report::{Format, Report};

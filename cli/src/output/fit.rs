@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 use wardmesh_common::text::visible;
 
@@ -34,13 +35,10 @@ pub(crate) fn terminal_width() -> Option<usize> {
 /// Writes a text after a label, wrapped at the terminal's width. An empty text writes nothing.
 pub(crate) fn wrapped(label: &str, text: &str, out: &mut dyn Write) -> io::Result<()> {
     let room = terminal_width().unwrap_or(usize::MAX).saturating_sub(label.len());
-    let mut lines: Vec<String> = Vec::new();
-    for word in visible(text).split_whitespace() {
-        match lines.last_mut().filter(|line| line.width() + word.width() < room) {
-            Some(line) => line.extend([" ", word]),
-            None => lines.push(word.to_owned()),
-        }
-    }
+    let text = Vec::from_iter(visible(text).split_whitespace()).join(" ");
+    // Identifiers stay whole.
+    let options = Options::new(room).break_words(false).word_splitter(WordSplitter::NoHyphenation);
+    let lines = textwrap::wrap(&text, options).into_iter().filter(|line| !line.is_empty());
     let labels = std::iter::once(label).chain(std::iter::repeat(""));
     labels.zip(lines).try_for_each(|(start, line)| writeln!(out, "{start:0$}{line}", label.len()))
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
+use cookie::{Cookie, SameSite};
 
 use super::problem::{Problem, kinds};
 use crate::Api;
@@ -39,17 +40,17 @@ impl<'a> Browser<'a> {
     }
 
     /// With the `__Host-` prefix, other hosts of the domain cannot set the cookie.
-    fn cookie_prefix(&self, name: &str) -> String {
-        format!("{}wardmesh_{name}=", if self.settings.is_https { "__Host-" } else { "" })
+    fn cookie_name(&self, name: &str) -> String {
+        format!("{}wardmesh_{name}", if self.settings.is_https { "__Host-" } else { "" })
     }
 
     pub(super) fn cookie(&self, name: &str) -> Option<&'a str> {
-        let prefix = self.cookie_prefix(name);
-        // Other applications' cookies need not be ASCII.
+        let name = self.cookie_name(name);
+        // Other applications' cookies need not be UTF-8.
         let lines = self.headers.get_all(header::COOKIE).into_iter();
-        let mut pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
-        let value = pairs.find_map(|pair| pair.trim_ascii().strip_prefix(prefix.as_bytes()))?;
-        str::from_utf8(value).ok().filter(|value| !value.is_empty())
+        let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+        let mut cookies = pairs.filter_map(|pair| Cookie::parse(str::from_utf8(pair).ok()?).ok());
+        cookies.find(|cookie| cookie.name() == name)?.value_raw().filter(|value| !value.is_empty())
     }
 
     /// Sets a cookie. Without `lifetime` it lasts until the browser closes.
@@ -60,14 +61,15 @@ impl<'a> Browser<'a> {
         value: &str,
         lifetime: Option<Duration>,
     ) {
-        let secure = if self.is_https() { "; Secure" } else { "" };
-        let age = lifetime.map(|span| format!("; Max-Age={}", span.as_secs())).unwrap_or_default();
         // A Strict cookie would not be sent on the way back from the identity provider.
-        let line = format!(
-            "{}{value}; Path=/; HttpOnly; SameSite=Lax{secure}{age}",
-            self.cookie_prefix(name)
-        );
-        if let Ok(line) = HeaderValue::from_str(&line) {
+        let mut cookie = Cookie::build((self.cookie_name(name), value))
+            .path("/")
+            .http_only(true)
+            .same_site(SameSite::Lax)
+            .secure(self.is_https())
+            .build();
+        cookie.set_max_age(lifetime.and_then(|span| span.try_into().ok()));
+        if let Ok(line) = HeaderValue::from_str(&cookie.to_string()) {
             response.headers_mut().append(header::SET_COOKIE, line);
         }
     }

@@ -4,6 +4,7 @@
 use axum::extract::Path;
 use axum::http::header;
 use axum::response::{Html, IntoResponse, Response};
+use maud::{DOCTYPE, html};
 use wardmesh_describe::describe;
 
 use super::operation::operations;
@@ -70,34 +71,24 @@ async fn error_page(Path(code): Path<String>) -> Result<Html<String>, Problem> {
 }
 
 fn page(kind: &Kind) -> String {
-    let (title, text, code) = (escaped(kind.title), escaped(kind.page), escaped(kind.code));
-    let others = kinds::ALL.iter().map(|other| {
-        let (code, title) = (escaped(other.code), escaped(other.title));
-        format!("<li><a href=\"/docs/errors/{code}\">{code}</a>: {title}</li>")
-    });
-    let others: String = others.collect();
-    format!(
-        "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>{title}</title></head>\
-         <body><h1>{title}</h1><p><code>{code}</code>, HTTP status {}</p><p>{text}</p>\
-         <h2>All error codes</h2><ul>{others}</ul></body></html>\n",
-        kind.status
-    )
-}
-
-/// For text between tags and in quoted attributes (HTML, section 13.3).
-fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            '\'' => escaped.push_str("&#39;"),
-            other => escaped.push(other),
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head { meta charset="utf-8"; title { (kind.title) } }
+            body {
+                h1 { (kind.title) }
+                p { code { (kind.code) } ", HTTP status " (kind.status) }
+                p { (kind.page) }
+                h2 { "All error codes" }
+                ul {
+                    @for other in kinds::ALL {
+                        li { a href={ "/docs/errors/" (other.code) } { (other.code) } ": " (other.title) }
+                    }
+                }
+            }
         }
-    }
-    escaped
+    };
+    page.into_string()
 }
 
 fn clipped(text: &str) -> String {

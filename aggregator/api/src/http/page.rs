@@ -7,6 +7,7 @@ use axum::extract::FromRequestParts;
 use axum::http::HeaderValue;
 use axum::http::request::Parts;
 use axum::response::Response;
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::Serialize;
 use wardmesh_analysis::search::Filter;
 use wardmesh_common::time::Timestamp;
@@ -343,7 +344,7 @@ impl std::fmt::Display for Cursor {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let time = |time: Option<Timestamp>| time.map_or(u64::MAX, Timestamp::as_nanos);
         write!(f, "c_{:016x}{:016x}{:016x}", self.filter, time(self.since), time(self.until))?;
-        self.key.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        HEXLOWER.encode_write(&self.key, f)
     }
 }
 
@@ -359,7 +360,9 @@ impl Cursor {
     }
 
     fn parse(text: &str) -> Option<Self> {
-        let mut bytes = read_hex(text.strip_prefix("c_")?)?;
+        let digits =
+            text.strip_prefix("c_").filter(|all| all.len() <= 2 * (24 + KEY_LENGTH_MAX))?;
+        let mut bytes = HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok()?;
         let key = (bytes.len() > 24).then(|| bytes.split_off(24))?;
         let word = |at: usize| Some(u64::from_be_bytes(bytes.get(at..at + 8)?.try_into().ok()?));
         let time = |at: usize| {
@@ -367,15 +370,6 @@ impl Cursor {
         };
         Some(Self { filter: word(0)?, since: time(8)?, until: time(16)?, key })
     }
-}
-
-fn read_hex(text: &str) -> Option<Vec<u8>> {
-    if !text.len().is_multiple_of(2) || text.len() > 2 * (24 + KEY_LENGTH_MAX) {
-        return None;
-    }
-    let digit = |digit: u8| char::from(digit).to_digit(16);
-    let (pairs, _) = text.as_bytes().as_chunks();
-    pairs.iter().map(|&[high, low]| Some((digit(high)? << 4 | digit(low)?) as u8)).collect()
 }
 
 fn invalid() -> Problem {

@@ -1,5 +1,6 @@
 //! `/audit`: the audit log of changes and denied requests.
 
+use data_encoding::HEXLOWER;
 use wardmesh_analysis::summary::display_name;
 use wardmesh_domain::state::audit::AuditEntry;
 
@@ -72,17 +73,13 @@ impl DeedView {
             },
             detail: deed.detail.clone(),
             reason: given(&deed.reason),
-            hash: digits(&deed.hash()),
-            previous: digits(&deed.previous),
+            hash: HEXLOWER.encode(&deed.hash()),
+            previous: HEXLOWER.encode(&deed.previous),
             person: view.person(&deed.by).map(|person| person.name),
             credential: provenance.and_then(|one| given(&one.credential)),
             issuer: provenance.and_then(|one| given(&one.issuer)),
         }
     }
-}
-
-fn digits(hash: &[u8]) -> String {
-    hash.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// List audit log entries

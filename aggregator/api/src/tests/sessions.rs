@@ -107,7 +107,7 @@ async fn untrusted_loopback_must_sign_in() {
     let answer = post(&client, SIGN_IN, &[], &format!("token=+{TOKEN}%0A")).await;
     let line = answer.header("set-cookie");
     assert!(
-        line.starts_with("__Host-") && line.ends_with("; Path=/; HttpOnly; SameSite=Lax; Secure"),
+        line.starts_with("__Host-") && line.ends_with("; HttpOnly; SameSite=Lax; Secure; Path=/"),
         "{line}"
     );
     let cookies = format!("other=é; {}", cookie_of(&answer));

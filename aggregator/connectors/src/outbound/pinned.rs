@@ -17,25 +17,13 @@ use ureq::unversioned::transport::{
     Buffers, ConnectionDetails, Connector, Either, LazyBuffers, NextTimeout, Transport,
     TransportAdapter,
 };
+use x509_parser::asn1_rs::{Any, FromDer};
 
 #[derive(Debug)]
 pub(super) struct Verifier {
     pub(super) pinned: Vec<CertificateDer<'static>>,
     pub(super) others: Arc<WebPkiServerVerifier>,
     pub(super) algorithms: WebPkiSupportedAlgorithms,
-}
-
-/// The content of the first DER value, and the bytes after it.
-fn der_value(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
-    match *bytes {
-        [_, length @ ..=0x7f, ref rest @ ..] | [_, 0x81, length, ref rest @ ..] => {
-            rest.split_at_checked(length.into())
-        }
-        [_, 0x82, high, low, ref rest @ ..] => {
-            rest.split_at_checked(u16::from_be_bytes([high, low]).into())
-        }
-        _ => None,
-    }
 }
 
 impl Verifier {
@@ -48,8 +36,9 @@ impl Verifier {
     ) -> Option<Result<HandshakeSignatureValid, Error>> {
         let mut anchors = rustls::RootCertStore::empty();
         anchors.add(self.pinned.iter().find(|one| *one == certificate)?.clone()).ok()?;
-        let (algorithm, rest) = der_value(&anchors.roots.first()?.subject_public_key_info)?;
-        let key = der_value(rest)?.0.strip_prefix(&[0])?;
+        let (rest, algorithm) =
+            Any::from_der(&anchors.roots.first()?.subject_public_key_info).ok()?;
+        let key = Any::from_der(rest).ok()?.1.data.strip_prefix(&[0])?;
         let mut usable = self
             .algorithms
             .mapping
@@ -57,7 +46,7 @@ impl Verifier {
             .filter(|(scheme, _)| *scheme == signed.scheme)
             .flat_map(|(_, all)| *all);
         let is_valid = usable.any(|one| {
-            *one.public_key_alg_id() == *algorithm
+            *one.public_key_alg_id() == *algorithm.data
                 && one.verify_signature(key, message, signed.signature()).is_ok()
         });
         Some(

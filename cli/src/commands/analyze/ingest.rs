@@ -3,8 +3,9 @@
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
-use std::sync::mpsc::{RecvTimeoutError, SendError, SyncSender, sync_channel};
+use std::sync::mpsc::{SendError, SyncSender, sync_channel};
 
+use indicatif::{ProgressBar, ProgressStyle};
 use wardmesh_common::clock;
 use wardmesh_common::id::SensorId;
 use wardmesh_node::offline::Offline;
@@ -13,7 +14,7 @@ use wardmesh_sensor::capture::{CaptureError, CaptureFile};
 use wardmesh_sensor::reader::{Outlet, Reader, random_key};
 
 use super::inputs::{Input, Origin};
-use super::progress::{Meter, Progress, REFRESH};
+use crate::access::note;
 
 /// Batches queued between the threads: at most 7 MiB.
 const QUEUE: usize = 64;
@@ -53,35 +54,40 @@ impl Outlet for Queue<'_> {
 pub(super) fn run(inputs: &[Input], cluster: &mut Offline) -> anyhow::Result<Totals> {
     let sources = inputs.iter().map(|input| Ok((cluster.sensor(&input.site)?, input)));
     let sources = sources.collect::<anyhow::Result<Vec<_>>>()?;
-    let mut progress = Progress::new(inputs.iter().map(Input::size).sum());
-    let meter = progress.meter();
+    let progress = &progress_line(inputs.iter().map(Input::size).sum())?;
     std::thread::scope(|scope| {
         let (sender, receiver) = sync_channel(QUEUE);
-        let parser = scope.spawn(move || parse(&sources, &meter, &sender));
-        loop {
-            match receiver.recv_timeout(REFRESH) {
-                Ok(Message::Batch(sensor, batch)) => {
+        let parser = scope.spawn(move || parse(&sources, progress, &sender));
+        for message in receiver {
+            match message {
+                Message::Batch(sensor, batch) => {
                     cluster.advance(clock::now());
                     cluster.ingest(sensor, batch.lane, &batch.bytes, batch.events)?;
                 }
-                Ok(Message::Note(line)) => progress.note(&line),
-                Err(RecvTimeoutError::Timeout) => {}
-                Err(RecvTimeoutError::Disconnected) => break,
+                Message::Note(line) => progress.suspend(|| note(&line)),
             }
-            progress.draw();
         }
         Ok(parser.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?)
     })
 }
 
+/// A line on standard error that is shown only on a terminal, and erased on drop.
+fn progress_line(total_bytes: Option<u64>) -> anyhow::Result<ProgressBar> {
+    let (line, template) = match total_bytes {
+        Some(total) => (ProgressBar::new(total), "Reading captures: {decimal_bytes} ({percent}%)"),
+        None => (ProgressBar::no_length(), "Reading captures: {decimal_bytes}"),
+    };
+    Ok(line.with_style(ProgressStyle::with_template(template)?))
+}
+
 fn parse(
     sources: &[(SensorId, &Input)],
-    meter: &Meter,
+    progress: &ProgressBar,
     sender: &SyncSender<Message>,
 ) -> Result<Totals, SendError<Message>> {
     let mut totals = Totals::default();
     for &(sensor, input) in sources {
-        match open(input, meter) {
+        match open(input, progress) {
             Ok(file) => {
                 let name = input.path.file_name().unwrap_or_default().to_string_lossy();
                 let queue = Queue(sensor, sender);
@@ -103,10 +109,13 @@ fn parse(
     Ok(totals)
 }
 
-fn open(Input { path, origin, .. }: &Input, meter: &Meter) -> Result<CaptureFile, CaptureError> {
+fn open(
+    Input { path, origin, .. }: &Input,
+    progress: &ProgressBar,
+) -> Result<CaptureFile, CaptureError> {
     if *origin == Origin::Stdin {
-        return CaptureFile::read(meter.wrap(io::stdin()), path);
+        return CaptureFile::read(progress.wrap_read(io::stdin()), path);
     }
     let unreadable = |cause| CaptureError::Unreadable { path: path.clone(), cause };
-    CaptureFile::read(meter.wrap(File::open(path).map_err(unreadable)?), path)
+    CaptureFile::read(progress.wrap_read(File::open(path).map_err(unreadable)?), path)
 }

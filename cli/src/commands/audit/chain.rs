@@ -1,5 +1,6 @@
 //! Verifies the audit log's hash chain.
 
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use wardmesh_domain::state::audit::{AuditEntry, BEGINNING};
 
 use crate::commands::prelude::*;
@@ -46,7 +47,9 @@ pub(super) fn verify(entries: &[Value], contains: Option<&str>) -> Result<Value,
         before = Some((deed.place, *stated));
     }
     if let Some(wanted) = contains
-        && !deeds.iter().any(|(_, hash)| digits(hash) == wanted.trim().to_ascii_lowercase())
+        && !deeds
+            .iter()
+            .any(|(_, hash)| HEXLOWER.encode(hash) == wanted.trim().to_ascii_lowercase())
     {
         let what =
             format!("no entry has the hash {wanted}: the end was cut off, or all was replaced");
@@ -57,7 +60,7 @@ pub(super) fn verify(entries: &[Value], contains: Option<&str>) -> Result<Value,
         "entries": deeds.len(),
         "first": ends(deeds.first()),
         "last": ends(deeds.last()),
-        "hash": deeds.last().map(|(_, hash)| digits(hash)),
+        "hash": deeds.last().map(|(_, hash)| HEXLOWER.encode(hash)),
     }))
 }
 
@@ -83,17 +86,8 @@ fn deed(entry: &Value) -> Option<(AuditEntry, [u8; 32])> {
     Some((deed, hash(&text("hash")?)?))
 }
 
-fn digits(hash: &[u8]) -> String {
-    hash.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn hash(text: &str) -> Option<[u8; 32]> {
-    let digits: Vec<u32> = text.chars().map(|digit| digit.to_digit(16)).collect::<Option<_>>()?;
-    let bytes: Vec<u8> = digits
-        .chunks(2)
-        .map(|pair| pair.iter().fold(0, |sum, digit| sum << 4 | *digit as u8))
-        .collect();
-    (digits.len() == 64).then(|| bytes.try_into().ok())?
+    HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()?.try_into().ok()
 }
 
 #[cfg(test)]
@@ -127,7 +121,7 @@ mod tests {
                 0,
                 json!({"tenant": "default", "number": place, "at": deed.at.to_string(), "by": "jo",
                 "from": null, "reason": "seen", "what": "label", "about": deed.about, "detail": "",
-                "hash": digits(&hash), "previous": digits(&previous)}),
+                "hash": HEXLOWER.encode(&hash), "previous": HEXLOWER.encode(&previous)}),
             );
             previous = hash;
         }
@@ -154,7 +148,7 @@ mod tests {
         // With a hash that fits, the next one tells.
         let (mut forged, _) = deed(&altered[2]).unwrap();
         forged.number = 0;
-        altered[2]["hash"] = json!(digits(&forged.hash()));
+        altered[2]["hash"] = json!(HEXLOWER.encode(&forged.hash()));
         assert!(fault(&altered, None).starts_with("entry 4 does not follow"));
         let mut without = whole.clone();
         without.remove(2);
