@@ -4,9 +4,8 @@ use std::borrow::Cow;
 use std::io::Read;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{Encoding, UTF_8};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use flate2::read::MultiGzDecoder;
-use wardmesh_common::wording::sentence;
 
 use super::{FILE_BYTES_MAX, FileError, Packing, line_at};
 
@@ -94,12 +93,19 @@ pub(super) struct Decoded<'a> {
 }
 
 impl Decoded<'_> {
-    /// Refuses NUL characters and invalid bytes.
+    /// Refuses NUL characters, invalid bytes, and other encodings, for which the sample is too short to be trusted.
     pub(super) fn check(&self) -> Result<(), FileError> {
         if let Some(at) = memchr::memchr(0, self.text.as_bytes()) {
             return Err(FileError::invalid(format!(
                 "binary data at line {}, or UTF-16 without a byte order mark: {ADVICE}",
                 self.line(at)
+            )));
+        }
+        if ![UTF_8, UTF_16LE, UTF_16BE, WINDOWS_1252].contains(&self.encoding) {
+            return Err(FileError::invalid(format!(
+                "line {} looks like {}, not UTF-8, UTF-16 or Windows-1252: {ADVICE}",
+                self.first_non_ascii_line(),
+                self.encoding.name()
             )));
         }
         if self.is_damaged {
@@ -112,13 +118,16 @@ impl Decoded<'_> {
         Ok(())
     }
 
-    /// Names an encoding other than UTF-8 and UTF-16, and the first line that depends on it.
+    /// Names the first line that was read as Windows-1252.
     pub(super) fn remark(&self) -> Option<String> {
-        (self.encoding.output_encoding() != UTF_8).then(|| {
-            let line = self.line(Encoding::ascii_valid_up_to(self.text.as_bytes()));
-            let name = sentence(self.encoding.name());
-            format!("line {line}: not UTF-8, so the file was read as {name}")
+        (self.encoding == WINDOWS_1252).then(|| {
+            let line = self.first_non_ascii_line();
+            format!("line {line}: not UTF-8, so the file was read as Windows-1252")
         })
+    }
+
+    fn first_non_ascii_line(&self) -> usize {
+        self.line(Encoding::ascii_valid_up_to(self.text.as_bytes()))
     }
 
     fn line(&self, offset: usize) -> usize {

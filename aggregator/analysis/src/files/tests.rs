@@ -132,6 +132,7 @@ fn text_in_no_single_encoding_is_refused() {
     assert_refused([&plain[..], &[0; 8]].concat(), "binary data at line 3");
     assert_refused(&little[..little.len() - 1], "invalid UTF-16LE at line 2");
     assert_refused([plain, western].concat(), "invalid UTF-8 at line 4");
+    assert_refused(b"serial,name,note\nA1,\x80\x80,x\n", "line 2 looks like IBM866");
 }
 
 #[test]
