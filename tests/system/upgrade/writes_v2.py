@@ -117,9 +117,9 @@ class Writes:
     def detection(self) -> None:
         tag = self.tag
         self.run(f"detection set --learning-period 36h --site {tag} --reason {tag}")
-        for address in ("10.90.0.20", "10.90.0.21"):
-            self.run(f"detection authorise {address} --role scanner --site {tag}")
-        self.run(f"detection revoke 10.90.0.21 --role scanner --site {tag}")
+        for address, reason in (("10.90.0.20", tag), ("10.90.0.21", self.removed)):
+            self.run(f"exceptions add --host {address} --role scanner --site {tag} --reason {reason}")
+        self.run(f"exceptions end {self.row('exceptions', reason=self.removed)['id']}")
         for name in (tag, self.removed):
             self.run(f"remote-access vendors set {name} --source 198.51.100.0/24 --tool rdp --site {tag}")
         self.run(f"remote-access vendors remove {self.removed} --site {tag}")
@@ -190,10 +190,10 @@ class Writes:
         self.run(f"policies set {tag} --file", self.file("policy.toml", POLICY.format(tag=tag)))
         self.run(f"policies bind {tag} --site a role:pacs 10.90.0.5")
         self.run(f"policies rollback {tag} --to 1")
-        self.run(f"patches create {self.advisory} --site a")
-        for noun, name in (("policies", tag), ("patches", self.advisory)):
+        self.run(f"policies patch {self.advisory} --site a")
+        for name in (tag, self.advisory):
             for verb in ("simulate", "approve", "confirm"):
-                self.run(f"{noun} {verb} {name} --site a")
+                self.run(f"policies {verb} {name} --site a")
         self.run(f"devices split {merged} --reason {tag}")
         until("a report of drift", lambda: self.row("policies", name=tag)["sites"][0]["status"] == "drifted")
         self.run(f"policies withdraw {tag} --site a")

@@ -81,7 +81,7 @@ class WritesV3(Writes):
     def groups(self) -> None:
         tag = self.tag
         for verb in ("simulate", "approve", "confirm --format nftables"):
-            self.run(f"patches {verb} {self.advisory} --site a")
+            self.run(f"policies {verb} {self.advisory} --site a")
         for name in (tag, self.removed):
             self.run(f"groups create {name} --filter model={tag} --site a")
         self.run(f"groups remove {self.removed}")
@@ -100,7 +100,7 @@ class WritesV3(Writes):
         until("the finding of a scan", lambda: self.row("findings", rule="arp-scan", sites=[tag]))
         finding = self.row("findings", rule="arp-scan", sites=[tag])["id"]
         self.run(f"findings expect {finding} --reason {self.removed}")
-        self.run(f"detection withdraw {self.row('detection/expected', reason=self.removed)['id']}")
+        self.run(f"exceptions end {self.row('exceptions', reason=self.removed)['id']}")
         self.run(f"findings expect {finding} --reason {tag}")
         self.run(f"findings resolve {finding} --verdict benign --note {tag}")
         self.run(f"detection packet-link --site {tag} https://{tag}.example/sessions?id={{community_id}}")

@@ -4,20 +4,13 @@ use std::borrow::Cow;
 use std::io::Read;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use flate2::read::MultiGzDecoder;
 
 use super::{FILE_BYTES_MAX, FileError, Packing, line_at};
 
-/// The bytes that name the encoding, from the first that is not ASCII: the longest UTF-8 character. With more, the
-/// detector takes a Windows-1252 list that repeats `5 µg` for Big5, and one that repeats `®` for Shift JIS.
+/// The bytes that name the encoding, from the first that is not ASCII: the longest UTF-8 character.
 pub(super) const SAMPLE_BYTES: usize = 4;
-
-/// The ASCII bytes before the sample that the detector weighs.
-pub(super) const CONTEXT_BYTES: usize = 2;
-
-/// A top-level domain for which the detector expects Windows-1252.
-const WESTERN: &[u8] = b"fr";
 
 /// Decodes UTF-8, Windows-1252, or UTF-16 with a byte order mark, which may be compressed with gzip.
 ///
@@ -54,11 +47,13 @@ fn decode_plain(bytes: &[u8]) -> Result<(Cow<'_, str>, Option<String>), FileErro
 
 /// The encoding of a file, unless its decoder finds a byte order mark. `bytes` hold the whole sample, or end the file.
 pub(super) fn detect(bytes: &[u8]) -> &'static Encoding {
-    let end = Encoding::ascii_valid_up_to(bytes) + SAMPLE_BYTES;
+    let start = Encoding::ascii_valid_up_to(bytes);
+    let end = start + SAMPLE_BYTES;
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    let start = end.saturating_sub(CONTEXT_BYTES + SAMPLE_BYTES);
     detector.feed(&bytes[start..end.min(bytes.len())], end > bytes.len());
-    detector.guess(Some(WESTERN), Utf8Detection::Allow)
+    // Windows-1252 is the only legacy encoding of the manual. Among all, the detector takes a list
+    // that repeats `5 µg` for Big5, and `©®` for Cyrillic.
+    if detector.guess(None, Utf8Detection::Allow) == UTF_8 { UTF_8 } else { WINDOWS_1252 }
 }
 
 pub(super) fn refuse_workbook(head: &[u8]) -> Result<(), FileError> {
@@ -93,19 +88,12 @@ pub(super) struct Decoded<'a> {
 }
 
 impl Decoded<'_> {
-    /// Refuses NUL characters, invalid bytes, and other encodings, for which the sample is too short to be trusted.
+    /// Refuses NUL characters and invalid bytes.
     pub(super) fn check(&self) -> Result<(), FileError> {
         if let Some(at) = memchr::memchr(0, self.text.as_bytes()) {
             return Err(FileError::invalid(format!(
                 "binary data at line {}, or UTF-16 without a byte order mark: {ADVICE}",
                 self.line(at)
-            )));
-        }
-        if ![UTF_8, UTF_16LE, UTF_16BE, WINDOWS_1252].contains(&self.encoding) {
-            return Err(FileError::invalid(format!(
-                "line {} looks like {}, not UTF-8, UTF-16 or Windows-1252: {ADVICE}",
-                self.first_non_ascii_line(),
-                self.encoding.name()
             )));
         }
         if self.is_damaged {

@@ -5,9 +5,7 @@ use std::io::{self, BufRead, Cursor, Read};
 use encoding_rs::{Decoder, Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
 
-use super::encoding::{
-    CONTEXT_BYTES, Decoded, SAMPLE_BYTES, detect, refuse_second_mark, refuse_workbook,
-};
+use super::encoding::{Decoded, SAMPLE_BYTES, detect, refuse_second_mark, refuse_workbook};
 use super::packing::archive_of_one;
 use super::{FILE_BYTES_MAX, FileError, HEAD_BYTES, Packing, STREAM_BYTES_MAX, line_at};
 
@@ -170,10 +168,9 @@ impl<'a> Stream<'a> {
         if self.decoder.is_none() && !self.is_exhausted {
             let ascii = Encoding::ascii_valid_up_to(&self.undecoded);
             if ascii + SAMPLE_BYTES > self.undecoded.len() {
-                // The sample is yet to come, and its context waits for it.
-                let ready = ascii.saturating_sub(CONTEXT_BYTES);
-                self.block.push_str(&String::from_utf8_lossy(&self.undecoded[..ready]));
-                self.undecoded.drain(..ready);
+                // The sample is yet to come.
+                self.block.push_str(&String::from_utf8_lossy(&self.undecoded[..ascii]));
+                self.undecoded.drain(..ascii);
                 return (UTF_8, false);
             }
         }

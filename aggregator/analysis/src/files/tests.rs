@@ -132,7 +132,15 @@ fn text_in_no_single_encoding_is_refused() {
     assert_refused([&plain[..], &[0; 8]].concat(), "binary data at line 3");
     assert_refused(&little[..little.len() - 1], "invalid UTF-16LE at line 2");
     assert_refused([plain, western].concat(), "invalid UTF-8 at line 4");
-    assert_refused(b"serial,name,note\nA1,\x80\x80,x\n", "line 2 looks like IBM866");
+}
+
+#[test]
+fn symbols_in_windows_1252_are_not_taken_for_another_script() {
+    for cell in ["5\u{a0}€", "©®", "½°", "€€", "5 µg", "£5"] {
+        for bytes in encodings(&format!("serial,name\nA1,x{cell}x\n")) {
+            assert_eq!(text(&bytes).unwrap(), format!("serial,name\nA1,x{cell}x\n"));
+        }
+    }
 }
 
 #[test]

@@ -152,12 +152,8 @@ fn page(api: &Api, visit: &Visit, next: &str, problem: Option<&Problem>) -> Html
     };
     // The flow's cookie must be set for the host that receives the callback.
     let base = api.sign_in.public_url.as_deref().unwrap_or_default();
-    page.provider_url = api
-        .sign_in
-        .oidc
-        .client
-        .as_ref()
-        .map(|_| with_next(&format!("{base}{}", oidc::START), next));
+    page.provider_url =
+        api.sign_in.has_single_sign_on.then(|| with_next(&format!("{base}{}", oidc::START), next));
     page.is_optional = api.trusts(visit.peer);
     page.takes_tokens = !api.sign_in.require_mfa;
     let tenants = api.tenants_with_accounts();
