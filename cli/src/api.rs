@@ -157,7 +157,7 @@ impl Client {
 
     /// The same, which sends its token also where others can read it.
     #[must_use]
-    pub fn with_plain_token(self) -> Self {
+    pub(crate) fn with_plain_token(self) -> Self {
         Self { plain_token: true, ..self }
     }
 

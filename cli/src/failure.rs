@@ -37,7 +37,7 @@ pub enum Exit {
 impl Exit {
     /// The code for an HTTP status (RFC 9110 section 15) of 400 or more.
     #[must_use]
-    pub const fn of_status(status: u16) -> Self {
+    pub(crate) const fn of_status(status: u16) -> Self {
         match status {
             400 | 422 => Self::Usage,
             401 | 403 => Self::Auth,

@@ -164,7 +164,7 @@ impl Fetched {
 ///
 /// # Errors
 /// Where the output cannot be written.
-pub fn print_rows(
+pub(crate) fn print_rows(
     (format, columns): (Format, &[Column]),
     limit: Limit,
     mut rows: Vec<Value>,
@@ -183,7 +183,7 @@ pub fn print_rows(
 ///
 /// # Errors
 /// Where it cannot be got or the output not be written.
-pub fn print_all(
+pub(crate) fn print_all(
     access: &Access,
     path: &str,
     columns: &[Column],

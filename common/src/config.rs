@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 /// The prefix of environment variables: `WARDMESH__UPLINK__ADDRESSES`.
-pub const ENVIRONMENT_PREFIX: &str = "WARDMESH";
+pub(crate) const ENVIRONMENT_PREFIX: &str = "WARDMESH";
 
 /// Where values come from.
 #[derive(Clone, Debug, Default)]

@@ -135,7 +135,7 @@ static OCTETS: [([u8; 4], u8); 256] = {
 };
 
 /// Appends an IP address as its `Display` writes it; IPv4 by the octet, since format strings take ten times as long.
-pub fn write_ip(out: &mut Vec<u8>, ip: IpAddr) {
+pub(crate) fn write_ip(out: &mut Vec<u8>, ip: IpAddr) {
     let IpAddr::V4(ip) = ip else { return out.extend_from_slice(ip.to_string().as_bytes()) };
     let (mut text, mut length) = ([0; 16], 0);
     for octet in ip.octets() {

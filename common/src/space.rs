@@ -15,7 +15,7 @@ const CACHE_TTL: Duration = Duration::from_millis(20);
 
 /// The free space, in bytes, below which the level is [`Level::Spent`]. This remainder is for
 /// unavoidable writes, such as Raft votes and marker files, which take at most a page each.
-pub const SPENT_BYTES: u64 = 1024 * 1024;
+pub(crate) const SPENT_BYTES: u64 = 1024 * 1024;
 
 /// With fewer free inodes than this, the volume counts as unable to create files.
 const FILES_MIN: u64 = 16;
@@ -103,7 +103,8 @@ impl Room {
 
 /// The error kinds of a write that runs out of space: a full volume (`ENOSPC`) or an exhausted
 /// quota (`EDQUOT`).
-pub const FULL: [io::ErrorKind; 2] = [io::ErrorKind::StorageFull, io::ErrorKind::QuotaExceeded];
+pub(crate) const FULL: [io::ErrorKind; 2] =
+    [io::ErrorKind::StorageFull, io::ErrorKind::QuotaExceeded];
 
 /// Whether a write failed for lack of space.
 #[must_use]

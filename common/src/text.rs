@@ -80,7 +80,7 @@ pub fn visible_json(json: &str) -> Cow<'_, str> {
 
 /// Appends a text as a JSON string (RFC 8259 section 7), also escaping characters that act on a
 /// terminal.
-pub fn write_json_string(text: &str, out: &mut Vec<u8>) {
+pub(crate) fn write_json_string(text: &str, out: &mut Vec<u8>) {
     out.push(b'"');
     // Fast path for printable ASCII. The fold has no early exit, so that it can be vectorised.
     let is_plain = |byte: u8| matches!(byte, b' '..=b'~') & (byte != b'"') & (byte != b'\\');

@@ -101,7 +101,7 @@ impl Timestamp {
 
     /// RFC 3339 UTC with nine fractional digits, in ASCII: `2026-01-05T08:00:00.000000001Z`.
     #[must_use]
-    pub fn rfc3339_nanos(self) -> [u8; 30] {
+    pub(crate) fn rfc3339_nanos(self) -> [u8; 30] {
         let mut text = *b"0000-00-00T00:00:00.000000000Z";
         self.write_seconds(&mut text);
         let nanos = self.0 % NANOS_PER_SECOND;

@@ -153,14 +153,6 @@ impl Identity {
         self.serve(&[alpn], self.clients())
     }
 
-    /// The same, which lets those in too who have none yet: who may do what is for the caller to look at.
-    ///
-    /// # Errors
-    /// [`TlsError::Unfit`].
-    pub fn open_server(&self, alpns: &[&[u8]]) -> Result<QuicServerConfig, TlsError> {
-        self.serve(alpns, self.clients().allow_unauthenticated())
-    }
-
     /// The server of the ingest port, for either transport. If it `enrols`, clients without a
     /// certificate complete the handshake, and the caller must restrict them to enrolment.
     ///
@@ -308,7 +300,7 @@ pub fn peer(connection: &quinn::Connection) -> Result<Principal, NotAPrincipal> 
 
 /// The key at the other end of a connection, by its fingerprint; `None` where it has no certificate.
 #[must_use]
-pub fn peer_key(connection: &quinn::Connection) -> Option<key::Fingerprint> {
+pub(crate) fn peer_key(connection: &quinn::Connection) -> Option<key::Fingerprint> {
     key::fingerprint(&leaf(connection)?)
 }
 

@@ -129,7 +129,7 @@ impl Batcher {
     }
 
     /// Events that were larger than a batch may be, since the last call.
-    pub fn take_oversized(&mut self) -> u64 {
+    pub(crate) fn take_oversized(&mut self) -> u64 {
         std::mem::take(&mut self.oversized)
     }
 

@@ -26,7 +26,7 @@ pub(crate) use uplink::route;
 
 /// The smallest spool, bytes: below, it holds hardly more than one batch as the wire allows it, and
 /// the sensor could never get ahead of its uplink.
-pub const BUDGET_BYTES_MIN: u64 = 2 * 1024 * 1024;
+pub(crate) const BUDGET_BYTES_MIN: u64 = 2 * 1024 * 1024;
 
 /// Maximum number of excluded networks, because each packet is compared with all of them.
 const EXCLUDED_MAX: usize = 256;

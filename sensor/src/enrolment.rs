@@ -200,7 +200,7 @@ fn replace(folder: &Path, path: &Path, text: &str) -> io::Result<()> {
 /// The node addresses stored at the last enrolment or renewal. Empty if their file is missing or
 /// unreadable.
 #[must_use]
-pub fn told_nodes(files: &IdentityFiles) -> Vec<String> {
+pub(crate) fn told_nodes(files: &IdentityFiles) -> Vec<String> {
     let told = fs::read_to_string(nodes_file(files)).unwrap_or_default();
     told.lines().map(str::to_owned).collect()
 }

@@ -55,7 +55,7 @@ pub enum Outcome {
 impl Outcome {
     /// The process's exit code: 0 where all files are captures, 1 where one is none.
     #[must_use]
-    pub const fn exit_code(self) -> u8 {
+    pub(crate) const fn exit_code(self) -> u8 {
         match self {
             Self::Read => 0,
             Self::NotACapture => 1,

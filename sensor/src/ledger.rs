@@ -221,7 +221,7 @@ impl Ledger {
     }
 
     /// What earlier starts said; it is told once.
-    pub fn take_told(&mut self) -> Told {
+    pub(crate) fn take_told(&mut self) -> Told {
         std::mem::take(&mut self.told)
     }
 

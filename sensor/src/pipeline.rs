@@ -181,7 +181,12 @@ impl Pipeline {
 
     /// Takes what one line of a log told; its events are watched and condensed like those of frames. `now` is the
     /// time at which it is read: lines come in the order of their writing, which is that of nothing else.
-    pub fn push_line(&mut self, told: &mut Vec<Event>, now: Timestamp, out: &mut Vec<Event>) {
+    pub(crate) fn push_line(
+        &mut self,
+        told: &mut Vec<Event>,
+        now: Timestamp,
+        out: &mut Vec<Event>,
+    ) {
         self.follow_clock(now, out);
         self.track.advance_to(now);
         self.track.health.get_or_insert((now, now));
@@ -209,7 +214,7 @@ impl Pipeline {
     }
 
     /// Counts a line that is none.
-    pub fn count_malformed(&mut self, protocol: &'static str, reason: &'static str) {
+    pub(crate) fn count_malformed(&mut self, protocol: &'static str, reason: &'static str) {
         self.track.tally.malformed(protocol, reason);
     }
 
@@ -269,7 +274,7 @@ impl Pipeline {
     }
 
     /// Counts what the capture itself lost: `capture.kernel`.
-    pub fn count_dropped(&mut self, what: &'static str, count: u64) {
+    pub(crate) fn count_dropped(&mut self, what: &'static str, count: u64) {
         self.track.tally.add(Counted::Dropped(what), count);
         // A source that drops everything must report too.
         if self.track.now > Timestamp::EPOCH {

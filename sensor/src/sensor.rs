@@ -308,7 +308,7 @@ pub(crate) fn is_of_the_spool(cause: &anyhow::Error) -> bool {
 /// The spool failed, for the reason in the log: the process ends with [`EXIT_IO`].
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("the spool has failed; see the log above")]
-pub struct SpoolFailed;
+pub(crate) struct SpoolFailed;
 
 pub(crate) fn volume(config: &Config) -> Space {
     let SpoolConfig { folder, reserve_bytes, .. } = &config.spool;

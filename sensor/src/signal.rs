@@ -176,7 +176,7 @@ impl Signal {
 type About = (&'static str, Party, Option<IpAddr>, Option<u16>, bool);
 
 /// All detectors, and their recent signals for repeat suppression.
-pub struct Signals {
+pub(crate) struct Signals {
     correlator: Correlator,
     /// `Some` if several readers share one correlator. The correlator's input, called *clues*, is
     /// then queued here for forwarding instead of being evaluated.

@@ -241,7 +241,7 @@ impl Spool {
 
     /// Whether the volume has room above its reserve for an archive of this many bytes.
     #[must_use]
-    pub fn has_disk_room(&self, bytes: usize) -> bool {
+    pub(crate) fn has_disk_room(&self, bytes: usize) -> bool {
         fits(&self.space, held_bytes(bytes))
     }
 
@@ -278,7 +278,7 @@ impl Spool {
     /// on at the aggregator. The current epoch itself is followed by a new random one. Nothing of that
     /// lane may be sent before [`settled`](Self::settled), or it would be applied twice. Batches before
     /// `undecided` may have been applied, which nobody can tell: they become dead letters.
-    pub fn readopt(&self, lane: Lane, epoch: u64, renewed: u64, undecided: u64) {
+    pub(crate) fn readopt(&self, lane: Lane, epoch: u64, renewed: u64, undecided: u64) {
         self.order(Order::Readopt { lane, epoch, renewed, undecided });
     }
 
@@ -377,7 +377,7 @@ impl Spool {
 
     /// Whether everything that was emitted has been acknowledged or given up.
     #[must_use]
-    pub fn is_drained(&self) -> bool {
+    pub(crate) fn is_drained(&self) -> bool {
         self.counts.bytes.load(Ordering::Acquire) == 0
     }
 

@@ -357,7 +357,7 @@ impl Tail {
     ///
     /// If `last` is such a single retried line, skips it instead of rewinding, and returns true.
     /// The caller must then store the marks at once.
-    pub fn go_back(&mut self, last: Option<&Piece>) -> bool {
+    pub(crate) fn go_back(&mut self, last: Option<&Piece>) -> bool {
         if let Some(last) = last
             && last.portion.lines.iter().filter(|byte| **byte == b'\n').count() <= 1
             && self.suspect.is_some_and(|(log, end)| log == last.log && last.end <= end)

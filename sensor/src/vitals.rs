@@ -29,7 +29,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const ITSELF: &str = "sensor";
 
 /// Writes the sensor's health events to the spool.
-pub struct Vitals {
+pub(crate) struct Vitals {
     sensor: SensorId,
     spool: Spool,
     losses: Arc<Losses>,
@@ -38,7 +38,7 @@ pub struct Vitals {
 impl Vitals {
     /// Creates a reporter for this sensor's `losses`.
     #[must_use]
-    pub fn new(sensor: SensorId, spool: Spool, losses: Arc<Losses>) -> Self {
+    pub(crate) fn new(sensor: SensorId, spool: Spool, losses: Arc<Losses>) -> Self {
         Self { sensor, spool, losses }
     }
 
@@ -46,7 +46,7 @@ impl Vitals {
     ///
     /// # Errors
     /// [`SpoolError`] if the disk failed.
-    pub fn run(self, mut heartbeat: Heartbeat, stop: &AtomicBool) -> Result<(), SpoolError> {
+    pub(crate) fn run(self, mut heartbeat: Heartbeat, stop: &AtomicBool) -> Result<(), SpoolError> {
         while !stop.load(Ordering::Acquire) {
             std::thread::sleep(POLL_INTERVAL);
             let due = heartbeat.beat(Instant::now());
@@ -62,7 +62,7 @@ impl Vitals {
     ///
     /// # Errors
     /// As [`run`](Self::run).
-    pub fn last_words(&self) -> Result<(), SpoolError> {
+    pub(crate) fn last_words(&self) -> Result<(), SpoolError> {
         self.report(Vec::new())
     }
 

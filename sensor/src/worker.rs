@@ -78,7 +78,7 @@ impl Source {
 
 /// The reason why reading a source ended in failure.
 #[derive(Debug, thiserror::Error)]
-pub enum WorkerError {
+pub(crate) enum WorkerError {
     /// The source is unreadable or invalid.
     #[error("{0}")]
     Source(String),

@@ -97,7 +97,7 @@ impl Host {
     }
 
     /// Its name, or else its address.
-    pub fn short_name(&self) -> &str {
+    pub(crate) fn short_name(&self) -> &str {
         [&self.name, &self.ip, &self.mac, &self.device]
             .into_iter()
             .flatten()

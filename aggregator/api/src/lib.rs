@@ -6,13 +6,7 @@
 //!
 //! # Example
 //!
-//! A resource is a module of `routes`. Registering it there also describes it in the OpenAPI document:
-//!
-//! ```
-//! let document: serde_json::Value = serde_json::from_str(&wardmesh_api::http::openapi_json())?;
-//! assert!(document["paths"]["/api/v1/devices"]["get"]["summary"].is_string());
-//! # Ok::<(), serde_json::Error>(())
-//! ```
+//! A resource is a module of `routes`. Registering it there also describes it in the OpenAPI document.
 
 mod drill_scripts;
 pub mod http;

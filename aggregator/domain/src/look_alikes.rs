@@ -16,7 +16,7 @@ use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;
 
 /// The registrant of a locally administered MAC address.
-pub const RANDOM: &str = "random";
+pub(crate) const RANDOM: &str = "random";
 
 /// The registrant of a host whose MAC address no sensor has seen.
 pub const UNKNOWN: &str = "unknown";
@@ -65,7 +65,7 @@ pub(crate) fn served(device: &Device) -> impl Iterator<Item = String> {
 }
 
 /// The service of the answer that has named a device.
-pub fn naming_service(device: &Device) -> Option<&'static str> {
+pub(crate) fn naming_service(device: &Device) -> Option<&'static str> {
     device.answers()?.values.iter().find_map(|value| value.source.look_alike_service())
 }
 

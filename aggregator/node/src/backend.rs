@@ -45,7 +45,7 @@ mod members;
 use bootstrap::{Founding, Running};
 
 /// The API's access to this node's consensus, state and store.
-pub struct NodeBackend {
+pub(crate) struct NodeBackend {
     replica: Arc<Replica>,
     consensus: Arc<Consensus>,
     metrics: Arc<Metrics>,
@@ -66,7 +66,7 @@ pub struct NodeBackend {
 impl NodeBackend {
     /// Creates the backend of a running node.
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         replica: Arc<Replica>,
         consensus: Arc<Consensus>,
         metrics: Arc<Metrics>,
@@ -110,7 +110,7 @@ impl NodeBackend {
 
     /// Sets the OIDC provider whose tokens the node accepts.
     #[must_use]
-    pub fn trusting(self, oidc: Option<Oidc>) -> Self {
+    pub(crate) fn trusting(self, oidc: Option<Oidc>) -> Self {
         Self { oidc, ..self }
     }
 
@@ -120,7 +120,7 @@ impl NodeBackend {
 
     /// Sets the configured admin token, which authorises a remote caller to initialise the cluster.
     #[must_use]
-    pub fn founded_by(self, token: Option<AdminToken>) -> Self {
+    pub(crate) fn founded_by(self, token: Option<AdminToken>) -> Self {
         Self { founding: Founding::by(token), ..self }
     }
 

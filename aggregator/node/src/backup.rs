@@ -127,7 +127,7 @@ pub fn rollups_path(file: &Path) -> PathBuf {
 ///
 /// # Errors
 /// An I/O error; `InvalidData` if the file is damaged.
-pub fn check_rollups(file: &Path) -> io::Result<ClusterId> {
+pub(crate) fn check_rollups(file: &Path) -> io::Result<ClusterId> {
     Bundle::check(file)
 }
 
@@ -357,7 +357,7 @@ pub fn restored(data: &Path) -> io::Result<Option<(PathBuf, ClusterId)>> {
 /// # Errors
 /// An I/O error, an invalid backup, or conflicting data on the volume. The next startup tries
 /// again.
-pub fn take_up(data: &Path, node: (NodeId, Member)) -> io::Result<()> {
+pub(crate) fn take_up(data: &Path, node: (NodeId, Member)) -> io::Result<()> {
     take_up_changed(data, node, &|_| {})
 }
 
@@ -529,7 +529,7 @@ mod tests {
         let snapshots = Snapshots::open(&folder.path().join("later")).unwrap();
         let later = snapshots.write(&meta, &FrozenState(fleet.state.picture())).unwrap();
         let data = folder.path().join("new");
-        restore(later.snapshot.path(), &data).unwrap();
+        restore(later.snapshot.path(), &data, None).unwrap();
         let refused = take_up(&data, (3, member("back"))).unwrap_err().to_string();
         assert!(refused.contains("give this node another id"), "{refused}");
         take_up(&data, (4, member("fresh"))).unwrap();

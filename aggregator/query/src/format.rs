@@ -23,7 +23,7 @@ pub fn moment<S: Serializer>(
 }
 
 /// Values in the words of their `Display`.
-pub fn displayed_all<'a, T: Display + 'a, S: Serializer>(
+pub(crate) fn displayed_all<'a, T: Display + 'a, S: Serializer>(
     values: &'a (impl AsSlice<T> + ?Sized),
     serializer: S,
 ) -> Result<S::Ok, S::Error> {

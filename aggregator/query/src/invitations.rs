@@ -112,7 +112,7 @@ impl QueryApi {
     }
 
     /// The change that ends a person's link, if there is one.
-    pub fn withdraw_link(&self, caller: &Principal, id: &str) -> Option<Change> {
+    pub(crate) fn withdraw_link(&self, caller: &Principal, id: &str) -> Option<Change> {
         self.view_of(caller)
             .access_record::<Invitation>(id)
             .map(|_| Change::delete::<Invitation>(id))

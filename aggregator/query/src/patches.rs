@@ -110,6 +110,6 @@ fn assess(
 }
 
 /// The network vulnerabilities of a patch's advisory; `None` if the advisory is no longer stored.
-pub fn flaws_of(catalogue: &Catalogue, advisory: &str) -> Option<Vec<Flaw>> {
+pub(crate) fn flaws_of(catalogue: &Catalogue, advisory: &str) -> Option<Vec<Flaw>> {
     catalogue.find(advisory).map(|(_, advised)| flaws(advised))
 }

@@ -108,7 +108,7 @@ impl QueryApi {
     }
 
     /// The put of a person. Only an administrator of all of the person's sites can then see and change it.
-    pub fn put_person(
+    pub(crate) fn put_person(
         &self,
         tenant: &TenantId,
         id: &str,

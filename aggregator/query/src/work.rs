@@ -23,7 +23,11 @@ pub use timeliness::Timeliness;
 
 impl QueryApi {
     /// The equipment that needs a task's work now, sorted.
-    pub async fn units_of(&self, principal: &Principal, task: &Task) -> Result<Vec<Unit>, Error> {
+    pub(crate) async fn units_of(
+        &self,
+        principal: &Principal,
+        task: &Task,
+    ) -> Result<Vec<Unit>, Error> {
         let now = self.view_of(principal).at();
         let units = match task.origin {
             Origin::Remedy if task.subject.starts_with(work::SELECTION_PREFIX) => Vec::new(),

@@ -28,12 +28,12 @@ pub const OFF_MAX: Duration = Duration::from_secs(10);
 
 /// How long a wall clock must differ by more than [`OFF_MAX`] to count as wrong. The delay gives
 /// the cluster time to follow a step that a majority confirms, as after an outage of all nodes.
-pub const OFF_FOR: Duration = Duration::from_secs(30);
+pub(crate) const OFF_FOR: Duration = Duration::from_secs(30);
 
 /// Issues command timestamps from the wall clock, limited by the latest timestamp that this node
 /// issued or observed and the monotonic time since.
 #[derive(Clone, Debug, Default)]
-pub struct CommandClock {
+pub(crate) struct CommandClock {
     last: Option<(Timestamp, Duration)>,
     /// How much of [`STEP_MAX`] is used up.
     spent: Duration,
@@ -59,7 +59,7 @@ impl CommandClock {
     /// The timestamp for the next command. `wall` is the wall clock, and `monotonic` is the time
     /// since any fixed point, which must never go back. If no timestamp was issued or observed
     /// before, the result is the wall clock.
-    pub fn stamp(&mut self, wall: Timestamp, monotonic: Duration) -> Timestamp {
+    pub(crate) fn stamp(&mut self, wall: Timestamp, monotonic: Duration) -> Timestamp {
         let wall = wall.plus(self.lead());
         let at = match self.last {
             None => wall,
@@ -85,7 +85,7 @@ impl CommandClock {
 
     /// Ensures that later timestamps are not before `at`. Used for the timestamps of received and
     /// applied commands and, without a calendar, to accept a confirmed step of the wall clock.
-    pub fn observe(&mut self, at: Timestamp, monotonic: Duration) {
+    pub(crate) fn observe(&mut self, at: Timestamp, monotonic: Duration) {
         if self.last.is_none_or(|(last, _)| last < at) {
             self.last = Some((at, monotonic));
         }
@@ -122,7 +122,7 @@ impl CommandClock {
     }
 
     /// Compares the wall clock with the cluster's time, and tracks how long they have differed.
-    pub fn look(&mut self, wall: Timestamp, monotonic: Duration) -> Look {
+    pub(crate) fn look(&mut self, wall: Timestamp, monotonic: Duration) -> Look {
         let Some(agreed) = self.agreed(monotonic) else { return Look { offset: 0, wrong: false } };
         let offset = wall.offset_from(agreed);
         if Duration::from_nanos(offset.unsigned_abs()) <= OFF_MAX {
@@ -137,7 +137,7 @@ impl CommandClock {
     /// clock, or the cluster's time if the wall clock is more than [`OFF_MAX`] behind or was found
     /// wrong.
     #[must_use]
-    pub fn now(&self, wall: Timestamp, monotonic: Duration) -> Timestamp {
+    pub(crate) fn now(&self, wall: Timestamp, monotonic: Duration) -> Timestamp {
         let Some(agreed) = self.agreed(monotonic) else { return wall };
         let wrong = self.off_since.is_some_and(|since| monotonic.saturating_sub(since) >= OFF_FOR);
         let behind = agreed.since(wall) > OFF_MAX;
@@ -150,19 +150,19 @@ impl CommandClock {
 
     /// The latest timestamp that this node issued or observed.
     #[must_use]
-    pub fn last(&self) -> Option<Timestamp> {
+    pub(crate) fn last(&self) -> Option<Timestamp> {
         self.last.map(|(at, _)| at)
     }
 
     /// The number of timestamps that were capped because the wall clock had stepped ahead.
     #[must_use]
-    pub fn bounded(&self) -> u64 {
+    pub(crate) fn bounded(&self) -> u64 {
         self.bounded
     }
 
     /// The number of timestamps that were kept ahead of the wall clock because it had stepped back.
     #[must_use]
-    pub fn held(&self) -> u64 {
+    pub(crate) fn held(&self) -> u64 {
         self.held
     }
 }

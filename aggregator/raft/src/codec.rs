@@ -52,19 +52,19 @@ impl From<Malformed> for std::io::Error {
 }
 
 /// The encoded length of a log id: term, node and index.
-pub const LOG_ID_LENGTH: usize = 24;
+pub(crate) const LOG_ID_LENGTH: usize = 24;
 /// The encoded length of a vote: term, node and committed flag.
-pub const VOTE_LENGTH: usize = 17;
+pub(crate) const VOTE_LENGTH: usize = 17;
 
 /// Appends a log id, [`LOG_ID_LENGTH`] bytes.
-pub fn put_log_id(out: &mut Vec<u8>, id: &LogId) {
+pub(crate) fn put_log_id(out: &mut Vec<u8>, id: &LogId) {
     out.put_u64_le(id.leader_id.term);
     out.put_u64_le(id.leader_id.node_id);
     out.put_u64_le(id.index);
 }
 
 /// Appends a presence byte, followed by the log id if there is one.
-pub fn put_log_id_option(out: &mut Vec<u8>, id: Option<&LogId>) {
+pub(crate) fn put_log_id_option(out: &mut Vec<u8>, id: Option<&LogId>) {
     out.put_u8(id.is_some().into());
     if let Some(id) = id {
         put_log_id(out, id);
@@ -72,7 +72,7 @@ pub fn put_log_id_option(out: &mut Vec<u8>, id: Option<&LogId>) {
 }
 
 /// Appends a vote, [`VOTE_LENGTH`] bytes.
-pub fn put_vote(out: &mut Vec<u8>, vote: &Vote) {
+pub(crate) fn put_vote(out: &mut Vec<u8>, vote: &Vote) {
     out.put_u64_le(vote.leader_id.term);
     out.put_u64_le(vote.leader_id.node_id);
     out.put_u8(vote.committed.into());
@@ -90,7 +90,7 @@ pub fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 /// Appends a membership: the voters of its configurations, then all members.
-pub fn put_membership(out: &mut Vec<u8>, membership: &Membership) {
+pub(crate) fn put_membership(out: &mut Vec<u8>, membership: &Membership) {
     let configs = membership.get_joint_config();
     put_count(out, configs.len());
     for voters in configs {
@@ -105,7 +105,7 @@ pub fn put_membership(out: &mut Vec<u8>, membership: &Membership) {
 }
 
 /// Appends a member's name and addresses.
-pub fn put_member(out: &mut Vec<u8>, member: &Member) {
+pub(crate) fn put_member(out: &mut Vec<u8>, member: &Member) {
     put_text(out, &member.name);
     put_text(out, &member.raft_address);
     put_text(out, &member.ingest_address);
@@ -113,7 +113,7 @@ pub fn put_member(out: &mut Vec<u8>, member: &Member) {
 }
 
 /// Appends a snapshot's metadata.
-pub fn put_meta(out: &mut Vec<u8>, meta: &SnapshotMeta) {
+pub(crate) fn put_meta(out: &mut Vec<u8>, meta: &SnapshotMeta) {
     put_log_id_option(out, meta.last_log_id.as_ref());
     put_log_id_option(out, meta.last_membership.log_id().as_ref());
     put_membership(out, meta.last_membership.membership());
@@ -127,7 +127,7 @@ fn put_count(out: &mut Vec<u8>, count: usize) {
 ///
 /// # Errors
 /// [`Malformed::Encode`] if a command cannot be encoded.
-pub fn payload_bytes(payload: &Payload) -> Result<(u8, Bytes), Malformed> {
+pub(crate) fn payload_bytes(payload: &Payload) -> Result<(u8, Bytes), Malformed> {
     Ok(match payload {
         Payload::Blank => (BLANK, Bytes::new()),
         Payload::Normal(command) => {
@@ -159,7 +159,7 @@ pub fn payload(kind: u8, bytes: Bytes) -> Result<Payload, Malformed> {
 ///
 /// # Errors
 /// [`Malformed::Encode`] if its command cannot be encoded.
-pub fn put_entry(out: &mut Vec<u8>, entry: &Entry) -> Result<(), Malformed> {
+pub(crate) fn put_entry(out: &mut Vec<u8>, entry: &Entry) -> Result<(), Malformed> {
     put_log_id(out, &entry.log_id);
     if let Payload::Normal(command) = &entry.payload {
         return put_command(out, command);
@@ -280,7 +280,7 @@ impl Reader {
     ///
     /// # Errors
     /// [`Malformed`] if the input is truncated or invalid.
-    pub fn log_id_option(&mut self) -> Result<Option<LogId>, Malformed> {
+    pub(crate) fn log_id_option(&mut self) -> Result<Option<LogId>, Malformed> {
         self.bool("log id")?.then(|| self.log_id()).transpose()
     }
 

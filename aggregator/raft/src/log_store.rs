@@ -191,7 +191,7 @@ impl LogStore {
 
     /// Whether anything was written: a vote or an entry.
     #[must_use]
-    pub fn is_begun(&self) -> bool {
+    pub(crate) fn is_begun(&self) -> bool {
         let log = self.log.read();
         log.log_state().vote().is_some() || log.log_state().last().is_some()
     }

@@ -38,7 +38,7 @@ pub use peers::{CallError, Carrier, Peer, Peers};
 /// Timeout for an append that carries entries, including the follower's fsync. It replaces the
 /// timeout that openraft passes, one heartbeat interval, which a healthy but slow disk can exceed
 /// under load.
-pub const APPEND_PATIENCE: Duration = Duration::from_secs(2);
+pub(crate) const APPEND_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Openraft's factory of [`PeerNetwork`]s.
 pub struct Network {

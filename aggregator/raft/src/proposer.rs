@@ -35,10 +35,10 @@ pub(crate) use join::run;
 /// Joining stops once a command has this many bytes of batches, so the last batch may exceed the
 /// limit. An append of a few such commands still fits between two heartbeats, and larger commands
 /// save no more fsync time.
-pub const JOINED_LENGTH_MAX: usize = 256 * 1024;
+pub(crate) const JOINED_LENGTH_MAX: usize = 256 * 1024;
 
 /// The most batches in one command. Reached when many sensors send small batches.
-pub const JOINED_BATCHES_MAX: usize = 64;
+pub(crate) const JOINED_BATCHES_MAX: usize = 64;
 
 /// Joining stops once a command has this many events, to bound how long apply locks the state. The
 /// byte limit cannot do that, because frames are compressed. Applying this many events takes about
@@ -48,11 +48,11 @@ pub const JOINED_EVENTS_MAX: usize = 2_048;
 
 /// Joining stops once a command's frames decompress to this many bytes. Apply decompresses, checks
 /// and reads them at about 200 MB/s.
-pub const JOINED_RAW_MAX: usize = 1024 * 1024;
+pub(crate) const JOINED_RAW_MAX: usize = 1024 * 1024;
 
 /// A command with fewer bytes than this waits up to [`LINGER`] for more batches, if other batch
 /// commands are in flight.
-pub const JOINED_LENGTH_MIN: usize = 64 * 1024;
+pub(crate) const JOINED_LENGTH_MIN: usize = 64 * 1024;
 
 /// How long a small command waits for more batches: well below an fsync plus a round trip, so that
 /// it adds little latency.
@@ -61,40 +61,40 @@ pub const LINGER: Duration = Duration::from_millis(1);
 /// The most batch commands that the queue has in flight at once. Several commands let the log group
 /// the writes that arrive during a sync, but a leader change can lose all of them. Batches on the
 /// forwarding path to another node do not count.
-pub const PROPOSALS_IN_FLIGHT_MAX: usize = 16;
+pub(crate) const PROPOSALS_IN_FLIGHT_MAX: usize = 16;
 
 /// The most bytes of batches that are queued or in flight; further batches get `Overloaded`.
-pub const QUEUE_LENGTH_MAX: usize = 32 * 1024 * 1024;
+pub(crate) const QUEUE_LENGTH_MAX: usize = 32 * 1024 * 1024;
 
 /// Bytes that each batch is charged in the queue in addition to its frame.
 const SUBMISSION_OVERHEAD: usize = 128;
 
 /// The retry delay after an overload: the time that a few commands take.
-pub const RETRY_AFTER_OVERLOAD: Duration = Duration::from_millis(100);
+pub(crate) const RETRY_AFTER_OVERLOAD: Duration = Duration::from_millis(100);
 
 /// The retry delay while there is no leader: a fraction of an election.
-pub const RETRY_AFTER_NO_LEADER: Duration = Duration::from_millis(250);
+pub(crate) const RETRY_AFTER_NO_LEADER: Duration = Duration::from_millis(250);
 
 /// The retry delay when a proposal reaches a node that no longer leads. Short, because the new
 /// leader is usually known soon. Followers recognise a leader change by this delay, so it must be
 /// shorter than the other retry delays.
-pub const RETRY_AFTER_CHANGE: Duration = Duration::from_millis(20);
+pub(crate) const RETRY_AFTER_CHANGE: Duration = Duration::from_millis(20);
 
 /// How long batches wait for a leader before they are refused: enough for an election to start and
 /// finish. Waiting hides a leadership transfer from sensors, and keeps the batches ahead of those
 /// that sensors send later.
-pub const LEADERLESS_PATIENCE: Duration = Duration::from_secs(2);
+pub(crate) const LEADERLESS_PATIENCE: Duration = Duration::from_secs(2);
 
 /// How often waiting batches check for a leader: a fraction of a leadership transfer.
 pub(crate) const LEADERLESS_POLL: Duration = Duration::from_millis(5);
 
 /// The retry delay while volumes are full. Freeing space takes time, but senders should resume
 /// within seconds afterwards.
-pub const RETRY_AFTER_DISK_FULL: Duration = Duration::from_secs(2);
+pub(crate) const RETRY_AFTER_DISK_FULL: Duration = Duration::from_secs(2);
 
 /// How long to wait for a proposed command's receipt before reporting its outcome as unknown. A
 /// leader change takes less, and a disk that takes longer is unusable.
-pub const OUTCOME_PATIENCE: Duration = Duration::from_secs(10);
+pub(crate) const OUTCOME_PATIENCE: Duration = Duration::from_secs(10);
 
 /// The reason why a command or batch got no receipt.
 ///

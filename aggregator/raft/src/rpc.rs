@@ -44,18 +44,18 @@ pub const VERSION: u8 = 1;
 
 /// The longest request in bytes, excluding a snapshot's file. Fits an append of
 /// [`APPEND_LENGTH_MAX`], or the largest single entry, with its headers.
-pub const REQUEST_LENGTH_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const REQUEST_LENGTH_MAX: usize = 16 * 1024 * 1024;
 
 /// The most bytes of commands in one append, which bounds how long a follower spends writing it. At
 /// least one entry is always sent.
-pub const APPEND_LENGTH_MAX: usize = 8 * 1024 * 1024;
+pub(crate) const APPEND_LENGTH_MAX: usize = 8 * 1024 * 1024;
 
 /// The longest command that may be proposed, in bytes. A command too long for followers to receive
 /// would be resent for ever and block all later ones. Imports are split into much smaller parts.
-pub const COMMAND_LENGTH_MAX: usize = APPEND_LENGTH_MAX;
+pub(crate) const COMMAND_LENGTH_MAX: usize = APPEND_LENGTH_MAX;
 
 /// The longest reply, in bytes: enough for thousands of batch receipts or an error message.
-pub const REPLY_LENGTH_MAX: usize = 1024 * 1024;
+pub(crate) const REPLY_LENGTH_MAX: usize = 1024 * 1024;
 
 /// The most bytes of an archive file in one reply. Small, because the reply shares its connection
 /// with Raft's messages.
@@ -63,7 +63,7 @@ pub const HISTORY_BYTES_MAX: usize = 256 * 1024;
 
 /// The most archive files listed in one reply, at 24 bytes each. The caller asks again for older
 /// ones.
-pub const HISTORY_FILES_MAX: usize = 4_096;
+pub(crate) const HISTORY_FILES_MAX: usize = 4_096;
 
 /// A request from one node to another.
 #[derive(Clone)]
@@ -280,7 +280,7 @@ impl Request {
     /// Whether this is a message of the Raft protocol itself: replication, election or leadership
     /// transfer.
     #[must_use]
-    pub const fn is_rafts(&self) -> bool {
+    pub(crate) const fn is_rafts(&self) -> bool {
         matches!(
             self,
             Self::Append(_)

@@ -129,7 +129,7 @@ impl StateMachine {
     /// Sets the handler that ends the process if the disk fails during a snapshot, because the
     /// disk's contents are then unknown.
     #[must_use]
-    pub fn or_end(self, fatal: Fatal) -> Self {
+    pub(crate) fn or_end(self, fatal: Fatal) -> Self {
         Self { fatal: Some(fatal), ..self }
     }
 

@@ -82,7 +82,7 @@ pub struct Args {
 }
 
 /// What `--help` ends with.
-pub const EXAMPLES: &str = "Examples:\n  wardmesh demo\n  wardmesh demo --once | jq .findings\n  \
+pub(crate) const EXAMPLES: &str = "Examples:\n  wardmesh demo\n  wardmesh demo --once | jq .findings\n  \
     wardmesh demo --keep ./demo --log debug";
 
 /// Runs the demo.

@@ -19,7 +19,7 @@ use super::{TlsError, unfit};
 const FORM: &str = "wm1";
 
 /// The label for exporting a TLS session's channel binding (RFC 5705, section 4).
-pub const EXPORTER_LABEL: &[u8] = b"EXPORTER-wardmesh-enrol";
+pub(crate) const EXPORTER_LABEL: &[u8] = b"EXPORTER-wardmesh-enrol";
 
 /// The message that both proofs in a certificate request sign: the session's channel binding, which
 /// prevents replay on another connection, and the key to be certified.

@@ -61,13 +61,14 @@ impl Decoder {
 
     /// What happened to fragments so far, for the caller's counters.
     #[must_use]
-    pub fn fragment_counts(&self) -> FragmentCounts {
+    pub(crate) fn fragment_counts(&self) -> FragmentCounts {
         self.fragments.counts
     }
 
     /// Bytes held for datagrams that are not whole yet, bookkeeping included.
     #[must_use]
-    pub fn fragment_bytes(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn fragment_bytes(&self) -> usize {
         self.fragments.bytes()
     }
 

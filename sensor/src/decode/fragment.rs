@@ -172,6 +172,7 @@ impl Fragments {
     }
 
     /// What is held, bookkeeping included, bytes.
+    #[cfg(test)]
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }

@@ -361,7 +361,7 @@ impl Observation {
     }
 
     /// Adds `key` as [`say`](Self::say) does, unless it was said before: the first value counts.
-    pub fn say_once(&mut self, key: &'static str, value: impl Into<String>) {
+    pub(crate) fn say_once(&mut self, key: &'static str, value: impl Into<String>) {
         if !self.has_said(key) {
             self.say(key, value);
         }
@@ -374,12 +374,12 @@ impl Observation {
 
     /// Whether `key` has a value.
     #[must_use]
-    pub fn has_said(&self, key: &str) -> bool {
+    pub(crate) fn has_said(&self, key: &str) -> bool {
         self.attributes.iter().any(|said| said.key == key)
     }
 
     /// Adds `key` with several values in wire order; none adds nothing.
-    pub fn say_all(&mut self, key: &'static str, values: Vec<String>) {
+    pub(crate) fn say_all(&mut self, key: &'static str, values: Vec<String>) {
         if !values.is_empty() {
             self.attributes.push(Attribute { key: Name::Borrowed(key), values });
         }

@@ -83,7 +83,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The next three bytes, as TLS handshakes and OUIs have them.
-    pub fn u24(&mut self) -> Option<u32> {
+    pub(crate) fn u24(&mut self) -> Option<u32> {
         self.array().map(|[a, b, c]| u32::from_be_bytes([0, a, b, c]))
     }
 
@@ -93,7 +93,7 @@ impl<'a> Reader<'a> {
     }
 
     /// What follows a one-byte length.
-    pub fn prefixed_u8(&mut self) -> Option<&'a [u8]> {
+    pub(crate) fn prefixed_u8(&mut self) -> Option<&'a [u8]> {
         let mut ahead = *self;
         let length = ahead.u8()?;
         let taken = ahead.take(length.into())?;
@@ -102,7 +102,7 @@ impl<'a> Reader<'a> {
     }
 
     /// What follows a two-byte length.
-    pub fn prefixed_u16(&mut self) -> Option<&'a [u8]> {
+    pub(crate) fn prefixed_u16(&mut self) -> Option<&'a [u8]> {
         let mut ahead = *self;
         let length = ahead.u16()?;
         let taken = ahead.take(length.into())?;
@@ -156,7 +156,7 @@ pub fn utf16(bytes: &[u8]) -> String {
 
 /// The same in network byte order (UCS-2, BMPString).
 #[must_use]
-pub fn utf16_be(bytes: &[u8]) -> String {
+pub(crate) fn utf16_be(bytes: &[u8]) -> String {
     text(String::from_utf16be_lossy(whole_units(bytes)).as_bytes())
 }
 

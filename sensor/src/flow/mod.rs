@@ -99,7 +99,7 @@ pub(crate) struct Lookup {
 pub(crate) struct Opening(stream::Known);
 
 /// Follows every conversation.
-pub struct FlowTable {
+pub(crate) struct FlowTable {
     dissectors: Registry,
     limits: Limits,
     flows: LruMap<FiveTuple, Flow>,
@@ -129,7 +129,7 @@ impl Lookup {
 impl FlowTable {
     /// An empty table that reads streams and datagrams with `dissectors` and hashes under `key`.
     #[must_use]
-    pub fn new(dissectors: Dissectors, key: HashKey, limits: Limits) -> Self {
+    pub(crate) fn new(dissectors: Dissectors, key: HashKey, limits: Limits) -> Self {
         Self {
             dissectors: Registry::new(dissectors),
             limits,
@@ -154,19 +154,19 @@ impl FlowTable {
 
     /// How many flows are followed.
     #[must_use]
-    pub fn flows(&self) -> usize {
+    pub(crate) fn flows(&self) -> usize {
         self.flows.len()
     }
 
     /// How many stream bytes are held, over all flows.
     #[must_use]
-    pub fn held_bytes(&self) -> usize {
+    pub(crate) fn held_bytes(&self) -> usize {
         self.held
     }
 
     /// Ends and reports what is due at `now`.
     #[inline(always)]
-    pub fn expire(&mut self, now: Timestamp, sink: &mut Sink<'_>) {
+    pub(crate) fn expire(&mut self, now: Timestamp, sink: &mut Sink<'_>) {
         // For nearly every packet there is nothing.
         if self.has_due(now) {
             self.expire_some(now, usize::MAX, sink);
@@ -201,7 +201,8 @@ impl FlowTable {
     }
 
     /// Takes an IP packet: first what was due before it, then what it says. `now` never goes back.
-    pub fn advance(
+    #[cfg(test)]
+    pub(crate) fn advance(
         &mut self,
         packet: &Packet<'_>,
         ip: &Ip<'_>,
@@ -307,7 +308,7 @@ impl FlowTable {
     }
 
     /// Ends every flow, in the order of their first packets.
-    pub fn finish(&mut self, sink: &mut Sink<'_>) {
+    pub(crate) fn finish(&mut self, sink: &mut Sink<'_>) {
         self.finish_some(usize::MAX, sink);
         self.timers = Timers::default();
     }

@@ -88,7 +88,7 @@ pub enum Tool {
 
 /// Whether a file name has a compression suffix. Compressed logs are not followed.
 #[must_use]
-pub fn is_packed(name: &str) -> bool {
+pub(crate) fn is_packed(name: &str) -> bool {
     [".gz", ".bz2", ".xz", ".zst"].iter().any(|end| name.ends_with(end))
 }
 

@@ -23,7 +23,7 @@ use crate::tally::Tally;
 /// 32,768 stations are watched for routing at once.
 pub const STATIONS_MAX: usize = 32_768;
 /// 16: a host with this many public addresses of its own is rare, a router exceeds it within seconds.
-pub const ADDRESSES_PER_STATION_MAX: u32 = 16;
+pub(crate) const ADDRESSES_PER_STATION_MAX: u32 = 16;
 
 /// Unchanged SYN traits are repeated this often, which shows how long a system has lasted.
 const SYN_REPEAT: Duration = Duration::from_hours(1);

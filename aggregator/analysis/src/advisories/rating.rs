@@ -21,7 +21,7 @@ impl Rating {
     }
 
     /// The lowest score of the rating, in tenths.
-    pub const fn least_score(self) -> u8 {
+    pub(crate) const fn least_score(self) -> u8 {
         match self {
             Self::Low => 1,
             Self::Medium => 40,

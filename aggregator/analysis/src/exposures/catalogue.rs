@@ -171,7 +171,7 @@ impl Catalogue {
 
     /// The same documents and matches under another progress of imports, which decides coverage.
     #[must_use]
-    pub fn with_imports(&self, imports: Imports) -> Self {
+    pub(crate) fn with_imports(&self, imports: Imports) -> Self {
         Self {
             advisories: Arc::clone(&self.advisories),
             sboms: self.sboms.clone(),

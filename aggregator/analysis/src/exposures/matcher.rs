@@ -90,7 +90,7 @@ impl<'a> Rated<'a> {
     }
 
     /// The first of its known exploited CVEs.
-    pub fn exploited_cve(&self) -> Option<&'a String> {
+    pub(crate) fn exploited_cve(&self) -> Option<&'a String> {
         let all =
             self.hit.as_stated().map_or(&self.advisory.exploited, |matched| &matched.exploited);
         all.first().filter(|_| self.hit.is_exploited)
@@ -463,10 +463,6 @@ impl Assessed<'_> {
     /// The end of support that was entered for its model.
     pub fn model_support(&self) -> Option<&ModelSupport> {
         self.catalogue.support_of(&self.assessment)
-    }
-
-    pub fn has_exposures(&self) -> bool {
-        self.assessment.has_hits()
     }
 
     /// Its software, each with the reason that it could not be checked.

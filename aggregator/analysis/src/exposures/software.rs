@@ -209,7 +209,7 @@ impl Software {
     }
 
     /// The conflicting versions in words.
-    pub fn describe_conflict(&self) -> Option<String> {
+    pub(crate) fn describe_conflict(&self) -> Option<String> {
         if let Some(ListedVersions::Disputed(dispute)) = &self.listed {
             return Some(dispute.describe());
         }

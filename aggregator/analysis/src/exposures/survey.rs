@@ -210,11 +210,6 @@ impl Survey {
         Some(all.get(advisory as usize)?.get_or_init(|| Box::new(self.tally(advisory))))
     }
 
-    /// The exposures to an advisory, site by site.
-    pub fn at_sites(&self, advisory: u32) -> impl Iterator<Item = (&SiteId, &Counts)> {
-        self.cached_tally(advisory).into_iter().flat_map(|tally| &tally.sites)
-    }
-
     /// The versions that devices have of what an advisory names, with their number.
     pub fn versions(&self, advisory: u32) -> impl Iterator<Item = (&InstalledCount, u32)> {
         self.cached_tally(advisory)

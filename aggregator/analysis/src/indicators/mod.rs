@@ -232,7 +232,7 @@ impl IndicatorList {
     }
 
     /// Keeps only the valid periods, with a remark, for a cluster that cannot store other terms.
-    pub fn forget_terms(&mut self) {
+    pub(crate) fn forget_terms(&mut self) {
         let is_lost = |terms: &Terms| {
             terms.unseen.is_empty()
                 && (terms.port.is_some() || terms.is_exact || terms.severity() < Severity::High)

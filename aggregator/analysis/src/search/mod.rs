@@ -184,7 +184,7 @@ impl Selection<'_> {
     }
 
     /// Each open dispute about firmware, with the number of its units.
-    pub fn disputes(&self) -> BTreeMap<&Dispute, u32> {
+    pub(crate) fn disputes(&self) -> BTreeMap<&Dispute, u32> {
         let mut counts = BTreeMap::new();
         for slot in &self.slots {
             let profile = self.index.index.profiles.get(self.index.profile(*slot));

@@ -80,7 +80,7 @@ impl Flaw {
 }
 
 /// Describes the roles through which an attacker may pass: wide prefixes, and exempt computers or hosts with open findings.
-pub fn untrusted_exemptions(
+pub(crate) fn untrusted_exemptions(
     definition: &Definition,
     resolution: &Resolution,
     site: &Site,

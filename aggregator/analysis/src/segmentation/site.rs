@@ -414,7 +414,7 @@ impl Site {
     }
 
     /// Whether any network or host has a routed IPv6 address.
-    pub fn has_ipv6(&self) -> bool {
+    pub(crate) fn has_ipv6(&self) -> bool {
         self.holders.keys().next_back().is_some_and(IpAddr::is_ipv6)
             || self.networks.iter().any(|prefix| prefix.0.addr().is_ipv6())
     }

@@ -50,7 +50,6 @@ mod unread;
 #[cfg(any(test, feature = "testkit"))]
 pub use console::fuzzing::sign_in as fuzz_sign_in;
 pub use local::LocalApi;
-pub use openapi::openapi_json;
 pub use serve::{CONNECTIONS_MAX, DRAIN_WITHIN, HEAD_WITHIN, serve};
 pub use startup::router as waiting_router;
 
@@ -103,11 +102,6 @@ impl Renderer for Api {
             Ok(Rendered { figures, coverage, file_name, content })
         })
     }
-}
-
-/// Probes and metrics alone, for their own port.
-pub fn metrics_router(backend: Arc<dyn Backend>) -> Router {
-    probe_router(Api::new(backend))
 }
 
 pub(crate) fn probe_router(api: Api) -> Router {

@@ -15,13 +15,7 @@ pub(crate) use utoipa::{IntoParams, ToSchema};
 #[cfg(not(test))]
 pub(crate) use wardmesh_describe::{IntoParams, ToSchema};
 
-pub(super) static DOCUMENT: &str = include_str!("../../../openapi.json");
-
-/// The description as JSON.
-#[must_use]
-pub fn openapi_json() -> String {
-    DOCUMENT.to_owned()
-}
+pub(crate) static DOCUMENT: &str = include_str!("../../../openapi.json");
 
 /// The query parameters that an operation describes. A request with any other is refused.
 #[derive(Default, Deserialize)]

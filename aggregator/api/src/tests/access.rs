@@ -87,7 +87,7 @@ async fn a_host_that_was_given_a_token_needs_it() {
 
 #[tokio::test]
 async fn the_port_for_metrics_serves_nothing_else() {
-    let client = away(Client::on(crate::http::metrics_router(std::sync::Arc::new(fake()))));
+    let client = away(Client::on(crate::NodeApi::new(std::sync::Arc::new(fake())).routers().1));
     assert_eq!(client.fetch("/metrics").await.status, 200);
     assert_eq!(client.fetch("/livez").await.status, 200);
     client.fetch("/api/v1/devices").await.is_problem(404, "not-found");

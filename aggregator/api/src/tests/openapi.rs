@@ -8,7 +8,7 @@ use super::fake::client;
 
 /// Every operation, by method and path.
 fn operations() -> BTreeMap<String, Value> {
-    let document: Value = serde_json::from_str(&crate::http::openapi_json()).unwrap();
+    let document: Value = serde_json::from_str(crate::http::openapi::DOCUMENT).unwrap();
     let mut all = BTreeMap::new();
     for (path, methods) in document["paths"].as_object().unwrap() {
         for (method, operation) in methods.as_object().unwrap() {

@@ -141,7 +141,7 @@ async fn a_command_applies_in_the_middle_of_an_index_build() {
 #[tokio::test]
 async fn every_list_returns_its_callers_write_under_min_index() {
     let hospital = hospital().await;
-    let description: Value = serde_json::from_str(&crate::http::openapi_json()).unwrap();
+    let description: Value = serde_json::from_str(crate::http::openapi::DOCUMENT).unwrap();
     let device =
         rows(&hospital.client, "devices?ip=10.0.0.2").await[0]["id"].as_str().unwrap().to_owned();
     let is_list = |item: &Value| {

@@ -25,7 +25,7 @@ pub use super::times::{NOTABLE_STEP, Times};
 pub(super) use lifetimes::Lifetime;
 
 /// The running time after which a step is confirmed.
-pub const CONFIRMED_AFTER: Duration = Duration::from_hours(24);
+pub(crate) const CONFIRMED_AFTER: Duration = Duration::from_hours(24);
 
 /// 2026-12-01, before this version was written. A clock that has lost its battery shows an earlier date.
 const WRITTEN_AFTER: Timestamp = Timestamp::from_parts(1_796_083_200, 0);

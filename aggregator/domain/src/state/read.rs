@@ -121,7 +121,12 @@ impl State {
     }
 
     /// The devices that were seen under an IP address, at any site: those are different devices.
-    pub fn devices_by_ip(&self, tenant: &TenantId, ip: IpAddr) -> impl Iterator<Item = &Device> {
+    #[cfg(test)]
+    pub(crate) fn devices_by_ip(
+        &self,
+        tenant: &TenantId,
+        ip: IpAddr,
+    ) -> impl Iterator<Item = &Device> {
         self.devices(tenant, None).filter(move |device| device.has_ip(ip))
     }
 

@@ -94,7 +94,7 @@ impl Device {
 impl Finding {
     /// What it says of the sites where it happened, and nothing of the others.
     #[must_use]
-    pub fn of_its_sites(&self) -> Cow<'_, Self> {
+    pub(crate) fn of_its_sites(&self) -> Cow<'_, Self> {
         if self.rule != CAMPAIGN {
             return Cow::Borrowed(self);
         }

@@ -165,7 +165,7 @@ impl Feed {
         self.batch_on(Lane::Bulk, events)
     }
 
-    pub fn batch_on(&mut self, lane: Lane, events: &[Event]) -> Bytes {
+    pub(crate) fn batch_on(&mut self, lane: Lane, events: &[Event]) -> Bytes {
         let mut builder = BatchBuilder::new(self.sensor, std::slice::from_ref(&self.interface));
         events.iter().for_each(|event| builder.push(event));
         let (archive, count) = builder.finish().unwrap();

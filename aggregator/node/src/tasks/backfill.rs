@@ -39,7 +39,7 @@ const BYTES_PER_SECOND_MAX: u64 = 16 * 1024 * 1024;
 const EIGHTHS_FETCHED: u64 = 7;
 
 /// The task that fetches missing archive files from peers.
-pub struct Backfill {
+pub(crate) struct Backfill {
     /// The replica whose archive is extended.
     pub replica: Arc<Replica>,
     /// Finds peers and fetches their archive files.
@@ -80,7 +80,7 @@ impl BackfillError {
 
 impl Backfill {
     /// Runs the task until `stopping` turns true.
-    pub async fn run(self, mut stopping: watch::Receiver<bool>) {
+    pub(crate) async fn run(self, mut stopping: watch::Receiver<bool>) {
         let mut turn = 0;
         loop {
             let working = async {

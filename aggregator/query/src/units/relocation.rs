@@ -112,7 +112,7 @@ fn next_batch(
 
 impl QueryApi {
     /// `earlier` has the units before a change of the lists, and so knows the removed entries.
-    pub async fn relocate_records(
+    pub(crate) async fn relocate_records(
         &self,
         tenant: &TenantId,
         earlier: Option<Arc<Units>>,

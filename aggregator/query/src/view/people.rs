@@ -47,7 +47,7 @@ pub struct HeldToken {
 }
 
 impl HeldToken {
-    pub const fn outlasts_holder(&self) -> bool {
+    pub(crate) const fn outlasts_holder(&self) -> bool {
         matches!(self.kind, TokenKind::Service | TokenKind::Group)
     }
 }
@@ -120,7 +120,7 @@ impl View<'_> {
     }
 
     /// Whether a person has a link that works.
-    pub fn is_invited(&self, person: &str) -> bool {
+    pub(crate) fn is_invited(&self, person: &str) -> bool {
         self.access_record::<Invitation>(person).is_some_and(|one| {
             self.rights(Shown::Link { tenant: self.tenant(), person, invitation: &one.value })
                 .is_some()

@@ -51,7 +51,7 @@ impl Stored {
     ///
     /// # Errors
     /// `InvalidData`, with the entry's index, if this build cannot decode it.
-    pub fn into_entry(self) -> io::Result<Entry> {
+    pub(crate) fn into_entry(self) -> io::Result<Entry> {
         self.record.into_entry(Id(self.log_id))
     }
 }
@@ -100,7 +100,8 @@ impl LogStore {
     ///
     /// # Errors
     /// As for [`LogStore::read`], and `InvalidData` if this build cannot decode the entry.
-    pub fn read_command(&self, index: u64) -> io::Result<Option<(LogId, Command)>> {
+    #[cfg(test)]
+    pub(crate) fn read_command(&self, index: u64) -> io::Result<Option<(LogId, Command)>> {
         let Some(stored) = self.read(index)? else { return Ok(None) };
         let entry = stored.into_entry()?;
         Ok(match entry.payload {

@@ -34,7 +34,7 @@ impl Peers {
     ///
     /// # Errors
     /// [`CallError`].
-    pub async fn send_snapshot(
+    pub(crate) async fn send_snapshot(
         self: &Arc<Self>,
         peer: &Peer,
         vote: Vote,

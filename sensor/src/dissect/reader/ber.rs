@@ -9,11 +9,11 @@ use super::Reader;
 /// INTEGER.
 pub const INTEGER: u8 = 0x02;
 /// OCTET STRING.
-pub const OCTET_STRING: u8 = 0x04;
+pub(crate) const OCTET_STRING: u8 = 0x04;
 /// ENUMERATED.
-pub const ENUMERATED: u8 = 0x0a;
+pub(crate) const ENUMERATED: u8 = 0x0a;
 /// GeneralString.
-pub const GENERAL_STRING: u8 = 0x1b;
+pub(crate) const GENERAL_STRING: u8 = 0x1b;
 /// SEQUENCE and SEQUENCE OF.
 pub const SEQUENCE: u8 = 0x30;
 

@@ -91,7 +91,7 @@ impl Collected {
         self.entry(name, || proper_words(description));
     }
 
-    pub fn add_record(&mut self, record: &CveRecord) {
+    pub(crate) fn add_record(&mut self, record: &CveRecord) {
         let words = std::cell::LazyCell::new(|| proper_words(&record.summary));
         for configuration in &record.configurations {
             for product in &configuration.products {

@@ -85,7 +85,7 @@ impl Software {
     }
 
     /// For a unit without firmware: the versions of its model's unjoined rows, in words.
-    pub fn describe_listed(&self) -> Option<String> {
+    pub(crate) fn describe_listed(&self) -> Option<String> {
         let Some(ListedVersions::OfModel(versions)) = &self.listed else { return None };
         let named = match versions.as_slice() {
             [] => return None,

@@ -62,7 +62,7 @@ impl Status {
 
     /// The status of a [`code`](Self::code).
     #[must_use]
-    pub fn from_code(code: u8) -> Option<Self> {
+    pub(crate) fn from_code(code: u8) -> Option<Self> {
         Self::ALL.get(usize::from(code)).copied()
     }
 

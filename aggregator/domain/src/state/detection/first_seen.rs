@@ -3,7 +3,7 @@
 use crate::state::storage::record::words;
 
 /// First times that are remembered, of all tenants; beyond it nothing is told, rather than the same twice.
-pub const FIRSTS_MAX: usize = 131_072;
+pub(crate) const FIRSTS_MAX: usize = 131_072;
 
 /// What was met.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -12,7 +12,7 @@ use crate::state::storage::record::{record, words};
 use crate::state::storage::table::{Entity, Removable};
 
 /// The sinks of one tenant. Each has a thread on the leader.
-pub const SINKS_MAX: usize = 128;
+pub(crate) const SINKS_MAX: usize = 128;
 
 const ROWS_MAX: usize = 4 * SINKS_MAX;
 

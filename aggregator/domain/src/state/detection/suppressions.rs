@@ -15,7 +15,7 @@ use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
 use crate::state::{Entry, State};
 
 /// Suppressions of all tenants, ended ones included.
-pub const SUPPRESSIONS_MAX: usize = if cfg!(test) { 64 } else { 16_384 };
+pub(crate) const SUPPRESSIONS_MAX: usize = if cfg!(test) { 64 } else { 16_384 };
 
 /// Which findings: those that have all that is named.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

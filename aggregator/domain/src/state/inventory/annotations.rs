@@ -16,7 +16,7 @@ use crate::state::storage::text::clipped;
 pub const TAGS_MAX: usize = 32;
 pub const NOTES_MAX: usize = 100;
 pub const FIELDS_MAX: usize = 64;
-pub const RULES_MAX: usize = 256;
+pub(crate) const RULES_MAX: usize = 256;
 pub const LISTED_PER_COMMAND_MAX: usize = 256;
 
 /// Rows of equipment lists that have values.

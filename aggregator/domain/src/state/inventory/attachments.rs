@@ -23,7 +23,7 @@ pub(in crate::state) const STATIONS_MAX: usize = 2 * DEVICES_MAX;
 
 /// The reports and the earlier places that are kept for one address.
 const REPORTS_MAX: usize = 4;
-pub const MOVES_MAX: usize = 16;
+pub(crate) const MOVES_MAX: usize = 16;
 
 /// In a full table, the oldest of this many neighbouring rows makes room.
 const EVICTION_SAMPLE: usize = 32;

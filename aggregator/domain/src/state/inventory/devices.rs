@@ -22,11 +22,11 @@ use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
 
 /// IP addresses kept for one device; the one longest unseen makes room.
-pub const IPS_MAX: usize = 32;
+pub(crate) const IPS_MAX: usize = 32;
 
 /// A MAC address under which more than [`IPS_MAX`] IP addresses were seen within this time is a
 /// router's: no lease or privacy address changes that fast.
-pub const ROUTER_WINDOW: Duration = Duration::from_secs(3_600);
+pub(crate) const ROUTER_WINDOW: Duration = Duration::from_secs(3_600);
 
 /// How late events may come and still be told in their order: batches of other sensors, and spools that drain.
 pub const LATENESS: Duration = Duration::from_mins(2);
@@ -134,7 +134,7 @@ const _: () = assert!(size_of::<Device>() <= 368);
 
 /// What was told of a device, and what is not said of it any more.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Story {
+pub(crate) struct Story {
     /// What was told as news (its place in `correlate::NEWS`), and of when.
     pub(in crate::state) news: Vec<(u8, Timestamp)>,
     /// What people said until they said something else, and until when: in the order in which it was replaced.

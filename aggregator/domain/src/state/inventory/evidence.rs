@@ -12,12 +12,12 @@ use crate::state::storage::record::{record, words};
 
 /// Maximum number of evidence entries per device, across all fields. A busy archive server stays
 /// below 60.
-pub const EVIDENCE_MAX: usize = 96;
+pub(crate) const EVIDENCE_MAX: usize = 96;
 
 /// Maximum number of values per field and source. More values than this do not identify a device.
 /// In a full list, a new value replaces the one unseen for longest. From apply version 4 on, a
 /// value that was reported over a long period is kept for longer.
-pub const VALUES_PER_SOURCE_MAX: usize = 8;
+pub(crate) const VALUES_PER_SOURCE_MAX: usize = 8;
 
 /// Maximum stored length of a value, in bytes. A dissector's longest allow-listed field has 255.
 pub const VALUE_LENGTH_MAX: usize = 256;

@@ -17,10 +17,10 @@ use crate::state::storage::record::record;
 pub const VISIT_GAP: Duration = Duration::from_secs(15 * 60);
 
 /// Visits kept for one site; beyond it the two oldest become one.
-pub const VISITS_MAX: usize = 8;
+pub(crate) const VISITS_MAX: usize = 8;
 
 /// Sensors named for one site.
-pub const SENSORS_PER_PRESENCE_MAX: usize = 16;
+pub(crate) const SENSORS_PER_PRESENCE_MAX: usize = 16;
 
 record!(Visit { from, to, broken });
 

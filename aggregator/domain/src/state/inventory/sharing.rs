@@ -22,9 +22,9 @@ use crate::state::receipt::Receipt;
 use crate::state::storage::record::{record, variants, words};
 
 /// The sensor's name for the equipment that an observation describes.
-pub const UNIT_KEY: &str = "unit.key";
+pub(crate) const UNIT_KEY: &str = "unit.key";
 /// The sensor's sign that a host passes traffic on.
-pub const RELAY_SIGN: &str = "relay.sign";
+pub(crate) const RELAY_SIGN: &str = "relay.sign";
 /// A virtual address that a host advertises.
 pub const ADVERTISED: &str = "service.address";
 

@@ -47,7 +47,7 @@ impl Says {
 }
 
 /// All of them, in the order of the pack.
-pub static READINGS: LazyLock<Vec<Reading>> = LazyLock::new(|| {
+pub(crate) static READINGS: LazyLock<Vec<Reading>> = LazyLock::new(|| {
     let field = |name: &str| Field::ALL.iter().copied().find(|field| field.as_str() == name);
     let all = PACK.attribute.iter().map(|attribute| {
         let itself = attribute.says.iter();
@@ -141,7 +141,7 @@ impl Source {
     /// Whether it is said on the link itself: by the station with the MAC address, not by one that a
     /// router forwards for.
     #[must_use]
-    pub fn is_on_link(self) -> bool {
+    pub(crate) fn is_on_link(self) -> bool {
         is_link_level(self.0)
     }
 }

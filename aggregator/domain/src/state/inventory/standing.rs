@@ -35,7 +35,7 @@ impl Period {
         self.last.since(self.first)
     }
 
-    pub fn has_lasted(self) -> bool {
+    pub(crate) fn has_lasted(self) -> bool {
         self.span() >= LASTING && self.sightings >= SIGHTINGS_MIN
     }
 

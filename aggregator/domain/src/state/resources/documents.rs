@@ -36,10 +36,10 @@ pub const BODY_BYTES_MAX: usize = 1 << 20;
 pub const SITES_MAX: usize = 1_024;
 
 /// A tenant's documents.
-pub const DOCUMENTS_MAX: usize = if cfg!(test) { 16 } else { 65_536 };
+pub(crate) const DOCUMENTS_MAX: usize = if cfg!(test) { 16 } else { 65_536 };
 
 /// A tenant's documents of one kind, so that no kind crowds out the others.
-pub const DOCUMENTS_OF_KIND_MAX: usize = DOCUMENTS_MAX / 2;
+pub(crate) const DOCUMENTS_OF_KIND_MAX: usize = DOCUMENTS_MAX / 2;
 
 /// Bytes of a tenant's bodies, which every node keeps in memory.
 pub const BYTES_MAX: usize = if cfg!(test) { 4 << 20 } else { 256 << 20 };

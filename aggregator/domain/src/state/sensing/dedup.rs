@@ -41,14 +41,14 @@ pub const WINDOW: usize = 32;
 ///
 /// If the spool holds more epochs, as after repeated crashes, the sensor's hello lists the oldest
 /// ones. A later hello lists the rest, once the batches of the oldest have been delivered.
-pub const OPEN_EPOCHS_MAX: usize = 16;
+pub(crate) const OPEN_EPOCHS_MAX: usize = 16;
 
 /// Maximum number of closed epochs kept in the sensor's row, where a resent batch is recognised as
 /// a `Duplicate` at once.
 ///
 /// The limit is low because every batch changes that row, which must then be rehashed. Older epochs
 /// move to [`PastStart`] rows.
-pub const TOMBSTONES_MAX: usize = 64;
+pub(crate) const TOMBSTONES_MAX: usize = 64;
 
 /// Maximum number of [`PastStart`] rows per sensor; the most recent are kept.
 ///
@@ -59,7 +59,7 @@ pub const TOMBSTONES_MAX: usize = 64;
 /// Once a row has been overwritten, an unknown epoch in [`OpenEpoch::held`] is not opened, because
 /// its batches may have been applied. Those batches are rejected with [`Reason::PassedOver`] and
 /// become dead letters: kept and counted, but never applied twice.
-pub const PAST_STARTS_MAX: u64 = 4_096;
+pub(crate) const PAST_STARTS_MAX: u64 = 4_096;
 
 /// The number of most recently closed epochs that keep all their chain hashes. Older epochs keep
 /// only each lane's last hash, because the sensor's row is rehashed often.

@@ -25,10 +25,10 @@ pub const INTERFACES_MAX: usize = 64;
 
 /// Maximum number of named counters in [`Sensor::health`], whose names vary by protocol and reason.
 /// Further counters are summed under `other`.
-pub const HEALTH_COUNTERS_MAX: usize = 256;
+pub(crate) const HEALTH_COUNTERS_MAX: usize = 256;
 
 /// Maximum number of entries in [`Sensor::coverage`].
-pub const COVERAGE_MAX: usize = 1_024;
+pub(crate) const COVERAGE_MAX: usize = 1_024;
 
 /// Maximum number of rejection reasons counted per sensor. Further ones are summed under `other`.
 pub const REASONS_MAX: usize = 32;
@@ -38,7 +38,7 @@ pub const REASONS_MAX: usize = 32;
 pub const CLOCK_OFF_MAX: Duration = Duration::from_secs(60);
 
 /// How long the offset must exceed [`CLOCK_OFF_MAX`] to count as a clock fault.
-pub const CLOCK_OFF_FOR: Duration = Duration::from_secs(60);
+pub(crate) const CLOCK_OFF_FOR: Duration = Duration::from_secs(60);
 
 /// The traffic totals of one interface or VLAN.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -199,7 +199,7 @@ impl Sensor {
     /// The reason for `apply` to reject all of the sensor's batches: revocation. Keys and
     /// quarantine are checked per connection, by [`Self::refusal`].
     #[must_use]
-    pub fn inadmissible(&self) -> Option<Reason> {
+    pub(crate) fn inadmissible(&self) -> Option<Reason> {
         self.revoked_at.map(|_| Reason::Revoked)
     }
 

@@ -28,7 +28,7 @@ use crate::state::storage::table::{Entity, Table};
 pub const ADVISORIES_MAX: usize = 32_768;
 
 /// Bytes of one advisory in the log: the largest of CISA's has 20 KiB.
-pub const NOTICE_BYTES_MAX: usize = 1024 * 1024;
+pub(crate) const NOTICE_BYTES_MAX: usize = 1024 * 1024;
 
 /// Bytes of an advisory's id: publishers' longest have half of them.
 pub const ID_BYTES_MAX: usize = 80;

@@ -17,7 +17,7 @@ use crate::state::storage::table::{Entity, Removable, Table};
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
 
 /// Devices and advisories of which somebody decided something, of all tenants.
-pub const TREATMENTS_MAX: usize = if cfg!(test) { 64 } else { 262_144 };
+pub(crate) const TREATMENTS_MAX: usize = if cfg!(test) { 64 } else { 262_144 };
 
 /// What was done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

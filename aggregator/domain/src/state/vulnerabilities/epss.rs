@@ -13,7 +13,7 @@ use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
 
 /// Vulnerabilities of one year: there were 40,000 in 2024.
-pub const SCORES_MAX: usize = 262_144;
+pub(crate) const SCORES_MAX: usize = 262_144;
 
 /// Years of all tenants.
 const YEARS_MAX: usize = 4_096;

@@ -18,7 +18,7 @@ use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Table};
 
 /// Watched products of all tenants.
-pub const WATCHED_MAX: usize = 524_288;
+pub(crate) const WATCHED_MAX: usize = 524_288;
 
 /// Bytes of a watched product's key.
 pub const KEY_BYTES_MAX: usize = 8_192;

@@ -12,7 +12,7 @@ use crate::state::storage::record::record;
 use crate::state::storage::table::Entity;
 
 /// Vulnerabilities of one catalogue: CISA's has 1,400.
-pub const EXPLOITED_MAX: usize = 65_536;
+pub(crate) const EXPLOITED_MAX: usize = 65_536;
 
 /// Bytes of a CVE id: `CVE-2022-1234567` has 16.
 const CVE_BYTES_MAX: usize = 24;

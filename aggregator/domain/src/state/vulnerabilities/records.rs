@@ -279,7 +279,12 @@ impl State {
     }
 
     /// A tenant's record from one database.
-    pub fn cve_record(&self, tenant: &TenantId, origin: Origin, id: &str) -> Option<&StoredRecord> {
+    pub(crate) fn cve_record(
+        &self,
+        tenant: &TenantId,
+        origin: Origin,
+        id: &str,
+    ) -> Option<&StoredRecord> {
         self.tables.records.get(&(tenant.clone(), origin, id.to_owned()))
     }
 

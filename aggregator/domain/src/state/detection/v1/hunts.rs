@@ -23,7 +23,7 @@ pub const HUNTS_MAX: usize = 16_384;
 pub const INDICATORS_MAX: usize = 1_024;
 
 /// Hits of one hunt: an indicator at a site is one.
-pub const HITS_MAX: usize = 4_096;
+pub(crate) const HITS_MAX: usize = 4_096;
 
 /// Devices that are named for one hit.
 pub const DEVICES_MAX: usize = 32;

@@ -37,7 +37,7 @@ impl Fact {
     }
 
     /// Whether the aggregator has recorded it, and no sensor.
-    pub fn is_tie(&self) -> bool {
+    pub(crate) fn is_tie(&self) -> bool {
         self.key().starts_with(TIES)
     }
 

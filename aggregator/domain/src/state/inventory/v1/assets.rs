@@ -14,7 +14,7 @@ use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Table};
 
 /// Entries of one command.
-pub const ASSETS_PER_COMMAND_MAX: usize = 512;
+pub(crate) const ASSETS_PER_COMMAND_MAX: usize = 512;
 
 /// Some entries of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -146,7 +146,7 @@ pub(in crate::state) const UPDATE_GROUP: Handler<GroupUpdate> =
     Handler { apply: State::update_group, audit: None, scope: |_| Scope::Tenant };
 
 impl State {
-    pub fn device_group(&self, tenant: &TenantId, name: &str) -> Option<&DeviceGroup> {
+    pub(crate) fn device_group(&self, tenant: &TenantId, name: &str) -> Option<&DeviceGroup> {
         self.tables.device_groups.get(&(tenant.clone(), name.to_owned()))
     }
 

@@ -14,10 +14,10 @@ use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::{clipped, clipped_to};
 
 /// Policies of all tenants.
-pub const POLICIES_MAX: usize = 4_096;
+pub(crate) const POLICIES_MAX: usize = 4_096;
 
 /// Services of one policy.
-pub const ALLOWED_MAX: usize = 1_024;
+pub(crate) const ALLOWED_MAX: usize = 1_024;
 
 /// Bytes of a policy's name and of what it applies to.
 pub const NAME_LENGTH_MAX: usize = 80;
