@@ -168,9 +168,10 @@ impl<'a> Stream<'a> {
         if self.decoder.is_none() && !self.is_exhausted {
             let ascii = Encoding::ascii_valid_up_to(&self.undecoded);
             if ascii + SAMPLE_BYTES > self.undecoded.len() {
-                // The sample is yet to come.
-                self.block.push_str(&String::from_utf8_lossy(&self.undecoded[..ascii]));
-                self.undecoded.drain(..ascii);
+                // The sample is yet to come. One byte waits for it, or it could pass for a byte order mark.
+                let ready = ascii.saturating_sub(1);
+                self.block.push_str(&String::from_utf8_lossy(&self.undecoded[..ready]));
+                self.undecoded.drain(..ready);
                 return (UTF_8, false);
             }
         }

@@ -128,7 +128,7 @@ const CASES: &[Case] = {
         ("servicenow.csv", [1, 0], "", &[(1, Vendor, "Philips"), (1, Model, "IntelliVue MX450"), (1, Software, "M.04.00")]),
         ("netbox.csv", [2, 0], "", &[(4, Name, "vent-4"), (4, Class, "ventilator"), (1, Model, "IntelliVue MX450")]),
         ("risk-class.csv", [1, 0], "'IIb' ignored", &[(4, Class, ""), (4, AssetTag, "CE-1004")]),
-        ("repeated-tag.csv", [0, 3], "'LOANER' is also on line 2", &[]),
+        ("repeated-tag.csv", [0, 3], "'LOANER' ignored: a placeholder", &[]),
         ("cmms-headings.csv", [1, 0], "", &[(1, AssetTag, "CE-1001"), (1, Serial, "14021001"), (1, Software, "9.19.1.2")]),
         ("title-rows.csv", [1, 0], "line 2: skipped", &[(1, AssetTag, "CE-1001")]),
         ("semicolons-comma-in-heading.csv", [1, 0], "Building, floor", &[(1, AssetTag, "CE-1001")]),

@@ -1,7 +1,6 @@
 //! What the HTTP API asks of a state: everything by tenant, lists in the order of their ids.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::ops::Bound;
 
 use wardmesh_common::id::{ClusterId, DeviceId, FindingId, SensorId, SiteId, TenantId};
@@ -125,7 +124,7 @@ impl State {
     pub(crate) fn devices_by_ip(
         &self,
         tenant: &TenantId,
-        ip: IpAddr,
+        ip: std::net::IpAddr,
     ) -> impl Iterator<Item = &Device> {
         self.devices(tenant, None).filter(move |device| device.has_ip(ip))
     }

@@ -11,7 +11,6 @@ use bytes::Bytes;
 use futures::Stream;
 use futures::stream::{self, StreamExt};
 use openraft::storage::RaftLogReader;
-use wardmesh_domain::state::command::Command;
 
 use super::LogStore;
 use super::record::{Id, Record};
@@ -94,20 +93,6 @@ impl LogStore {
             found.push(stored);
         }
         Ok(found)
-    }
-
-    /// The command at an index: `None` if the entry is not kept or holds no command. Blocking.
-    ///
-    /// # Errors
-    /// As for [`LogStore::read`], and `InvalidData` if this build cannot decode the entry.
-    #[cfg(test)]
-    pub(crate) fn read_command(&self, index: u64) -> io::Result<Option<(LogId, Command)>> {
-        let Some(stored) = self.read(index)? else { return Ok(None) };
-        let entry = stored.into_entry()?;
-        Ok(match entry.payload {
-            openraft::EntryPayload::Normal(command) => Some((entry.log_id, command)),
-            _ => None,
-        })
     }
 
     async fn entries(&self, range: Range<u64>, bytes: usize) -> io::Result<Vec<Entry>> {

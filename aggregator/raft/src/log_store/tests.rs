@@ -112,9 +112,6 @@ async fn every_kind_of_entry_comes_back_from_disk() {
     assert_eq!(entry(0), membership(0));
     assert_eq!(entry(1), blank(1));
     assert_eq!(entry(2), ingest(1, 2, 10));
-    assert!(store.read_command(1).unwrap().is_none());
-    let EntryPayload::Normal(command) = ingest(1, 2, 10).payload else { panic!() };
-    assert_eq!(store.read_command(2).unwrap(), Some((log_id(1, 2), command)));
     assert!(store.read(5).unwrap().is_none());
 }
 

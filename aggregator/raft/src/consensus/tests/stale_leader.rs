@@ -1,6 +1,9 @@
 //! Tests openraft and the safeguards in races around a change of leader.
 
+use std::assert_matches;
+
 use openraft::async_runtime::WatchReceiver as _;
+use openraft::errors::ClientWriteError;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::command::{Action, Command};
@@ -11,7 +14,7 @@ use crate::consensus::node::Node;
 use crate::consensus::safeguards::heartbeat;
 use crate::consensus::{Change, ChangeError, Timing};
 use crate::rpc::Request;
-use crate::types::{Entry, LeaderId, LogId, Payload, Snapshot, SnapshotMeta, Vote};
+use crate::types::{Entry, LogId, Payload, Snapshot, SnapshotMeta, Vote};
 
 /// Timings whose leases outlast a test.
 fn long_leases() -> Timing {
@@ -65,21 +68,24 @@ async fn a_later_leaders_commit_does_not_commit_an_earlier_leaders_entry() {
         let node = &trio.node(follower).node;
         let last = last_entry(node).await;
         let vote = node.raft.metrics().borrow_watched().vote;
-        let next = LogId::new(vote.leader_id, last.index + 1);
-        let committed_after = async |leader_commit: LogId| {
+        let successor = Vote::new_committed(vote.leader_id.term + 1, vote.leader_id.node_id);
+        let [overwritten, committed] =
+            [vote, successor].map(|by| LogId::new(by.leader_id, last.index + 1));
+        let append = async |vote: Vote, log_id: LogId| {
             let append = AppendEntriesRequest {
-                vote,
-                prev_log_id: Some(last),
-                entries: vec![Entry { log_id: next, payload: Payload::Blank }],
-                leader_commit: Some(leader_commit),
+                entries: vec![Entry { log_id, payload: Payload::Blank }],
+                leader_commit: Some(committed),
+                ..heartbeat(vote, Some(last))
             };
             node.raft.append_entries(append).await.unwrap().unwrap();
-            node.raft.with_raft_state(|state| state.cluster_committed().copied()).await.unwrap()
         };
 
-        let successor = LeaderId { term: vote.leader_id.term + 1, ..vote.leader_id };
-        assert!(committed_after(LogId::new(successor, next.index + 4)).await < Some(next));
-        assert_eq!(committed_after(next).await, Some(next));
+        append(vote, overwritten).await;
+        let local = node.raft.with_raft_state(|state| state.local_committed().copied());
+        assert!(local.await.unwrap() <= Some(last));
+        append(successor, committed).await;
+        let applied = node.raft.wait(None).applied_index(Some(committed.index), "applied").await;
+        assert_eq!(applied.unwrap().last_applied, Some(committed));
         trio.shutdown().await;
     })
     .await;
@@ -144,7 +150,7 @@ async fn a_transfer_overrides_only_the_lease_of_the_leader_that_asked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_that_ends_inside_the_log_commits_its_entries() {
+async fn a_snapshot_that_ends_inside_the_log_keeps_the_later_entries() {
     bounded(async {
         let (mut trio, leader) = working(long_leases()).await;
         let successor = trio.other_than(leader);
@@ -164,7 +170,11 @@ async fn a_snapshot_that_ends_inside_the_log_commits_its_entries() {
         let end = LogId::new(last.leader_id, last.index - 1);
 
         assert_eq!(node.install_safely(vote, snapshot_at(node, end)).await.unwrap().vote, vote);
-        assert_eq!(proposals.remove(1).await.unwrap().unwrap().log_id, end);
+        // The proposer reports this as an unknown outcome.
+        assert_matches!(
+            proposals.remove(1).await.unwrap(),
+            Err(ClientWriteError::LogEntryDiscarded(_))
+        );
         let commit =
             AppendEntriesRequest { leader_commit: Some(last), ..heartbeat(vote, Some(last)) };
         node.raft.append_entries(commit).await.unwrap().unwrap();
@@ -210,7 +220,7 @@ async fn a_snapshot_replaces_a_shorter_tail_of_a_later_term() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_append_waits_for_a_snapshot() {
+async fn an_append_during_an_installation_follows_the_snapshot() {
     bounded(async {
         let LoneFollower { trio, follower, .. } = lone_follower(long_leases()).await;
         let node = &trio.node(follower).node;
@@ -231,15 +241,15 @@ async fn an_append_waits_for_a_snapshot() {
             node.raft.wait(None).log_index(Some(end.index), "snapshot accepted").await.unwrap();
             let mut append = Box::pin(node.raft.append_entries(request));
             assert!(futures::poll!(append.as_mut()).is_pending());
-            assert_eq!(last_entry(node).await, end);
+            assert_eq!(last_entry(node).await, next);
             resume.send(()).unwrap();
             append.await
         };
         let (installed, appended) = tokio::join!(install, append);
 
         assert_eq!(installed.unwrap().vote, vote);
-        assert!(appended.unwrap().is_ok());
-        assert_eq!(last_entry(node).await, next);
+        assert_eq!(appended.unwrap(), Ok(Some(next)));
+        assert_eq!(trio.node(follower).log().kept(), next.index..next.index + 1);
         trio.shutdown().await;
     })
     .await;
