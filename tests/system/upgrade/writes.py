@@ -57,5 +57,5 @@ def write_everything(cli: Client, node: Node, folder: Path) -> None:
         upload(f"policies set {name} --class infusion-pump --mud", "mud.json", json.dumps(MUD))
     cli(node, f"policies remove {tag}-removed")
     suppression = cli(node, f"exceptions add --site {tag} --until {tomorrow} --reason {tag}")
-    cli(node, f"exceptions end suppression-{suppression['id']}")
+    cli(node, f"exceptions end {suppression['id']}")
     cli(node, f"hunts start {tag}.example")

@@ -9,9 +9,10 @@ class WritesV6(WritesV5):
 
     def write_all(self) -> None:
         super().write_all()
-        self.run(f"sinks add {self.tag}-digest --type email --url smtp://127.0.0.1:9 --to soc@example.org --topic digest")
+        mail = f"--type email --url smtp://{self.syslog} --to soc@example.org"
+        self.run(f"sinks add {self.tag}-digest {mail} --topic findings,digest")
         self.run(f"devices remove --site {self.tag} --subnet 10.93.0.0/16 --reason {self.tag} --yes")
 
     def check_stored(self, node: Node) -> None:
         super().check_stored(node)
-        assert self.row("sinks", name=f"{self.tag}-digest", topics=["digest"]), node.name
+        assert "digest" in self.row("sinks", name=f"{self.tag}-digest")["topics"], node.name
