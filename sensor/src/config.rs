@@ -47,7 +47,9 @@ pub struct Config {
     pub log: LogConfig,
     /// The user or `uid:gid` to switch to when started as root. It must own the spool.
     pub user: Option<String>,
+    #[serde(skip_serializing)]
     pub privacy: PrivacyConfig,
+    #[serde(skip_serializing)]
     pub pipeline: PipelineConfig,
 }
 
@@ -159,7 +161,12 @@ impl Config {
 
     /// The default values of the keys, for `config show --defaults`.
     pub(crate) fn defaults(&self) -> Defaults {
-        Defaults::default().with("pipeline.summarise_flows", true).with("", self)
+        Defaults::default()
+            .with("privacy", &self.privacy)
+            .with("pipeline", &self.pipeline)
+            .with("pipeline.summarise_flows", true)
+            .with("uplink.transport", self.uplink.transport)
+            .with("", self)
     }
 }
 

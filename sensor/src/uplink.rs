@@ -43,6 +43,7 @@ pub struct UplinkConfig {
     /// Longest pause between connection attempts. Default: `15000`.
     pub backoff_max_ms: u64,
     /// `auto` prefers QUIC and falls back to TCP; `quic` and `tcp` use only one. Default: `auto`.
+    #[serde(skip_serializing)]
     pub transport: route::Transport,
     /// `http://[USER:PASSWORD@]HOST:PORT` of a `CONNECT` proxy for TCP, or `""` for none. Default: `HTTPS_PROXY`,
     /// except for loopback and `NO_PROXY`.

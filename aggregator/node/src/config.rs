@@ -42,7 +42,7 @@ pub struct Config {
     pub disk: DiskConfig,
     #[serde(default)]
     pub log: LogConfig,
-    #[serde(default)]
+    #[serde(default, skip_serializing)]
     pub rollups: RollupsConfig,
     #[serde(default, skip_serializing)]
     pub delivery: DeliveryConfig,
@@ -94,7 +94,8 @@ impl Config {
     /// The default values of the keys, for `config show --defaults`.
     pub(crate) fn defaults(&self) -> Defaults {
         let secrets = self.node.data.join(DeliveryConfig::SECRETS);
-        let mut defaults = self.http.defaults().with("delivery.secrets", secrets);
+        let mut defaults =
+            self.http.defaults().with("rollups", self.rollups).with("delivery.secrets", secrets);
         if let Some(clickhouse) = &self.history.clickhouse {
             defaults = clickhouse.defaults(defaults, "history.clickhouse");
         }

@@ -112,6 +112,8 @@ pub(super) fn sensor_config(
         },
         capture: sensor::CaptureConfig {
             files: captures.to_vec(),
+            readers: Some(1),
+            ring_bytes: Some(16 << 20),
             ..sensor::CaptureConfig::default()
         },
         log: LogConfig { filter: filter.to_owned(), ..LogConfig::default() },

@@ -46,6 +46,7 @@ pub struct HttpConfig {
     /// The key file that turns on local accounts. It is the same on every node.
     pub account_key: Option<PathBuf>,
     /// Admit only named people with a second factor to the console, approvals and changes to people. Default: `false`.
+    #[serde(skip_serializing)]
     pub require_mfa: bool,
     /// Addresses or networks of proxies whose `X-Forwarded-For` names the client.
     #[serde(deserialize_with = "super::delivery::networks", skip_serializing)]
@@ -153,10 +154,13 @@ impl HttpConfig {
     pub(super) fn defaults(&self) -> Defaults {
         let settings = SignInSettings::default();
         let is_closed = self.admin_token.is_some() || self.require_mfa || self.has_single_sign_on();
-        let defaults = Defaults::default().with("http.trust_loopback", !is_closed).with(
-            "http.session_lifetime",
-            format!("{}h", settings.session_lifetime.as_secs() / 3_600),
-        );
+        let defaults = Defaults::default()
+            .with("http.trust_loopback", !is_closed)
+            .with("http.require_mfa", settings.require_mfa)
+            .with(
+                "http.session_lifetime",
+                format!("{}h", settings.session_lifetime.as_secs() / 3_600),
+            );
         defaults.with("http.oidc.mfa_amr", self.oidc.as_ref().map(|_| [oidc::MFA_AMR]))
     }
 
