@@ -47,9 +47,9 @@
 //! ```
 //! use wardmesh_common::{id::ClusterId, id::TenantId, map::HashKey, time::Timestamp};
 //! use wardmesh_domain::state::State;
-//! use crate::state::detection::alerts::{Alert, AlertKey, Alerts};
+//! use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 //! use wardmesh_domain::state::command::{Action, Command};
-//! use crate::state::detection::findings::Severity;
+//! use wardmesh_domain::state::detection::findings::Severity;
 //!
 //! let (mut state, now) = (State::new(), Timestamp::from_parts(1_767_600_000, 0));
 //! let bootstrap = Action::Found { cluster: ClusterId([1; 16]), key: HashKey([2; 16]), admin_token: [3; 32] };

@@ -6,6 +6,7 @@
 //! observations, operator and patient lists are passed over.
 
 use super::reader::text;
+use super::reader::xml::unescape;
 use super::{Carrier, Dissector, Observation, Observations, Payload, Probe, Progress};
 
 #[cfg(test)]
@@ -164,7 +165,7 @@ fn describe(message: &[u8]) -> Observation {
         };
         let is_said = seen.attributes.iter().any(|said| said.key == *key);
         if !is_said && let Some(value) = value(rest) {
-            seen.say(key, resolve(&text(value)));
+            seen.say(key, unescape(&text(value)));
         }
     }
     seen
@@ -184,10 +185,4 @@ fn value(tag: &[u8]) -> Option<&[u8]> {
         }
         rest = after.get(1..)?;
     }
-}
-
-/// Resolves entities and character references (XML 1.0 section 4.1). A value with a bare `&` stays as it is.
-fn resolve(text: &str) -> String {
-    let text = text.trim();
-    quick_xml::escape::unescape(text).unwrap_or(text.into()).into_owned()
 }

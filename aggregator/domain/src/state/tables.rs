@@ -74,7 +74,7 @@ use super::vulnerabilities::sboms::StoredSbom;
 /// The `tables!` macro implements this trait for every listed type; do not implement it by hand.
 ///
 /// ```
-/// use crate::state::sensing::sites::Site;
+/// use wardmesh_domain::state::sensing::sites::Site;
 /// use wardmesh_domain::state::{State, Stored};
 ///
 /// let state = State::new();

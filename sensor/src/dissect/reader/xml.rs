@@ -93,6 +93,12 @@ fn resolve(reference: &BytesRef<'_>) -> Option<char> {
     numbered.or_else(|| resolve_xml_entity(reference)?.chars().next())
 }
 
+/// Resolves entities and character references (XML 1.0 section 4.1). A value with a bare `&` stays as it is.
+pub(crate) fn unescape(text: &str) -> String {
+    let text = text.trim();
+    quick_xml::escape::unescape(text).unwrap_or(text.into()).into_owned()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
