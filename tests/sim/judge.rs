@@ -9,7 +9,7 @@ use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::frame::Frame;
 use wardmesh_domain::state::detection::findings::{Cause, Finding};
 use wardmesh_domain::state::storage::digest::Digest;
-use wardmesh_raft::types::{Entry, LeaderId, LogId};
+use wardmesh_raft::types::{Entry, LeaderId, LogId, Vote};
 
 use crate::invariants::{self, Invariant};
 use crate::log::Held;
@@ -88,6 +88,8 @@ pub(crate) enum Fact<'a> {
     Agreed { index: u64, batches: &'a [Batch], skipped: Option<(u64, Place)> },
     /// A node's state was restored from a snapshot.
     Restored { node: u64, index: u64, state: Digest },
+    /// A node's log says that it has stored a vote.
+    Voted { node: u64, vote: Vote },
     /// A node leads; seen for the first time in this term and run of it.
     Leads { node: u64, run: u64, leader: LeaderId, log: &'a Held },
     /// A linearizable read was asked for.

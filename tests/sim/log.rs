@@ -13,7 +13,7 @@ use wardmesh_raft::types::{Entry, LogId, TypeConfig, Vote};
 
 use crate::dice::Dice;
 use crate::disk::{Platter, Step};
-use crate::judge::Judge;
+use crate::judge::{Fact, Judge};
 use crate::plant::Plant;
 
 /// What a log holds.
@@ -148,9 +148,11 @@ impl RaftLogStorage<TypeConfig> for SimLog {
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         if self.plant == Some(Plant::VoteNotSaved) {
             self.disk.lock().current.vote = Some(*vote);
-            return Ok(());
+        } else {
+            self.durable(Write::Vote(*vote)).await?;
         }
-        self.durable(Write::Vote(*vote)).await
+        self.judge.lock().tell(&Fact::Voted { node: self.node, vote: *vote });
+        Ok(())
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
