@@ -27,7 +27,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: wardmesh-bootstrap-c824dd04
+  name: wardmesh-bootstrap-e76e453a
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh

@@ -47,7 +47,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: inventory-backup-first-7656c272
+  name: inventory-backup-first-764d1703
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
@@ -214,7 +214,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: inventory-bootstrap-ab9425d5
+  name: inventory-bootstrap-2059bb03
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
