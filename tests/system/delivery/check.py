@@ -107,7 +107,8 @@ def formats(server: Server, hooks: Hooks, real: Receivers) -> None:
     check_untrusted(server, sinks)
     add_sinks(server, sinks)
     server.replay(leaks(1, 1))
-    (finding,) = await_findings(server, 1)
+    (row,) = await_findings(server, 1)
+    finding = server(f"findings get {row['id']}")
     first = until("the webhook", lambda: [one for one in hooks.messages("/json") if one["rule"] == RULE])[0]
     facts = ["north", "10.1.0.10", LEAK_ADDRESS, first["first_step"], first["patient_safety"], first["link"]]
     assert all(facts) and first["link"].endswith(finding["id"]), first
