@@ -271,9 +271,10 @@ fn remote(id: &Value, number: &Value, status: &str) -> Result<RemoteTicket, Faul
             value.as_str().map(str::to_owned).or(value.as_u64().map(|number| number.to_string()));
         text.filter(|text| is_id(text)).ok_or(Fault::Unexpected)
     };
-    let mut ticket = RemoteTicket::default();
-    ticket.id = checked(id)?;
-    ticket.number = checked(number)?;
-    ticket.status = line(status, 80);
-    Ok(ticket)
+    Ok(RemoteTicket {
+        id: checked(id)?,
+        number: checked(number)?,
+        status: line(status, 80),
+        ..RemoteTicket::default()
+    })
 }

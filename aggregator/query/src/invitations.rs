@@ -100,9 +100,7 @@ impl QueryApi {
         self.account_key()?;
         let token = format!("wmi_{}", random_secret()?);
         let until = self.now().plus(lifetime);
-        let mut invitation = Invitation::default();
-        invitation.hash = hash(&token);
-        invitation.issuer.clone_from(&maker.name);
+        let invitation = Invitation { hash: hash(&token), issuer: maker.name.clone() };
         let origin = origins::by_caller(&self.backend.state(), maker);
         changes.push(Change::put(key, Vec::new(), &invitation).expiring(until));
         changes

@@ -229,12 +229,13 @@ impl QueryApi {
             user.roles = person.roles;
             user.sites = person.sites;
         }
-        let mut sign_in = PersonalCredential::default();
-        sign_in.generation = person.generation;
-        sign_in.has_second_factor = profile.has_second_factor;
-        sign_in.issuer.clone_from(&user.proof.issuer);
-        sign_in.subject = profile.subject;
-        sign_in.provider_session = profile.session;
+        let sign_in = PersonalCredential {
+            generation: person.generation,
+            has_second_factor: profile.has_second_factor,
+            issuer: user.proof.issuer.clone(),
+            subject: profile.subject,
+            provider_session: profile.session,
+        };
         user.proof.person = Some(sign_in);
         Ok(user)
     }
@@ -279,9 +280,9 @@ impl QueryApi {
             return;
         }
         tracing::warn!(from = sender.address(), cause, "a logout token was refused");
-        let mut refused = RefusedLogout::default();
-        refused.cause =
-            format!("a logout token from {} was refused: {cause:.200}", sender.address());
+        let refused = RefusedLogout {
+            cause: format!("a logout token from {} was refused: {cause:.200}", sender.address()),
+        };
         let change =
             Change::put(LATEST, Vec::new(), &refused).expiring(self.now().plus(REPORTED_FOR));
         if let Err(error) =

@@ -292,8 +292,7 @@ impl QueryApi {
         let view = self.view_of(&reader);
         let (created, sites) =
             subject.origin(&view).filter(|_| subject.end(&view, None).is_none())?;
-        let mut ticket = Ticket::default();
-        ticket.system = system_of(connector).into();
+        let mut ticket = Ticket { system: system_of(connector).into(), ..Ticket::default() };
         // The same after a restore from a backup, or under a new name of the connector.
         let scope = Vec::from_iter(reader.sites.iter().flatten().map(SiteId::as_str)).join(",");
         let options = Options::of(&connector.settings);

@@ -116,7 +116,7 @@ enum Verb {
         limit: Limit,
     },
     /// Record a disposition for devices or a model: mitigated, accepted or fixed
-    Set(set::Args),
+    Set(Box<set::Args>),
     /// List the dispositions that cover whole models
     #[command(after_help = "Example:\n  wardmesh exposures dispositions")]
     Dispositions {

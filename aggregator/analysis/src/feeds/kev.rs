@@ -75,8 +75,8 @@ pub fn required_actions(bytes: &[u8]) -> BTreeMap<u16, RequiredActions> {
         let Some((year, number)) = cve(id.trim()).ok().filter(|_| !text.trim().is_empty()) else {
             return;
         };
-        let mut action = RequiredAction::default();
-        action.text = abridged(text, ACTION_CHARS_MAX);
+        let mut action =
+            RequiredAction { text: abridged(text, ACTION_CHARS_MAX), ..RequiredAction::default() };
         let words = notes.split([' ', ';', ',', '\n']).map(|word| word.trim_end_matches('.'));
         let links = words.filter(|word| is_link(word) && !word.contains("//nvd.nist.gov/"));
         action.links = links.take(LINKS_MAX).map(str::to_owned).collect();

@@ -59,10 +59,11 @@ impl Feed {
         if self.lacks_terms {
             list.forget_terms();
         }
-        let mut indicator = FeedIndicator::default();
-        indicator.modified = version.modified;
-        indicator.is_revoked = version.is_revoked;
-        indicator.lines = list.lines();
+        let mut indicator = FeedIndicator {
+            modified: version.modified,
+            is_revoked: version.is_revoked,
+            lines: list.lines(),
+        };
         if indicator.lines.iter().map(|line| line.len() + 1).sum::<usize>() > INDICATOR_BYTES_MAX {
             list.skip(
                 pattern,

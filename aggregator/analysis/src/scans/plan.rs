@@ -144,8 +144,7 @@ pub fn removal(
 
 /// Each batch also rewrites the scanner's [`ScanImport`], by which readers notice the change.
 fn batches(changes: Vec<Change>, scanner: Scanner, now: Timestamp) -> Vec<Vec<Change>> {
-    let mut import = ScanImport::default();
-    import.at = now;
+    let import = ScanImport { at: now };
     let (mut all, mut bytes) = (Vec::<Vec<Change>>::new(), 0);
     for change in changes {
         let size = change.content.as_ref().map_or(0, |content| content.body.len());

@@ -278,20 +278,21 @@ impl Report {
         let host = self.host(entry)?;
         let check = self.checks.entry(id.to_owned()).or_insert_with(|| {
             self.kept += 1;
-            let mut check = ScanCheck::default();
-            check.title =
-                abridged(if entry.title.is_empty() { id } else { entry.title }, TITLE_MAX);
-            check.remedy = abridged(entry.remedy, REMEDY_MAX);
-            check.cvss = entry.score().or(rating.map(|one| (one.least_score(), String::new())));
-            check
+            ScanCheck {
+                title: abridged(if entry.title.is_empty() { id } else { entry.title }, TITLE_MAX),
+                remedy: abridged(entry.remedy, REMEDY_MAX),
+                cvss: entry.score().or(rating.map(|one| (one.least_score(), String::new()))),
+                ..ScanCheck::default()
+            }
         });
         let known_cves = check.cves.len();
         add_cves(check, entry.cves())?;
         self.kept += check.cves.len() - known_cves;
-        let mut result = ScanResult::default();
-        result.at = host.at;
-        result.is_confirmed = entry.is_confirmed();
-        result.is_fixed = plain(entry.state) == "fixed";
+        let result = ScanResult {
+            at: host.at,
+            is_confirmed: entry.is_confirmed(),
+            is_fixed: plain(entry.state) == "fixed",
+        };
         let results = &mut self.scan_of(host, entry).results;
         let is_new = !results.contains_key(id);
         keep_latest(results, id, result);

@@ -132,12 +132,12 @@ impl Deployed {
         // No policy covers an exempt host.
         let is_coverable =
             |id: &&_| site.addresses(**id).iter().any(|ip| !site.exempt.contains(*ip));
-        let mut coverage = RuleCoverage::default();
-        coverage.confirmed_at = self.deployment.at;
-        coverage.covered = covered.len() as u64;
-        coverage.outside = meant.difference(&covered).filter(is_coverable).count() as u64;
-        coverage.protected =
-            is_by_network.then(|| covered.into_iter().filter(|_| !is_void).collect());
+        let coverage = RuleCoverage {
+            confirmed_at: self.deployment.at,
+            covered: covered.len() as u64,
+            outside: meant.difference(&covered).filter(is_coverable).count() as u64,
+            protected: is_by_network.then(|| covered.into_iter().filter(|_| !is_void).collect()),
+        };
         let key = NeedAnswers::key(&self.policy.name, &site.id);
         (self.coverage.as_ref() != Some(&coverage))
             .then(|| Change::put(&key, vec![site.id.clone()], &coverage))

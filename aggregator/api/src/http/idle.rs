@@ -77,8 +77,7 @@ impl Api {
             last.shared_at = now;
             all.retain(|_, last| last.until > now);
         }
-        let mut activity = SessionActivity::default();
-        activity.at = now;
+        let activity = SessionActivity { at: now };
         let (api, change) =
             (self.clone(), Change::put(&session.id(), Vec::new(), &activity).expiring(until));
         tokio::spawn(async move {

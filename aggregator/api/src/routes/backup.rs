@@ -133,8 +133,7 @@ async fn report(api: Api, asked: Asked, body::Body(body): body::Body<BackupRepor
     let age = wardmesh_common::time::span(&body.max_age).filter(|age| !age.is_zero());
     let age =
         age.ok_or_else(|| Problem::field("/max_age", "'max_age' must be a duration such as 26h"))?;
-    let mut schedule = BackupSchedule::default();
-    schedule.at = api.view(&asked).at();
+    let mut schedule = BackupSchedule { at: api.view(&asked).at(), ..BackupSchedule::default() };
     (schedule.due, schedule.is_encrypted) = (schedule.at.plus(age), body.encrypted);
     schedule.error = body.error.map(|cause| reason(&cause, true)).transpose()?;
     let intent = asked.principal.write_documents(vec![Change::put(

@@ -72,9 +72,9 @@ async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSk
             format!("'{other:.40}' is not one of {}", STEPS.join(", ")),
         ));
     }
-    let mut stored = SkippedSteps::default();
-    stored.steps =
-        STEPS.map(str::to_owned).into_iter().filter(|step| skipped.contains(step)).collect();
+    let stored = SkippedSteps {
+        steps: STEPS.map(str::to_owned).into_iter().filter(|step| skipped.contains(step)).collect(),
+    };
     let intent =
         asked.principal.write_documents(vec![Change::put(SkippedSteps::KEY, Vec::new(), &stored)]);
     commit(&api, &asked, "", intent, ("set-up", String::new())).await

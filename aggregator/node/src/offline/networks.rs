@@ -51,8 +51,7 @@ impl Offline {
         for network in &set {
             self.sensor(&network.site)?;
         }
-        let mut change = NetworkChange::default();
-        change.set = set;
+        let change = NetworkChange { set, ..NetworkChange::default() };
         if let Receipt::Refused(why) = self.decide(Intent::ChangeNetworks(change)) {
             bail!(why);
         }

@@ -137,8 +137,8 @@ pub(crate) fn add_to_account(
     id: &str,
     makers: Vec<String>,
 ) -> Change {
-    let mut history = AccountHistory::default();
-    history.makers = of_account(state, tenant, id);
+    let mut history =
+        AccountHistory { makers: of_account(state, tenant, id), ..AccountHistory::default() };
     history.makers.extend(makers.into_iter().map(|maker| (maker, state.times().later())));
     Change::put(id, Vec::new(), &history)
 }

@@ -108,9 +108,11 @@ impl QueryApi {
             .await?;
         }
         for some in findings.chunks(TRIAGE_MAX) {
-            let mut triage = Triage::default();
-            triage.findings = some.to_vec();
-            triage.assignee = Some(to.to_owned());
+            let triage = Triage {
+                findings: some.to_vec(),
+                assignee: Some(to.to_owned()),
+                ..Triage::default()
+            };
             let (receipt, index) =
                 self.decide(asked, String::new(), Intent::Triage(triage)).await?;
             decided(receipt, "finding of", from)?;

@@ -78,9 +78,11 @@ impl QueryApi {
     ) -> Result<Changed, Error> {
         let tenant = &caller.tenant;
         let mut changes = self.move_accounts(caller, &from.id, &to.id);
-        let mut history = AccountHistory::default();
-        history.joined_to = Some(to.id.clone());
-        history.joined_accounts = changes.iter().map(|change| change.key.clone()).collect();
+        let history = AccountHistory {
+            joined_to: Some(to.id.clone()),
+            joined_accounts: changes.iter().map(|change| change.key.clone()).collect(),
+            ..AccountHistory::default()
+        };
         changes.push(Change::put(&from.id, Vec::new(), &history));
         from.person.is_disabled = true;
         from.person.generation += 1;

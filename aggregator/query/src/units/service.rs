@@ -81,11 +81,12 @@ impl NewServiceState {
         let start = |text: &str| {
             format!("{}T00:00:00Z", text.trim()).parse().or_else(|_| date("/from", text))
         };
-        let mut new = ServiceStatement::default();
-        new.at = now;
-        new.reason = (self.state == OUT_OF_SERVICE).then(|| reason.to_owned());
-        new.from = self.from.as_deref().map(start).transpose()?;
-        new.until = self.until.as_deref().map(|text| date("/until", text)).transpose()?;
+        let new = ServiceStatement {
+            at: now,
+            reason: (self.state == OUT_OF_SERVICE).then(|| reason.to_owned()),
+            from: self.from.as_deref().map(start).transpose()?,
+            until: self.until.as_deref().map(|text| date("/until", text)).transpose()?,
+        };
         match self.state.as_str() {
             IN_SERVICE if new.from.or(new.until).is_some() => {
                 Err(Error::field("/state", "in-service takes no dates"))

@@ -151,23 +151,25 @@ impl Machine for Controls {
         let words = |text: &Option<String>| {
             text.iter().flat_map(|text| text.split_whitespace()).map(str::to_owned).collect()
         };
-        let mut status = MachineStatus::default();
-        status.interfaces = sensor::interfaces();
-        status.capture_error = sensor::check_privilege().err().map(|cause| format!("{cause:#}"));
-        status.daily_feeds = choices.daily_feeds;
-        status.feeds_running = feeds.is_busy();
-        status.feeds_error = feeds.error();
-        status.backup_running = backups.is_busy();
-        status.backup_error = backups.error();
-        status.backup_dir = choices.backup_dir.as_ref().map(|folder| folder.display().to_string());
-        status.backup_recipients = words(&choices.backup_recipient);
-        status.recovery_recipients = words(&choices.recovery_recipient);
-        status.recovery_error = self.recovery.progress().error();
-        status.flags = self.flags();
-        status.site = self.settings().site;
-        status.host_name.clone_from(&self.addresses.host_name);
-        status.open_to_network = !choices.api_address().ip().is_loopback();
-        status.own_certificate = choices.tls().is_some();
+        let mut status = MachineStatus {
+            interfaces: sensor::interfaces(),
+            capture_error: sensor::check_privilege().err().map(|cause| format!("{cause:#}")),
+            daily_feeds: choices.daily_feeds,
+            feeds_running: feeds.is_busy(),
+            feeds_error: feeds.error(),
+            backup_running: backups.is_busy(),
+            backup_error: backups.error(),
+            backup_dir: choices.backup_dir.as_ref().map(|folder| folder.display().to_string()),
+            backup_recipients: words(&choices.backup_recipient),
+            recovery_recipients: words(&choices.recovery_recipient),
+            recovery_error: self.recovery.progress().error(),
+            flags: self.flags(),
+            site: self.settings().site,
+            host_name: self.addresses.host_name.clone(),
+            open_to_network: !choices.api_address().ip().is_loopback(),
+            own_certificate: choices.tls().is_some(),
+            ..MachineStatus::default()
+        };
         let next = Addresses::resolve(&choices, &self.settings(), self.addresses.api.port());
         let scheme =
             if status.open_to_network || status.own_certificate { "https" } else { "http" };

@@ -92,6 +92,6 @@ fn hostile_bytes_do_no_harm() {
 
 #[test]
 fn references_in_a_value_are_resolved() {
-    let values = [" Dr&#228;ger &amp;lt; ", "Drop & Go"].map(super::resolve);
+    let values = [" Dr&#228;ger &amp;lt; ", "Drop & Go"].map(super::unescape);
     assert_eq!(values, ["Dräger &lt;", "Drop & Go"]);
 }

@@ -86,12 +86,12 @@ impl FindingChange {
             let detail = "At least one of 'status', 'assignee' or 'note' is required.";
             return Err(Problem::new(&kinds::INVALID_BODY, detail));
         }
-        let mut triage = Triage::default();
-        triage.findings = findings;
-        triage.status = status.as_deref().map(read_status).transpose()?;
-        triage.assignee = text("/assignee", assignee, ASSIGNEE_LENGTH_MAX)?;
-        triage.note = text("/note", note, NOTE_LENGTH_MAX)?;
-        Ok(triage)
+        Ok(Triage {
+            findings,
+            status: status.as_deref().map(read_status).transpose()?,
+            assignee: text("/assignee", assignee, ASSIGNEE_LENGTH_MAX)?,
+            note: text("/note", note, NOTE_LENGTH_MAX)?,
+        })
     }
 }
 
