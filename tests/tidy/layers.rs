@@ -160,7 +160,7 @@ const STATE: &[&[&str]] = &[
 /// Modules at the root of `state/` that every folder but `storage` may name.
 const STATE_SHARED: &[&str] = &["actor", "effects", "receipt", "times"];
 
-/// The facade has no modules of its own.
+/// `aggregator/src` has only the program.
 const CRATES: &[(&str, Layers)] = &[
     ("common/src/", COMMON),
     ("sensor/src/", SENSOR),

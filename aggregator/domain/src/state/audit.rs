@@ -74,7 +74,7 @@ impl AuditEntry {
     }
 }
 
-/// Separates the parts of [`Signed::from`], a released type that cannot gain a field.
+/// Separates the parts of [`Signed::from`], whose encoding in the log is frozen.
 const SEPARATOR: char = '\u{1f}';
 
 /// The value of [`Signed::from`] that also names the caller's credential and its issuer. It needs apply version 4.
