@@ -29,7 +29,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(30);
 /// A volume's free space, classified from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
-    /// Less than [`SPENT_BYTES`] is free, so almost nothing can be written.
+    /// Less than `SPENT_BYTES` is free, so almost nothing can be written.
     Spent,
     /// Less than [`Limits::reserve`] is free, or almost no inodes are. Write only to complete
     /// accepted work.

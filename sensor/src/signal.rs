@@ -1,7 +1,7 @@
 //! The sensor's detectors, which turn suspicious traffic into signal events with a reason and the
 //! attributes that are its evidence.
 //!
-//! [`Signals`] receives the pipeline's events, TCP handshakes and ARP packets, and suppresses
+//! `Signals` receives the pipeline's events, TCP handshakes and ARP packets, and suppresses
 //! repeats of a signal. Each file in `signal/` is one detector or a shared helper. A stateless
 //! detector implements `Watcher` and is called from `Signals::event`. A detector that compares
 //! flows belongs in `correlator.rs`, which must see all traffic of an interface. Some detectors

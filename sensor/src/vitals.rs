@@ -1,6 +1,6 @@
 //! The sensor's reports on its own health.
 //!
-//! [`Vitals`] spools a health event at each [`Heartbeat`], which shows that the sensor is alive and
+//! `Vitals` spools a health event at each [`Heartbeat`], which shows that the sensor is alive and
 //! carries the [`Losses`] since the last report. If the spool refuses a report, its loss counts are
 //! kept for the next one.
 

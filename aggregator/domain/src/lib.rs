@@ -30,7 +30,7 @@
 //! | `sensing` | Sites, sensors, enrolment and batch deduplication |
 //! | `storage` | Row encoding, copy-on-write tables and the digest |
 //!
-//! Rules and leader tasks raise findings through [`state::alerts`], and `store_finding` writes each
+//! Rules and leader tasks raise findings through [`state::detection::alerts`], and `store_finding` writes each
 //! new or updated finding. Baseline rules run on ticks, by event time, and sweep all devices in
 //! about ten minutes at most. Signals are stored as active intervals per source. Both choices keep
 //! detection from depending on the order in which batches arrive, or on which node leads.

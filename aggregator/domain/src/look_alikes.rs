@@ -98,7 +98,7 @@ pub(crate) fn prefix(device: &Device) -> Option<String> {
     Some(format!("{a:02x}:{b:02x}:{c:02x}"))
 }
 
-/// The maker of a device's network interface: a registrant's name, an unregistered prefix, [`RANDOM`] or [`UNKNOWN`].
+/// The maker of a device's network interface: a registrant's name, an unregistered prefix, `RANDOM` or [`UNKNOWN`].
 pub fn registrant(device: &Device) -> Cow<'_, str> {
     let name =
         registered_name(device).map(Cow::Borrowed).or_else(|| prefix(device).map(Cow::Owned));

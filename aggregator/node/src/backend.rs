@@ -1,7 +1,7 @@
 //! The node's implementation of [`Backend`], through which the API reaches consensus, the state and
 //! the store.
 //!
-//! [`NodeBackend`] mostly forwards calls and converts errors. It also computes the readiness checks
+//! `NodeBackend` mostly forwards calls and converts errors. It also computes the readiness checks
 //! and updates the gauges for `/metrics`. An event query that finds the archive or the log damaged
 //! stops the node. `bootstrap.rs` initialises a cluster, and `members.rs` changes its membership.
 

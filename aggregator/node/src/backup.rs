@@ -2,7 +2,7 @@
 //! snapshot.
 //!
 //! Only a starting node knows its ID and addresses, so restoring has two steps. [`restore()`]
-//! places the files on the volume, and writes no Raft data. [`take_up`] then bootstraps the cluster
+//! places the files on the volume, and writes no Raft data. `take_up` then bootstraps the cluster
 //! at the node's next startup, and starts over if it was interrupted.
 
 use std::fs::{self, File, OpenOptions};
@@ -131,10 +131,10 @@ pub(crate) fn check_rollups(file: &Path) -> io::Result<ClusterId> {
     Bundle::check(file)
 }
 
-/// Like [`check_rollups`], for rollups that are still arriving.
+/// Like `check_rollups`, for rollups that are still arriving.
 ///
 /// # Errors
-/// As for [`check_rollups`].
+/// As for `check_rollups`.
 pub fn check_rollups_stream(from: impl io::Read) -> io::Result<ClusterId> {
     Bundle::check_stream(from)
 }

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! [`aggregator::Aggregator`] connects these parts. [`replica::Replica`] holds the state and the
-//! store that consensus drives, and [`backend::NodeBackend`] presents them to the API. [`offline`]
+//! store that consensus drives, and `backend::NodeBackend` presents them to the API. [`offline`]
 //! runs the same state and API in memory, for `wardmesh analyze`.
 //!
 //! `ARCHITECTURE.md`, "Terms", defines epoch, lane, command and the other internal terms.

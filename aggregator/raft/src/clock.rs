@@ -51,7 +51,7 @@ pub(crate) struct CommandClock {
 pub struct Look {
     /// The wall clock minus the cluster's time, in nanoseconds; 0 before the first timestamp.
     pub offset: i64,
-    /// Whether the wall clock has been off by more than [`OFF_MAX`] for at least [`OFF_FOR`].
+    /// Whether the wall clock has been off by more than [`OFF_MAX`] for at least `OFF_FOR`.
     pub wrong: bool,
 }
 

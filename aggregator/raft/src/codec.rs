@@ -267,7 +267,7 @@ impl Reader {
             .map_err(|error| Malformed::Unknown(what, error.valid_up_to() as u64))
     }
 
-    /// Reads a log id written by [`put_log_id`].
+    /// Reads a log id written by `put_log_id`.
     ///
     /// # Errors
     /// [`Malformed::Short`] if the input is truncated.
@@ -284,7 +284,7 @@ impl Reader {
         self.bool("log id")?.then(|| self.log_id()).transpose()
     }
 
-    /// Reads a vote written by [`put_vote`].
+    /// Reads a vote written by `put_vote`.
     ///
     /// # Errors
     /// [`Malformed`] if the input is truncated or invalid.
@@ -293,7 +293,7 @@ impl Reader {
         Ok(Vote { leader_id, committed: self.bool("vote")? })
     }
 
-    /// Reads a member written by [`put_member`].
+    /// Reads a member written by `put_member`.
     ///
     /// # Errors
     /// [`Malformed`] if the input is truncated or invalid.
@@ -306,7 +306,7 @@ impl Reader {
         })
     }
 
-    /// Reads a membership written by [`put_membership`].
+    /// Reads a membership written by `put_membership`.
     ///
     /// # Errors
     /// [`Malformed`] if the input is truncated or the membership is invalid.
@@ -326,7 +326,7 @@ impl Reader {
         Membership::new(configs, members).map_err(|error| Malformed::Membership(error.to_string()))
     }
 
-    /// Reads snapshot metadata written by [`put_meta`].
+    /// Reads snapshot metadata written by `put_meta`.
     ///
     /// # Errors
     /// [`Malformed`] if the input is truncated or the membership is invalid.
@@ -337,7 +337,7 @@ impl Reader {
         Ok(SnapshotMeta { last_log_id, last_membership })
     }
 
-    /// Reads an entry written by [`put_entry`].
+    /// Reads an entry written by `put_entry`.
     ///
     /// # Errors
     /// [`Malformed`] if the input is truncated or this build cannot decode the payload.

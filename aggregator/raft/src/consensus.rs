@@ -174,7 +174,7 @@ impl Consensus {
 
     /// The best estimate of the time: the wall clock, or the cluster's time if the wall clock is
     /// far behind it or has stayed far from it. See
-    /// [`CommandClock::now`](crate::clock::CommandClock::now).
+    /// `CommandClock::now`.
     #[must_use]
     pub fn now(&self) -> Timestamp {
         self.node.clock.now()

@@ -1,7 +1,7 @@
 //! Joins the batches of all sensors into commands, so that many batches share one fsync.
 //!
 //! Batches enter a queue that is bounded in bytes, and leave it in order as commands of about
-//! [`JOINED_LENGTH_MAX`] at most. Each batch gets its own [`Answer`]: a receipt, or
+//! `JOINED_LENGTH_MAX` at most. Each batch gets its own [`Answer`]: a receipt, or
 //! [`Unavailable`]. A follower forwards the joined batches to the leader.
 //!
 //! One sensor's batches keep their order while the leader stays the same. If one fails or is

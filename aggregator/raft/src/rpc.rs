@@ -174,7 +174,7 @@ pub enum Reply {
     Joined,
     /// To [`Request::Change`].
     Changed(Result<Changed, ChangeError>),
-    /// To [`Request::HistoryFiles`]: the newest [`HISTORY_FILES_MAX`] files at most, ordered by log
+    /// To [`Request::HistoryFiles`]: the newest `HISTORY_FILES_MAX` files at most, ordered by log
     /// index.
     HistoryFiles(Vec<HistoryFile>),
     /// To [`Request::HistoryBytes`].

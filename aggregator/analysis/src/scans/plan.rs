@@ -50,7 +50,7 @@ fn host_key(scanner: &str, site: Option<&SiteId>, device: DeviceId) -> String {
 }
 
 impl Plan {
-    /// [`merge::merged`] decides the fate of the stored results that the report lacks.
+    /// `merge::merged` decides the fate of the stored results that the report lacks.
     pub fn new(
         report: &Report,
         inventory: &Inventory<'_>,

@@ -91,7 +91,7 @@ impl Consensus {
     }
 
     /// Lists the archive files of member `of` that start below log index `below`, ordered by index.
-    /// Returns only the newest [`HISTORY_FILES_MAX`] if there are more.
+    /// Returns only the newest `HISTORY_FILES_MAX` if there are more.
     ///
     /// # Errors
     /// [`HistoryError`].

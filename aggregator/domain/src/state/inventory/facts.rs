@@ -1,7 +1,7 @@
 //! Records what an event says about a device, without interpreting it.
 //!
 //! An attribute that is itself a field's value, such as a host name or a serial number, becomes evidence. Any other
-//! becomes a [`Fact`]. The classifier reads both.
+//! becomes a `Fact`. The classifier reads both.
 
 use wardmesh_common::event::EventKind;
 use wardmesh_common::wire::v1::ArchivedEvent;

@@ -33,14 +33,14 @@ pub struct Presence {
     pub first_seen: Timestamp,
     /// The latest event there (event time).
     pub last_seen: Timestamp,
-    /// Who saw it, at most [`SENSORS_PER_PRESENCE_MAX`], in the order of the log. None: it was only heard of there, by a
+    /// Who saw it, at most `SENSORS_PER_PRESENCE_MAX`, in the order of the log. None: it was only heard of there, by a
     /// relay or a gateway.
     pub sensors: Vec<SensorId>,
     /// Events there, those that a second sensor saw too counted once.
     pub events: u64,
     /// Events there that a second sensor of the site had seen already.
     pub merged: u32,
-    /// Its stays in order of time, at most [`VISITS_MAX`]. Events whose time is suspect open none.
+    /// Its stays in order of time, at most `VISITS_MAX`. Events whose time is suspect open none.
     pub visits: Vec<Visit>,
     /// Stays that were joined to another one because there were too many.
     pub joined: u32,

@@ -109,7 +109,7 @@ impl Source {
         Self(key)
     }
 
-    /// The source for any key. Once there are [`NAMED_MAX`] sources, new keys share one.
+    /// The source for any key. Once there are `NAMED_MAX` sources, new keys share one.
     pub fn named(key: &str) -> Self {
         let mut interned = INTERNED.lock();
         let has_room = interned.len() < NAMED_MAX || interned.contains_key(key);

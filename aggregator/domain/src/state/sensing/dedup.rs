@@ -177,14 +177,14 @@ impl Epoch {
 /// The open and recently closed epochs of one sensor.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Epochs {
-    /// The epochs that accept new batches, in order of opening; at most [`OPEN_EPOCHS_MAX`].
+    /// The epochs that accept new batches, in order of opening; at most `OPEN_EPOCHS_MAX`.
     pub open: Vec<Epoch>,
-    /// Closed epochs with their final watermarks, oldest first; at most [`TOMBSTONES_MAX`].
+    /// Closed epochs with their final watermarks, oldest first; at most `TOMBSTONES_MAX`.
     pub closed: Vec<Epoch>,
     /// The id of the newest epoch: the last one that was still unknown when it sent a hello.
     pub newest: u64,
     /// The number of [`PastStart`] rows ever written for this sensor, including repeated rows of a
-    /// reopened epoch. The latest [`PAST_STARTS_MAX`] rows still exist.
+    /// reopened epoch. The latest `PAST_STARTS_MAX` rows still exist.
     pub past: u64,
     /// The unknown epochs in [`OpenEpoch::held`] of the latest hello that were not opened, because
     /// their [`PastStart`] rows may have been overwritten.

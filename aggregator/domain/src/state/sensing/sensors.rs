@@ -113,7 +113,7 @@ pub struct Sensor {
     /// The leader's time at which the clock offset began to exceed [`CLOCK_OFF_MAX`], if it still
     /// does.
     pub clock_off_since: Option<Timestamp>,
-    /// The periods in which the clock offset stayed excessive for [`CLOCK_OFF_FOR`] or longer.
+    /// The periods in which the clock offset stayed excessive for `CLOCK_OFF_FOR` or longer.
     pub clock_fault: Option<ClockFault>,
     /// The leader's time of the latest batch that showed the sensor to be capturing traffic. The
     /// sensor's first batch always counts as one.

@@ -21,7 +21,7 @@ pub(crate) const ASSETS_PER_COMMAND_MAX: usize = 512;
 pub struct Listing {
     /// Names the list: a later one has a higher number.
     pub list: u64,
-    /// The entries, at most [`ASSETS_PER_COMMAND_MAX`].
+    /// The entries, at most `ASSETS_PER_COMMAND_MAX`.
     pub assets: Vec<Listed>,
 }
 

@@ -51,7 +51,7 @@ impl PastMark {
 pub struct PastStart {
     /// The sensor that ran the epoch.
     pub sensor: SensorId,
-    /// The number of rows written for this sensor before this one. Modulo [`PAST_STARTS_MAX`], it
+    /// The number of rows written for this sensor before this one. Modulo `PAST_STARTS_MAX`, it
     /// is the row's index in the ring.
     pub place: u64,
     /// The epoch's id.
