@@ -23,6 +23,8 @@ from stalls import stalls
 SECRET = "whsec_" + base64.b64encode(os.urandom(32)).decode()
 EVERYTHING = "--topic findings,exposures,audit"
 FINDINGS = 1_000
+# One device of each site calls it. An indicator that much of the fleet matches raises no campaign.
+RARE_ADDRESS = "93.184.216.35"
 OUTAGE_SECONDS = 60
 
 # The flags of each sink, and a function that returns the messages that it has delivered.
@@ -168,7 +170,7 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
     real.stop()
     hooks.limit = FINDINGS // 5
     for site, (server, count) in enumerate(zip(servers, (FINDINGS - 2, 1, 1), strict=True), 1):
-        server.replay(leaks(site, count))
+        server.replay(leaks(site, count, RARE_ADDRESS))
     ids = [finding["id"] for finding in await_findings(first, FINDINGS)]
     until("a live sink beside the dead ones", lambda: len(hooks.requests["/json"]) >= hooks.limit)
     killed = kill_leader(servers)
@@ -191,7 +193,7 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
         assert [key for key in arrived if key in keys] == keys, f"{name} is out of order"
     until("recovery", lambda: not first("list findings --filter 'rule:sink-failing status:open'"))
 
-    first(f"hunts start {LEAK_ADDRESS}")
+    first(f"hunts start {RARE_ADDRESS}")
     (campaign,) = await_findings(first, 1, "campaign")
     for flag in ("", "--redact"):
         bundle = first(f"findings export {campaign['id']} {flag}")

@@ -62,14 +62,14 @@ class Server:
         return json.loads(run(f"{WARDMESH} {line} -o json {self.access}") or "null")
 
 
-def leaks(site: int, devices: int) -> str:
+def leaks(site: int, devices: int, first_receiver: str = LEAK_ADDRESS) -> str:
     """Write a capture in which each device sends HL7 to the internet. Return its name."""
     message = b"\x0bMSH|^~\\&|MONITOR|ICU|EMR|CLOUD|20260105080000||ORU^R01|1|P|2.6\r\x1c\r"
     reply = b"\x0bMSH|^~\\&|EMR|CLOUD|MONITOR|ICU|20260105080000||ACK|1|P|2.6\rMSA|AA|1\r\x1c\r"
-    server = (bytes([0, 0, 12, site, 0, 1]), socket.inet_aton(LEAK_ADDRESS), 2575)
     capture, now = bytearray(struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)), int(time.time())
     for number in range(devices):
         host = [site, number // 200, number % 200 + 10]
+        server = (bytes([0, 0, 12, site, 0, 1]), socket.inet_aton(LEAK_ADDRESS if number else first_receiver), 2575)
         client = (bytes([0, 9, 251, *host]), bytes([10, *host]), 40_000)
         exchange = [
             (client, server, 0, 0, 0x02, b""),
