@@ -27,7 +27,7 @@ fn add_resources(world: &World) {
         ("sboms/import?vendor=Example&model=Aerolo&firmware=2.4.1", sbom),
         ("recalls/import", json!({"results": [recall]})),
         ("policies/p/learn", json!({"class": "ct-scanner", "site": "a"})),
-        ("policies/p/learn", json!({"class": "ct-scanner"})),
+        ("policies/p/learn", json!({"class": "ct-scanner", "level": "services"})),
         ("groups", json!({"name": "scanners", "filter": "class=ct-scanner"})),
     ] {
         world.mesh.nodes()[0].client().post(&format!("/api/v1/{path}"), &body).unwrap();

@@ -1,4 +1,5 @@
-//! Makes two approvers two people: one address approves once, and an approval shows the makers that its credentials share.
+//! Makes two approvers two people: one address approves once, neither has made the other's token, and an approval shows
+//! the makers that its credentials share.
 
 use std::collections::BTreeMap;
 
@@ -51,11 +52,11 @@ impl QueryApi {
         let (mut approvers, expected) = view
             .document::<Approvers>(&key)?
             .map_or((Approvers::default(), ABSENT), |one| (one.value, one.row.revision));
-        let approval = view
-            .rollouts(policy)
-            .into_iter()
-            .find(|one| one.site == *site)
-            .and_then(|one| one.approval.clone());
+        let rollout = view.rollout(policy, site);
+        let joined = rollout.as_ref().and_then(|one| one.approval_of_simulation());
+        let joined = joined.filter(|one| one.simulation.revision == revision);
+        let others = Vec::from_iter(joined.iter().flat_map(|one| one.approvers.keys().cloned()));
+        let approval = rollout.and_then(|one| one.approval.clone());
         drop(view);
         let approved = approval.as_ref().map(|one| one.simulation.revision);
         let earlier = approval.map(|one| one.approvers).unwrap_or_default();
@@ -93,10 +94,25 @@ impl QueryApi {
             .hint("One person approves once. Ask a colleague."));
         }
         add(makers, &name, origins::by_caller(&state, caller).makers);
+        // An administrator has to invite each colleague, so an invitation is only shown.
+        let has_issued = |issuer: &String, holder: &String| {
+            issuer != holder
+                && makers.get(holder).is_some_and(|own| own.contains(issuer))
+                && !all::<Person>(&state, tenant)
+                    .flatten()
+                    .any(|one| one.row.key.to_lowercase() == *holder)
+        };
+        let mut pairs = others.iter().flat_map(|other| [(other, &name), (&name, other)]);
+        if let Some((issuer, holder)) = pairs.find(|(issuer, holder)| has_issued(issuer, holder)) {
+            return Err(refusal(format!(
+                "'{issuer}' issued the token of '{holder}', so the two may be one person and cannot both approve at {site}."
+            ))
+            .hint("Ask a colleague who signs in as a person. If there is none, approve with --accept no-second-approver."));
+        }
 
         approvers.credentials.retain(|known, _| earlier.contains_key(known));
         let issuers = Vec::from_iter(given(&caller.proof.issuer));
-        approvers.credentials.insert(name, (caller.proof.credential.clone(), issuers));
+        approvers.credentials.insert(name.clone(), (caller.proof.credential.clone(), issuers));
         Ok(vec![
             Change::put(&key, vec![site.clone()], &approvers).expecting(expected),
             Change::put(&key, vec![site.clone()], &record),

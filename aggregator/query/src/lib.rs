@@ -65,6 +65,7 @@ mod change_digest;
 pub mod confirmations;
 pub mod connections;
 pub mod connectors;
+pub mod consent;
 pub mod consistency;
 pub mod denials;
 pub mod derived;

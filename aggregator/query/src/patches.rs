@@ -65,7 +65,7 @@ impl QueryApi {
                     "no device on the network at {place} is exposed to {advisory}"
                 ));
             }
-            Ok(patch::propose(known, &advisory, &restriction, histories))
+            patch::propose(known, &advisory, &restriction, histories)
         };
         let mut draft = self.study(asked, extent, select, work).await?;
         let rules = Ruleset::new(&draft.definition, &Resolution::default());

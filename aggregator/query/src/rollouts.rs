@@ -1,21 +1,25 @@
 //! A revision's approval at each site: recording it, finding the one that may be enforced, and withdrawing it.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_analysis::segmentation::networks::covers_nothing;
 use wardmesh_analysis::segmentation::resolve::{refreshed, unbound};
 use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::documents::{EarlierApproval, Kind, NeedAnswers, RuleCheck, RuleCoverage};
+use wardmesh_domain::documents::{
+    CorrectedExport, EarlierApproval, Kind, NeedAnswers, RuleCheck, RuleCoverage, RuleMonitoring,
+};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::resources::documents::{BODY_BYTES_MAX, Change};
 use wardmesh_domain::state::resources::segmentation::{
-    Approval, Approve, Resolution, Revision, Rollout, Step,
+    Approval, Approve, Resolution, Revision, Rollout, SoleApproval, Step,
 };
 
-use crate::propose::reason;
+use crate::consent::{Consent, Risk};
+use crate::consistency::WAIT_DEFAULT;
+use crate::propose::{decided, reason};
 use crate::requester::Requester;
 use crate::segmentation::refusal;
 use crate::{Error, QueryApi};
@@ -118,10 +122,9 @@ impl QueryApi {
         }
         simulation.life_support |= site
             .has_life_support(&packs.knowledge, simulation.resolution.devices.values().copied());
-        if !approval.is_complete() {
+        if let Some(missing) = approval.missing_approver() {
             return Err(refusal(format!(
-                "revision {number} affects life-support devices at {id}, so a second person must approve it, \
-                 and one approver needs the role clinical-engineer"
+                "revision {number} affects life-support devices at {id}, so {missing} must approve it too"
             )));
         }
         Ok(Enforceable { policy, approval, frozen, is_superseded })
@@ -135,34 +138,68 @@ impl QueryApi {
         asked: &Requester,
         policy: &Revision,
         site: Option<SiteId>,
-        answers: &BTreeMap<String, String>,
-        why: &str,
+        consent: &Consent,
     ) -> Result<u64, Error> {
         let caller = &asked.principal;
         let revision = policy.number;
+        let latest = self.policy(asked, &policy.name, None)?.number;
+        if latest != revision {
+            return Err(refusal(format!(
+                "revision {latest} has replaced revision {revision}: review and simulate that one, then approve it"
+            )));
+        }
         let sites = sites_to_approve(self.view(asked).rollouts(&policy.name), revision, site)?;
-        reason(why, false)?;
+        let is_clinical =
+            caller.roles.iter().any(|role| matches!(role, Role::ClinicalEngineer | Role::Admin));
+        let is_alone = consent.accepts(Risk::NoSecondApprover);
+        if is_alone && !is_clinical {
+            return Err(refusal("only a clinical engineer or an administrator can approve alone"));
+        }
+        let mut reasons = Vec::new();
         for site in &sites {
             // Only the refusal matters here. The commits below read the records again.
             self.approver_changes(caller, &policy.name, revision, site)?;
+            let view = self.view(asked);
+            let rollout = view.rollout(&policy.name, site);
+            // `apply` refuses a site without a simulation of this revision on traffic.
+            let simulated = rollout
+                .filter(|one| one.simulation.revision == revision && one.simulation.flows > 0);
+            let why = simulated.map(|one| consent.check(&view, policy, &one)).transpose()?;
+            reasons.push(reason(why.as_ref().unwrap_or(&consent.reason), false)?);
         }
-        let is_clinical =
-            caller.roles.iter().any(|role| matches!(role, Role::ClinicalEngineer | Role::Admin));
         let mut approved = Vec::new();
         let mut index = 0;
         let commits = async {
-            for site in &sites {
+            for (site, why) in sites.iter().zip(reasons) {
                 self.keep_approval(asked, &policy.name, site).await?;
                 self.record_approver(caller, &policy.name, revision, site).await?;
-                let step = Step::Approve((site.clone(), Approve { revision, is_clinical }));
-                index = self.change_policy(asked, (&policy.name, None), step, why).await?;
+                index = if is_alone {
+                    self.approve_alone(asked, policy, site, why).await?
+                } else {
+                    let step = Step::Approve((site.clone(), Approve { revision, is_clinical }));
+                    self.change_policy(asked, (&policy.name, Some(revision)), step, &why).await?
+                };
                 approved.push(site.as_str());
-                self.record_answers(asked, policy, site, answers).await?;
+                self.record_answers(asked, policy, site, &consent.answers).await?;
             }
             Ok(())
         };
         commits.await.map_err(|error| after_approvals(error, &approved))?;
         Ok(index)
+    }
+
+    async fn approve_alone(
+        &self,
+        asked: &Requester,
+        policy: &Revision,
+        site: &SiteId,
+        why: String,
+    ) -> Result<u64, Error> {
+        let approval =
+            SoleApproval { name: policy.name.clone(), site: site.clone(), revision: policy.number };
+        let (receipt, index) = self.decide(asked, why, Intent::ApproveAlone(approval)).await?;
+        decided(receipt, "policy", &policy.name)?;
+        self.applied_here(index, WAIT_DEFAULT).await.map(|()| index)
     }
 
     /// Stores the complete approval that a first signature is about to replace, or removes one that was withdrawn.
@@ -194,7 +231,7 @@ impl QueryApi {
         }
     }
 
-    async fn forget<K: Kind>(&self, asked: &Requester, key: &str) -> Result<(), Error> {
+    pub(crate) async fn forget<K: Kind>(&self, asked: &Requester, key: &str) -> Result<(), Error> {
         if self.backend.state().document(&asked.principal.tenant, K::NAME, key).is_none() {
             return Ok(());
         }
@@ -217,6 +254,8 @@ impl QueryApi {
     async fn forget_rollout(&self, asked: &Requester, key: &str) -> Result<(), Error> {
         self.forget::<EarlierApproval>(asked, key).await?;
         self.forget::<RuleCheck>(asked, key).await?;
+        self.forget::<RuleMonitoring>(asked, key).await?;
+        self.forget::<CorrectedExport>(asked, key).await?;
         self.forget::<RuleCoverage>(asked, key).await
     }
 

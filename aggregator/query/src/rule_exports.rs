@@ -47,21 +47,28 @@ struct Prepared {
     notes: Vec<String>,
     /// False for an approval that predates the rule for IGMP.
     allows_igmp: bool,
-    stamp: Option<String>,
+    digest: Option<String>,
 }
 
 impl Prepared {
-    fn monitoring(policy: Arc<Revision>, resolution: Resolution, notes: Vec<String>) -> Self {
-        Self { policy, resolution, notes, allows_igmp: true, stamp: None }
+    fn monitoring(
+        policy: Arc<Revision>,
+        site: &Site,
+        resolution: Resolution,
+        notes: Vec<String>,
+    ) -> Self {
+        let digest = Some(stamp::of_monitoring(&policy, &site.id));
+        Self { policy, resolution, notes, allows_igmp: true, digest }
     }
 
     /// `limits` are the networks to which the export is limited.
     fn approved(approved: Enforceable, site: &Site, limits: &[Prefix]) -> Self {
         let Enforceable { policy, approval, frozen, .. } = approved;
+        let alone = if approval.is_by_one_person() { ", without a second approver" } else { "" };
         let Approval { simulation, approvers, .. } = approval;
-        let stamp = stamp::of(&policy, &site.id, &frozen, limits);
+        let digest = stamp::of(&policy, &site.id, &frozen, limits);
         let mut notes = vec![
-            format!("Approved by: {}", Vec::from_iter(approvers.into_keys()).join(", ")),
+            format!("Approved by: {}{alone}", Vec::from_iter(approvers.into_keys()).join(", ")),
             format!("Simulation: {} of {} flows blocked", simulation.blocked, simulation.flows),
         ];
         notes.extend(simulation.warnings.iter().map(|text| format!("Warning: {text}")));
@@ -69,7 +76,7 @@ impl Prepared {
         if !allows_igmp {
             notes.push("Warning: these rules were approved without IGMP, which multicast needs. Simulate and approve again to allow it.".to_owned());
         }
-        Self { policy, resolution: simulation.resolution, notes, allows_igmp, stamp }
+        Self { policy, resolution: simulation.resolution, notes, allows_igmp, digest }
     }
 
     /// Keeps the rules of some devices; for a network policy, those of their subnets.
@@ -79,7 +86,7 @@ impl Prepared {
         let addresses = devices.iter().flat_map(|id| site.addresses(*id)).copied();
         networks::restrict_to_subnets(&mut self.resolution, site, addresses);
         // The stamp would vouch for the rules that are left out.
-        if self.resolution != whole && self.stamp.take().is_some() {
+        if self.resolution != whole && self.digest.take().is_some() {
             self.notes.push("No stamp, because this is a part of the rules. To check a part, export it with --network.".to_owned());
         }
     }
@@ -105,10 +112,11 @@ impl Request {
         let flaws =
             target.advisory.as_deref().and_then(|id| flaws_of(catalogue, id)).unwrap_or_default();
         let rules = Ruleset::new(definition, resolution);
-        let gaps: Vec<_> =
-            flaws.iter().filter_map(|flaw| flaw.gap(&rules, self.format.filters_udp())).collect();
+        // The site's own rule decides what a list of addresses filters.
+        let filters_udp = self.format.filters_udp() || !self.format.has_rules();
+        let gaps: Vec<_> = flaws.iter().filter_map(|flaw| flaw.gap(&rules, filters_udp)).collect();
         if self.enforce
-            && !self.format.filters_udp()
+            && !filters_udp
             && gaps.len() == flaws.len()
             && flaws.iter().any(|flaw| flaw.is_udp)
         {
@@ -168,7 +176,8 @@ impl Request {
             enforce: self.enforce,
             now: self.now,
             notes: part.notes.clone(),
-            stamps: Vec::from_iter(part.stamp.clone()),
+            digests: vec![part.digest.clone()],
+            format: self.format,
             options: self.options.clone(),
         })
     }
@@ -216,17 +225,26 @@ impl QueryApi {
         let catalogue = self.catalogue(asked).await?;
         let render = move |mut part: Prepared, site: &Site| {
             request.complete(&mut part, site, &catalogue)?;
-            request.export(&part, site)?.render(request.format)
+            request.export(&part, site)?.render()
         };
         if enforce {
             let site = self.inventory_at(asked, site).await?;
             let approved = self.enforceable(asked, name, revision, &site).await?;
+            let number = approved.policy.number;
+            if revision.is_none() && self.view(asked).is_rolled_back(name, number) {
+                return Err(refusal(format!(
+                    "the approved revision {number} was rolled back: simulate and approve the restored one, or name revision {number}"
+                )));
+            }
             let text = aside(move || render(Prepared::approved(approved, &site, &limits), &site));
             return text.await?.map_err(refusal);
         }
         let work = move |policy: &Arc<Revision>, history: &History<'_>| {
             let (resolution, notes) = resolve(&policy.content.definition, history);
-            render(Prepared::monitoring(Arc::clone(policy), resolution, notes), history.site)
+            render(
+                Prepared::monitoring(Arc::clone(policy), history.site, resolution, notes),
+                history.site,
+            )
         };
         self.study_policy(asked, policy, site, work).await
     }
@@ -284,7 +302,7 @@ impl QueryApi {
         let text = aside(move || {
             let exports: Result<Vec<_>, _> =
                 parts.iter().map(|part| request.export(part, &site)).collect();
-            combined::render(&exports?, request.format)
+            combined::render(&exports?)
         });
         text.await?.map_err(refusal)
     }
@@ -319,7 +337,7 @@ impl QueryApi {
         } else {
             let policy = self.policy(asked, &latest.name, Some(rollout.simulation.revision))?;
             let resolution = refreshed(rollout.simulation.resolution.clone(), site);
-            Prepared::monitoring(policy, resolution, Vec::new())
+            Prepared::monitoring(policy, site, resolution, Vec::new())
         };
         Ok(Share::Rules(Box::new(part)))
     }

@@ -54,6 +54,7 @@ pub mod work;
 mod write_scope;
 
 pub use pinned::Pinned;
+pub use policies::ROLLBACK;
 
 /// Devices that one list classifies ahead of the leader, in about 5 ms. Further ones show their committed answers.
 const UNANSWERED_MAX: usize = 256;

@@ -40,7 +40,7 @@ enum Verb {
         #[arg(long, value_name = "DEVICE")]
         peer: Option<String>,
     },
-    /// Learn a least-privilege draft from recorded traffic
+    /// Learn a draft from recorded traffic
     #[command(
         after_help = "Examples:\n  wardmesh policies learn wards --site south --network 10.1.4.0/23 --except 10.1.4.200\n  \
         wardmesh policies learn pumps --class infusion-pump --level boundary",
@@ -57,9 +57,9 @@ enum Verb {
         /// Leave these addresses or prefixes of the networks uncovered
         #[arg(long, value_name = "PREFIX", value_delimiter = ',', requires = "network")]
         except: Vec<String>,
-        /// Choose how much passes beside the learned services, contain if --network is given [default: services]
-        #[arg(long, value_parser = ["contain", "boundary", "peers", "services"])]
-        level: Option<String>,
+        /// Choose how much passes beside the learned services
+        #[arg(long, value_parser = ["contain", "boundary", "peers", "services"], default_value = "contain")]
+        level: String,
         #[command(flatten)]
         period: Period,
         #[command(flatten)]
@@ -97,7 +97,7 @@ enum Verb {
         /// End the block after this time, at most 30d
         #[arg(long = "for", value_name = "DURATION", default_value = "24h")]
         duration: String,
-        /// Block this address instead; needed if it is shared or care depends on it
+        /// Block this address instead, or beside those blocked already; needed if it is shared or care depends on it
         #[arg(long, value_name = "IP")]
         peer: Option<IpAddr>,
         #[command(flatten)]
@@ -205,11 +205,6 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             body["networks"] = json!(network);
             body["except"] = json!(except);
             let policy = access.client().post(&path(name, "/learn"), &body)?;
-            if level.is_none() && network.is_empty() {
-                note(
-                    "note: this policy blocks every service that it has not seen. --level contain and --level boundary are safer first steps",
-                );
-            }
             show::proposal(&policy, access.output, out)
         }
         Verb::Patch(create) => create.run(access, out),

@@ -12,10 +12,13 @@ use super::cluster::{Cluster, Sensor};
 use crate::inspected::capture;
 
 mod acl;
+mod approvals;
+mod blocks;
 mod care;
 mod cases;
 mod changes;
 mod contain;
+mod evidence;
 mod groups;
 mod learning;
 mod levels;
@@ -108,18 +111,33 @@ impl Cluster {
     }
 
     fn deploy(&self, name: &str) {
-        for step in ["simulate", "approve", "confirm"] {
-            self.ok(&format!("POST policies/{name}/{step}"), json!({"site": "a"}));
-        }
+        self.sign(name);
+        self.ok(
+            &format!("POST policies/{name}/confirm"),
+            json!({"site": "a", "format": "nftables"}),
+        );
+    }
+
+    /// Simulates a policy at site `a`, and approves it as a network engineer. Returns the simulation.
+    fn sign(&self, name: &str) -> Value {
+        let simulation = self.ok(&format!("POST policies/{name}/simulate"), json!({"site": "a"}));
+        self.approve_as(name, "network", "network-engineer");
+        simulation
+    }
+
+    #[track_caller]
+    fn approve_as(&self, policy: &str, name: &str, role: &str) {
+        let token = self.token_for(name, role, &[]);
+        let request = format!("POST policies/{policy}/approve");
+        let (status, text) =
+            self.request_as(Some(&token), &request, &accepting(json!({"site": "a"})));
+        assert_eq!(status, 200, "{text}");
     }
 
     /// Simulates a policy at site `a`, and approves it twice. Returns the simulation.
     fn approve_twice(&self, name: &str) -> Value {
-        let (site, approve) = (json!({"site": "a"}), format!("POST policies/{name}/approve"));
-        let simulation = self.ok(&format!("POST policies/{name}/simulate"), site.clone());
-        self.ok(&approve, site.clone());
-        let biomed = self.token_for("biomed", "clinical-engineer", &[]);
-        assert_eq!(self.request_as(Some(&biomed), &approve, &site).0, 200);
+        let simulation = self.sign(name);
+        self.approve_as(name, "biomed", "clinical-engineer");
         simulation
     }
 
@@ -161,6 +179,12 @@ impl Cluster {
     fn raised(&self, rule: &str) -> Vec<Value> {
         self.list(&format!("findings?rule={rule}"))
     }
+}
+
+/// An approval that accepts the short history and the open needs of a test's traffic.
+fn accepting(mut approval: Value) -> Value {
+    approval["accept"] = json!(["short-history", "open-needs"]);
+    approval
 }
 
 /// One member of each item of a list.

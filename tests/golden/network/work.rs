@@ -462,7 +462,10 @@ fn a_view_is_delivered_within_its_owners_sites() {
 #[test]
 fn a_model_shows_what_its_update_needs_and_who_would_block_it() {
     let mut group = Group::new();
-    group.cluster.post("policies/pumps/learn", &json!({"class": "infusion-pump", "site": "south"}));
+    group.cluster.post(
+        "policies/pumps/learn",
+        &json!({"class": "infusion-pump", "level": "services", "site": "south"}),
+    );
     group.cluster.post("policies/pumps/simulate", &json!({}));
     group.update(1, "2.5.0");
     let review = group.cluster.get("models/review?model=fluxpump+4");

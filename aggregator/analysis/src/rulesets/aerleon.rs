@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
-use super::stateless::{Packets, Term, WIDENING, terms};
+use super::stateless::{ONLY_LIST, Packets, Term, WIDENING, terms};
 use super::{Export, date, join};
 use crate::segmentation::addresses::AddressSet;
+use crate::segmentation::stamp::Part;
 
 const PRECONDITIONS: &[&str] = &[
     "Save this file in both the definitions directory and policies/pol, set the targets, then run aclgen.",
+    ONLY_LIST,
     "Bind the outbound filter to packets from the devices and the inbound filter to packets towards them.",
     "Aerleon deletes a Cisco list before it recreates it: unbind the list first.",
     WIDENING,
@@ -27,9 +29,7 @@ pub(super) struct Definitions {
 
 impl Definitions {
     pub(super) fn new(export: &Export<'_>) -> Self {
-        // Palo Alto's names have at most 31 characters.
-        let identifier = export.identifier().to_uppercase();
-        let prefix = format!("WM_{}", &identifier[identifier.len() - 8..]);
+        let prefix = format!("WM_{}", export.checksum().to_uppercase());
         Self { prefix, networks: BTreeMap::new(), services: BTreeMap::new() }
     }
 
@@ -38,7 +38,7 @@ impl Definitions {
         self.networks.entry(addresses).or_insert(name)
     }
 
-    fn service(&mut self, protocol: Protocol, ports: Ports) -> &str {
+    pub(super) fn service(&mut self, protocol: Protocol, ports: Ports) -> &str {
         let name = format!("{}_{protocol}_{ports}", self.prefix).to_uppercase();
         self.services.entry((protocol, ports)).or_insert(name)
     }
@@ -68,25 +68,30 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
     let identifier = export.identifier();
     let mut definitions = Definitions::new(export);
     let mut filters = vec!["filters:".to_owned()];
-    for family in export.families() {
-        for direction in Direction::BOTH {
-            let target = format!(
-                "cisco: {identifier}_{direction}_{family} {}",
-                family.choose("extended", "inet6")
-            );
-            filters.push(format!("  - header:\n      targets:\n        {target}\n    terms:"));
-            for (term, number) in terms(export.ruleset(), direction, family).into_iter().zip(1..) {
-                let devices = term.denies.then(|| export.ruleset().devices.only(family));
-                let fields =
-                    fields(export, term, (direction, family), devices.as_ref(), &mut definitions);
-                filters.push(format!(
-                    "      - name: {direction}-{family}-{number}\n        {}",
-                    join(fields, "\n        ")
-                ));
-            }
-            filters
-                .push(format!("      - name: {direction}-{family}-rest\n        action: accept"));
+    let ways = export.families().flat_map(|family| Direction::BOTH.map(|one| (one, family)));
+    let all = Vec::from_iter(ways.map(|way| (way, terms(export.ruleset(), way.0, way.1))));
+    let mut parts = Part::all(all.iter().filter(|(_, terms)| !terms.is_empty()).count());
+    for ((direction, family), terms) in all {
+        let target = format!(
+            "cisco: {identifier}_{direction}_{family} {}",
+            family.choose("extended", "inet6")
+        );
+        filters.push(format!("  - header:\n      targets:\n        {target}\n    terms:"));
+        let part = if terms.is_empty() { None } else { parts.next() };
+        for (term, number) in terms.into_iter().zip(1..) {
+            let devices = term.denies.then(|| export.ruleset().devices.only(family));
+            let fields =
+                fields(export, term, (direction, family), devices.as_ref(), &mut definitions);
+            filters.push(format!(
+                "      - name: {direction}-{family}-{number}\n        {}",
+                join(fields, "\n        ")
+            ));
         }
+        filters.push(format!("      - name: {direction}-{family}-rest"));
+        // The last term's comment follows every denial.
+        let stamps = export.stamps(part).filter(|_| part.is_some());
+        filters.extend(stamps.map(|stamp| format!("        comment: {stamp}")));
+        filters.push("        action: accept".to_owned());
     }
     let body = [definitions.lines(), filters].concat();
     Ok(export.document(Some('#'), PRECONDITIONS, ROLLBACK, body))
@@ -130,8 +135,6 @@ pub(super) fn fields(
                 .expires()
                 .map(|end| format!("expiration: {}", date(end.plus(Duration::from_hours(24))))),
         );
-        let stamps = export.stamps.join(" ");
-        fields.extend((!stamps.is_empty()).then(|| format!("comment: {stamps}")));
         fields.push("action: deny".to_owned());
     } else {
         fields.extend(term.denies.then(|| "logging: true".to_owned()));

@@ -7,10 +7,12 @@ use ipnet::IpNet;
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Prefix, Protocol};
 
 use super::stateless::{
-    Packets, Term, WIDENING, closed_ports_first, closing, open_ports_first, terms, trimmed,
+    ONLY_LIST, Packets, Term, WIDENING, closed_ports_first, closing, open_ports_first, terms,
+    trimmed,
 };
-use super::{Export, join};
+use super::{Export, join, preceding};
 use crate::segmentation::level::Level;
+use crate::segmentation::stamp::Part;
 
 /// Entries of one named list; more than a switch's hardware table holds.
 const ACL_ENTRIES_MAX: usize = 50_000;
@@ -55,22 +57,26 @@ fn entries(
     };
     let protocol =
         term.protocol.map_or_else(|| family.choose("ip", "ipv6").to_owned(), |one| one.to_string());
-    let ports = match term.ports {
+    let (source_ports, ports, condition) = match term.packets {
+        Packets::All => (None, term.ports, ""),
+        Packets::Replies if term.protocol == Some(Protocol::TCP) => {
+            (term.ports, None, " established")
+        }
+        Packets::Replies => (term.ports, None, ""),
+        Packets::EchoRequests => (None, None, family.choose(" echo", " echo-request")),
+        Packets::Syns => (None, term.ports, " match-all -ack +syn"),
+        Packets::FromPorts(source) => (Some(source), term.ports, ""),
+        Packets::SynAcks => (term.ports, None, " match-all +ack +syn"),
+        Packets::ToClients => (term.ports, None, " range 1024 65535"),
+    };
+    let [source_ports, ports] = [source_ports, ports].map(|ports| match ports {
         None => String::new(),
         Some(Ports { first, last }) if first == last => format!(" eq {first}"),
         Some(Ports { first, last }) => format!(" range {first} {last}"),
-    };
-    let (source_ports, condition) = match term.packets {
-        Packets::All => ("", &*ports),
-        Packets::Replies if term.protocol == Some(Protocol::TCP) => (&*ports, " established"),
-        Packets::Replies => (&*ports, ""),
-        Packets::EchoRequests => ("", family.choose(" echo", " echo-request")),
-        Packets::SynAcks => (&*ports, " match-all +ack +syn"),
-        Packets::ToClients => (&*ports, " range 1024 65535"),
-    };
+    });
     let entry = |peer: String| {
         let (source, destination) = direction.order(device, &peer);
-        format!("{action} {protocol} {source}{source_ports} {destination}{condition}{log}")
+        format!("{action} {protocol} {source}{source_ports} {destination}{ports}{condition}{log}")
     };
     term.peers.prefixes().into_iter().map(address).map(entry).collect()
 }
@@ -86,7 +92,15 @@ fn end_time(export: &Export<'_>) -> Option<String> {
     Some(format!("{} {} {month} {}", text.get(11..16)?, text.get(8..10)?, text.get(..4)?))
 }
 
-fn named_list(
+/// The entries for one direction and address family of an interface.
+struct List {
+    family: Family,
+    /// `in` or `out`.
+    side: &'static str,
+    entries: Vec<String>,
+}
+
+fn list_entries(
     export: &Export<'_>,
     direction: Direction,
     family: Family,
@@ -95,19 +109,25 @@ fn named_list(
         .expires()
         .map(|_| format!(" time-range {}", export.identifier()))
         .unwrap_or_default();
-    // A permit for any host would also decide for other devices, and before the site's own entries.
-    let is_scoped = export.options.precedes || export.rules.len() > 1;
-    let mut list = Vec::from_iter(export.stamps.iter().map(|stamp| format!("remark {stamp}")));
+    let precedes = export.options.precedes;
+    // A permit for any host would also decide for the other devices.
+    let is_scoped = export.rules.len() > 1;
+    let mut list = Vec::new();
     for rules in &export.rules {
         let prefixes: Vec<_> =
             rules.devices.only(family).prefixes().into_iter().map(address).collect();
-        let hosts = if export.is_by_network() {
+        let hosts = if export.is_by_network() || precedes {
             prefixes.clone()
         } else {
             let own = export.devices(family).into_iter();
             own.filter(|one| rules.devices.contains(one.0.addr())).map(address).collect()
         };
-        for term in terms(rules, direction, family).into_iter().filter(|_| !hosts.is_empty()) {
+        let terms = match (hosts.is_empty(), precedes) {
+            (true, _) => Vec::new(),
+            (false, true) => preceding::denials(rules, direction, family)?,
+            (false, false) => terms(rules, direction, family),
+        };
+        for term in terms {
             let any = ["any".to_owned()];
             let (devices, suffix): (&[String], _) = match (term.denies, is_scoped) {
                 (true, _) => (&hosts, timed.as_str()),
@@ -128,28 +148,42 @@ fn named_list(
             }
         }
     }
-    list.extend((!export.options.precedes).then(|| permit_rest(family)));
     Ok(list)
+}
+
+/// The stamp follows the last denial of each list, so that a paste which breaks off lacks it.
+fn lists(export: &Export<'_>) -> Result<Vec<List>, String> {
+    let mut lists = Vec::new();
+    for family in export.families() {
+        for (direction, side) in Direction::BOTH.into_iter().zip(["in", "out"]) {
+            lists.push(List { family, side, entries: list_entries(export, direction, family)? });
+        }
+    }
+    let filtering = Vec::from_iter(lists.iter_mut().filter(|list| !list.entries.is_empty()));
+    for (part, list) in Part::all(filtering.len()).zip(filtering) {
+        list.entries.extend(export.stamps(Some(part)).map(|stamp| format!("remark {stamp}")));
+    }
+    Ok(lists)
 }
 
 /// Entries to put at the top of the site's own lists.
 fn render_preceding(export: &Export<'_>, mut lines: Vec<String>) -> Result<String, String> {
-    for family in export.families() {
-        for (direction, side) in Direction::BOTH.into_iter().zip(["in", "out"]) {
-            lines.push(format!(
-                "! Before your own entries in the {family} list that is bound {side}:"
-            ));
-            lines.extend(
-                named_list(export, direction, family)?.into_iter().map(|entry| format!(" {entry}")),
-            );
-        }
+    export.check_enforcing("entries before your own")?;
+    let mut count = 0;
+    for List { family, side, entries } in lists(export)? {
+        lines.push(format!("! Before your own entries in the {family} list that is bound {side}:"));
+        count += entries.iter().filter(|entry| entry.starts_with("deny ")).count();
+        lines.extend(entries.into_iter().map(|entry| format!(" {entry}")));
     }
     let preconditions = [
-        "Copy each list of the VLAN interface under a new name, with these entries first, then bind the copy.",
-        "The entries name only the covered devices, and decide for them before yours do. In monitor mode they permit what they would deny.",
+        "Copy each list of the VLAN interface under a new name, with these entries first, then bind the copy. Where it has none, end the new list with a permit for all.",
+        &format!(
+            "These {count} entries only deny, so yours decide on all other packets. The switch needs room for them, and match-all on TCP flags."
+        ),
         WIDENING,
     ];
-    Ok(export.document(Some('!'), &preconditions, ACL_ROLLBACK, lines))
+    let rollback = format!("{ACL_ROLLBACK}, and delete the copies");
+    Ok(export.document(Some('!'), &preconditions, &rollback, lines))
 }
 
 pub(super) fn render_acl(export: &Export<'_>) -> Result<String, String> {
@@ -160,29 +194,23 @@ pub(super) fn render_acl(export: &Export<'_>) -> Result<String, String> {
     if export.options.precedes {
         return render_preceding(export, lines);
     }
-    for family in export.families() {
-        for (direction, side) in Direction::BOTH.into_iter().zip(["in", "out"]) {
-            let list = named_list(export, direction, family)?.join("\n ");
-            // IOS appends to an existing list, so different content needs a different name.
-            let name =
-                format!("{}_{side}_{:08x}", export.identifier(), crc32c::crc32c(list.as_bytes()));
-            lines.push(format!(
-                "{} {name}\n {list}",
-                family.choose("ip access-list extended", "ipv6 access-list")
-            ));
-            bindings.push(format!(
-                "{} {name} {side}",
-                family.choose("ip access-group", "ipv6 traffic-filter")
-            ));
-        }
+    for List { family, side, mut entries } in lists(export)? {
+        entries.push(permit_rest(family));
+        let list = entries.join("\n ");
+        // IOS appends to an existing list, so different content needs a different name.
+        let name =
+            format!("{}_{side}_{:08x}", export.identifier(), crc32c::crc32c(list.as_bytes()));
+        let heading = family.choose("ip access-list extended", "ipv6 access-list");
+        lines.push(format!("{heading} {name}\n {list}"));
+        let binding = family.choose("ip access-group", "ipv6 traffic-filter");
+        bindings.push(format!("{binding} {name} {side}"));
     }
     let bind = format!(
         "Create the lists, then bind them on the VLAN interface of the devices: {}",
         bindings.join(", ")
     );
-    let replaces = "Binding replaces the current lists of the interface, and these permit all other hosts. To keep your own entries, export with --precede.";
     let rollback = format!("{ACL_ROLLBACK}, or: no {}", bindings.join(", no "));
-    Ok(export.document(Some('!'), &[&bind, replaces, WIDENING], &rollback, lines))
+    Ok(export.document(Some('!'), &[ONLY_LIST, &bind, WIDENING], &rollback, lines))
 }
 
 /// A device that may call anybody can be protected only by dropping its answers to forbidden handshakes.
@@ -258,6 +286,7 @@ fn downloadable(export: &Export<'_>, family: Family, form: Form) -> Vec<String> 
 fn downloadable_preconditions(export: &Export<'_>, usage: &'static str) -> Vec<&'static str> {
     let mut preconditions = vec![
         usage,
+        "A session has one list, which overrides that of its port. Assign it only where neither denies anything today. For other devices, export cisco-acl with --precede.",
         "The list filters only packets that the device sends: inbound datagrams still arrive.",
         "It also filters the traffic within the subnet. Check that a sensor sees that traffic, and not only the uplink.",
         WIDENING,

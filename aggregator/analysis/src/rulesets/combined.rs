@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_domain::state::resources::segmentation::{Resolution, Revision};
 
-use super::{Export, Format, Merge, join};
+use super::{Export, Merge, join};
 use crate::segmentation::addresses::AddressSet;
 use crate::segmentation::networks;
 use crate::segmentation::ruleset::Ruleset;
@@ -28,9 +28,10 @@ fn groups(parts: &[Export<'_>]) -> BTreeMap<Vec<usize>, AddressSet> {
     groups
 }
 
-/// Renders exports of one site, mode and set of options as one.
-pub fn render(parts: &[Export<'_>], format: Format) -> Result<String, String> {
+/// Renders exports of one site, format, mode and set of options as one.
+pub fn render(parts: &[Export<'_>]) -> Result<String, String> {
     let first = parts.first().ok_or("no policy or patch covers the selected devices")?;
+    let format = first.format;
     match format.merge {
         Merge::Never => {
             return Err(format!(
@@ -38,8 +39,8 @@ pub fn render(parts: &[Export<'_>], format: Format) -> Result<String, String> {
                 format.name
             ));
         }
-        Merge::SideBySide => return parts.iter().map(|part| part.render(format)).collect(),
-        Merge::ByDevice | Merge::OneGroup => {}
+        Merge::SideBySide => return parts.iter().map(Export::render).collect(),
+        Merge::InTurn | Merge::ByDevice | Merge::OneGroup => {}
     }
     let groups = groups(parts);
     let mut resolution = Resolution::default();
@@ -89,15 +90,18 @@ pub fn render(parts: &[Export<'_>], format: Format) -> Result<String, String> {
         at: oldest,
         ..first.policy.clone()
     };
-    let rules: Vec<Ruleset> = rules.collect();
+    let rules: Vec<Ruleset> = match format.merge {
+        Merge::InTurn => parts.iter().map(|part| part.ruleset().clone()).collect(),
+        _ => rules.collect(),
+    };
     Export {
         policy: &policy,
         resolution: &resolution,
         rules,
         notes,
-        stamps: parts.iter().flat_map(|part| part.stamps.clone()).collect(),
+        digests: parts.iter().flat_map(|part| part.digests.clone()).collect(),
         options: first.options.clone(),
         ..*first
     }
-    .render(format)
+    .render()
 }

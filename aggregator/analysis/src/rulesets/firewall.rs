@@ -1,140 +1,143 @@
-//! An Aerleon policy for stateful firewalls: Palo Alto, FortiGate and Aruba. It has no terms for replies and no final accept.
+//! An Aerleon policy for the stateful firewalls of Palo Alto and Aruba. It only denies, so the site's own rules still
+//! allow and inspect all other traffic.
+//!
+//! Aerleon's FortiGate target numbers its policies from 1, which overwrites the firewall's own. It is left out.
 
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
 use super::aerleon::{Definitions, fields};
-use super::stateless::{Packets, Term, trimmed};
+use super::forbidden::{TUNNELS, hosts_by_ports};
+use super::stateless::{Packets, Term};
 use super::{Export, join};
+use crate::segmentation::addresses::AddressSet;
+use crate::segmentation::ruleset::Ruleset;
+use crate::segmentation::stamp::Part;
 
 const PRECONDITIONS: &[&str] = &[
-    "Save this file in both the definitions directory and policies/pol, keep the target that you need, set its zones, then run aclgen.",
-    "Place the rules before your own. Traffic that matches none of them goes on to yours.",
-    "Allow ICMP errors and related data connections in your own rules.",
+    "Save this file in both the definitions directory and policies/pol, keep the target that you need, then run aclgen.",
+    "Remove the rules and objects of this policy's earlier export. Merge the new ones into the configuration, before your own rules.",
+    "The rules only deny TCP, UDP, ping, GRE, IPsec and SCTP. On Aruba they leave out ping, AH and SCTP. All other traffic goes on to your rules.",
 ];
 
-const MONITORING: &str = "A firewall cannot log a session and pass it on to later rules, so monitor mode has only the allowing rules. \
-    Before your own rules they would allow more than you do today: load them only with the blocking ones.";
+const ENDING_SESSIONS: &str = "To end the offender's open sessions, commit with Rematch Sessions on, which is Palo Alto's default. \
+    On Aruba, run session delete with its address.";
 
-const LIMITED: &str = "Aerleon cannot write the terms that name a platform for FortiGate or Aruba: add these rules there by hand.";
+pub(super) const ROLLBACK: &str = "delete the generated rules, then their objects";
 
-const PALO_ALTO_ONLY: &str = "platform: paloalto";
+/// Aerleon names a service after its term, and Palo Alto's names have at most 63 characters.
+const STAMPED_MAX: usize = 999;
 
-/// The IP protocols without ports that some target can express, and the limit to those targets.
-const NAMED: [(u8, &str, &str); 5] = [
-    (2, "igmp", PALO_ALTO_ONLY),
-    (47, "gre", "platform-exclude: fortigate"),
-    (50, "esp", "platform-exclude: fortigate"),
-    (51, "ah", PALO_ALTO_ONLY),
-    (132, "sctp", PALO_ALTO_ONLY),
-];
+/// The protocols that Aerleon can write for Aruba. A denial of ICMP would include its errors.
+const ON_ARUBA: [Protocol; 4] =
+    [Protocol::TCP, Protocol::UDP, Protocol::new(47), Protocol::new(50)];
 
-/// A term in the forms that each target renders. For a bare protocol FortiGate's writes all services, and Aruba's nothing.
-fn by_platform(term: Term, family: Family) -> Result<Vec<(Term, &'static str)>, String> {
-    Ok(match term.protocol {
-        None => vec![(term, "")],
-        Some(Protocol::TCP | Protocol::UDP) => {
-            let ports = term.ports.or(Some(Ports { first: 1, last: u16::MAX }));
-            vec![(Term { ports, ..term }, "")]
+/// One rule of the firewall.
+struct Denial {
+    direction: Direction,
+    family: Family,
+    protocol: Protocol,
+    peers: AddressSet,
+    ports: Vec<Ports>,
+}
+
+impl Denial {
+    fn all(rules: &Ruleset) -> Vec<Self> {
+        let mut all = Vec::new();
+        let families = Family::BOTH.into_iter().filter(|one| !rules.devices.only(*one).is_empty());
+        for way @ (direction, family) in
+            families.flat_map(|family| Direction::BOTH.map(|one| (one, family)))
+        {
+            let mut deny = |protocol, peers: AddressSet, ports| {
+                all.push(Self { direction, family, protocol, peers: peers.only(family), ports });
+            };
+            for protocol in TUNNELS.map(|(one, _)| one).into_iter().chain([Protocol::ICMP]) {
+                deny(protocol, rules.blocked_peers(direction, protocol, 0), Vec::new());
+            }
+            for protocol in [Protocol::TCP, Protocol::UDP] {
+                let hosts = hosts_by_ports(rules, way, protocol).into_iter();
+                hosts
+                    .filter(|one| !one.ports.is_empty())
+                    .for_each(|one| deny(protocol, one.peers, one.ports));
+            }
         }
-        Some(Protocol::ICMP) if family == Family::V6 => vec![(term, PALO_ALTO_ONLY)],
-        Some(Protocol::ICMP) => {
-            let any_type = (!term.denies)
-                .then(|| (Term { packets: Packets::All, ..term.clone() }, "platform: aruba"));
-            // FortiGate's fails on a policy with both ICMP types and ports.
-            [(term, PALO_ALTO_ONLY)].into_iter().chain(any_type).collect()
+        all.retain(|one| !one.peers.is_empty());
+        all
+    }
+
+    /// Only a rule that both products have can carry a part of the stamp.
+    fn is_common(&self) -> bool {
+        ON_ARUBA.contains(&self.protocol)
+    }
+
+    fn fields(self, export: &Export<'_>, rules: &Ruleset, names: &mut Definitions) -> Vec<String> {
+        let is_common = self.is_common();
+        let Self { direction, family, protocol, peers, ports } = self;
+        let term = Term { denies: true, peers, protocol: None, ports: None, packets: Packets::All };
+        let devices = rules.devices.only(family);
+        let mut all = fields(export, term, (direction, family), Some(&devices), names);
+        all.push(match TUNNELS.iter().find(|(own, _)| *own == protocol) {
+            Some((_, name)) => format!("protocol: {name}"),
+            // For an ICMP type, Aerleon would define an application, whose name the firewall may have.
+            None if protocol == Protocol::ICMP => {
+                format!("pan-application: {}", family.choose("ping", "ping6"))
+            }
+            None => format!("protocol: {protocol}"),
+        });
+        if !ports.is_empty() {
+            let services = ports.into_iter().map(|one| names.service(protocol, one).to_owned());
+            all.push(format!("destination-port: [{}]", join(services, ", ")));
         }
-        Some(other) => {
-            let named = NAMED.iter().find(|(number, ..)| Protocol::new(*number) == other);
-            let (.., platform) = named.ok_or_else(|| {
-                format!(
-                    "Aerleon's firewall targets cannot express IP protocol {other}: export aerleon"
-                )
-            })?;
-            vec![(term, platform)]
+        if !is_common {
+            all.push("platform: paloalto".to_owned());
         }
-    })
+        all
+    }
 }
 
 pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
-    let (identifier, mut definitions) = (export.identifier(), Definitions::new(export));
-    let (mut filters, mut is_limited) = (vec!["filters:".to_owned()], false);
-    for (family, direction) in
-        export.families().flat_map(|family| Direction::BOTH.map(|one| (family, one)))
-    {
-        let mut terms = Vec::new();
-        for rules in &export.rules {
-            let all = rules.rules(direction).into_iter().map(|rule| {
-                let packets = if rule.entry.protocol == Some(Protocol::ICMP) {
-                    Packets::EchoRequests
-                } else {
-                    Packets::All
-                };
-                Term::new(rule, rule.entry.protocol, packets)
-            });
-            for term in trimmed(all.collect(), family)
-                .into_iter()
-                .filter(|term| export.enforce || !term.denies)
-            {
-                for (term, platform) in by_platform(term, family)? {
-                    is_limited |= !platform.is_empty();
-                    let mut fields = fields(
-                        export,
-                        term,
-                        (direction, family),
-                        Some(&rules.devices.only(family)),
-                        &mut definitions,
-                    );
-                    for (number, name, _) in NAMED {
-                        let own = fields.iter_mut().filter(|field| {
-                            **field == format!("protocol: {}", Protocol::new(number))
-                        });
-                        own.for_each(|field| *field = format!("protocol: {name}"));
-                    }
-                    fields.extend((!platform.is_empty()).then(|| platform.to_owned()));
-                    // Palo Alto needs names that are unique across filters, and of at most 31 characters.
-                    let name = format!(
-                        "wm-{}-{:.3}-{family}-{}",
-                        &identifier[identifier.len() - 8..],
-                        direction.to_string(),
-                        terms.len() + 1
-                    );
-                    terms.push(format!(
-                        "      - name: {name}\n        {}",
-                        join(fields, "\n        ")
-                    ));
-                }
-            }
-        }
-        if !terms.is_empty() {
-            let ((from, to), inet) =
-                (direction.order("devices", "others"), family.choose("inet", "inet6"));
-            let targets = [
-                format!("paloalto: from-zone {from} to-zone {to} {inet}"),
-                format!("fortigate: from-zone {from} to-zone {to} {inet}"),
-                format!("aruba: {identifier}_{direction}_{family}{}", family.choose("", " inet6")),
-            ];
-            filters.push(format!(
-                "  - header:\n      targets:\n        {}\n    terms:",
-                targets.join("\n        ")
+    export.check_enforcing("a firewall's rules")?;
+    let mut definitions = Definitions::new(export);
+    let mut terms = Vec::new();
+    for (rules, digest) in export.rules.iter().zip(&export.digests) {
+        let denials = Denial::all(rules);
+        let count = denials.iter().filter(|one| one.is_common()).count();
+        if count > STAMPED_MAX {
+            return Err(format!(
+                "the firewall would need {count} rules and the limit is {STAMPED_MAX}: bind roles to the same hosts, or learn a wider level"
             ));
-            filters.extend(terms);
+        }
+        let mut parts = Part::all(count);
+        for denial in denials {
+            // A listing shows a rule's name, but not always its description.
+            let name = match digest.as_ref().filter(|_| denial.is_common()) {
+                Some(digest) => export.stamp(digest, parts.next()).to_string(),
+                None => format!("wm-{}-{}", export.checksum(), terms.len() + 1),
+            };
+            let family = denial.family;
+            let fields = join(denial.fields(export, rules, &mut definitions), "\n        ");
+            terms.push((family, format!("      - name: {name}\n        {fields}")));
         }
     }
-    if filters.len() == 1 {
-        return Err(
-            "no rule results: in monitor mode this format has only the allowing rules".to_owned()
-        );
+    if terms.is_empty() {
+        return Err("the policy denies nothing that a firewall's rules can express".to_owned());
     }
-    let further = [(!export.enforce, MONITORING), (is_limited, LIMITED)]
-        .into_iter()
-        .filter_map(|(holds, text)| holds.then_some(text));
-    let preconditions: Vec<_> = PRECONDITIONS.iter().copied().chain(further).collect();
-    Ok(export.document(
-        Some('#'),
-        &preconditions,
-        ROLLBACK,
-        [definitions.lines(), filters].concat(),
-    ))
+    let mut body = [definitions.lines(), vec!["filters:".to_owned()]].concat();
+    for family in Family::BOTH {
+        let own = terms.iter().filter(|(own, _)| *own == family).map(|(_, term)| term);
+        let own = join(own, "\n");
+        if own.is_empty() {
+            continue;
+        }
+        let targets = [
+            format!("paloalto: from-zone any to-zone any {}", family.choose("inet", "inet6")),
+            format!("aruba: {}_{family}{}", export.identifier(), family.choose("", " inet6")),
+        ];
+        let targets = targets.join("\n        ");
+        body.push(format!("  - header:\n      targets:\n        {targets}\n    terms:\n{own}"));
+    }
+    let mut preconditions = PRECONDITIONS.to_vec();
+    if export.is_block() {
+        preconditions.push(ENDING_SESSIONS);
+    }
+    Ok(export.document(Some('#'), &preconditions, ROLLBACK, body))
 }
-
-pub(super) const ROLLBACK: &str = "delete or disable the generated rules";

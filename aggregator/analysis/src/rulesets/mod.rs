@@ -5,15 +5,19 @@
 //! ```
 //!
 //! A format that cannot express a rule allows more and says so in the header, or refuses. It never blocks more.
+//! Rules that go before the site's own only deny, because the first match decides there and a permit would override them.
 
 mod aerleon;
 mod cisco;
 pub mod combined;
 mod edl;
 mod firewall;
+mod forbidden;
+pub mod listing;
 pub mod lists;
 mod mud;
 mod nftables;
+mod preceding;
 mod stateless;
 mod suricata;
 #[cfg(test)]
@@ -30,6 +34,7 @@ use wardmesh_domain::state::resources::segmentation::{Family, Peer, Prefix, Reso
 use super::segmentation::ipv6::{self, Cover};
 use super::segmentation::networks;
 use super::segmentation::ruleset::Ruleset;
+use super::segmentation::stamp::{Part, Stamp};
 
 /// The age at which a revision is due for review.
 const REVIEW_AFTER: Duration = Duration::from_hours(90 * 24);
@@ -53,6 +58,8 @@ pub struct Format {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Point {
     Stateful,
+    /// A rule of the site's own, which Wardmesh does not know.
+    Unknown,
     /// An interface of a router, without connection state.
     Router,
     /// The device's own switch port, which also filters the traffic within its subnet.
@@ -66,6 +73,8 @@ enum Merge {
     SideBySide,
     /// One list, with a part for each set of devices that have the same policies.
     ByDevice,
+    /// One file, with each policy's denials in turn.
+    InTurn,
     /// One list that names no device.
     OneGroup,
     Never,
@@ -84,7 +93,7 @@ const fn format(
         name,
         media_type: TEXT,
         ipv6: if matches!(point, Point::Port) { Cover::PortList } else { Cover::Prefix },
-        needs_addresses: matches!(merge, Merge::SideBySide | Merge::ByDevice),
+        needs_addresses: matches!(merge, Merge::SideBySide | Merge::InTurn | Merge::ByDevice),
         point,
         merge,
         render,
@@ -108,13 +117,13 @@ pub(crate) const FORMATS: [Format; 9] = [
     format(
         "aerleon-stateful",
         Point::Stateful,
-        Merge::ByDevice,
+        Merge::InTurn,
         firewall::render,
         firewall::ROLLBACK,
     ),
     Format {
         ipv6: Cover::KnownAddresses,
-        ..format("edl", Point::Stateful, Merge::Never, edl::render, edl::ROLLBACK)
+        ..format("edl", Point::Unknown, Merge::Never, edl::render, edl::ROLLBACK)
     },
     Format {
         media_type: "application/mud+json",
@@ -129,9 +138,19 @@ impl Format {
         self.point == Point::Stateful
     }
 
-    /// Whether its rules name the devices' addresses. Only such rules can cover a network, or carry a stamp.
+    /// Whether its rules name the devices' addresses. Only such rules can cover a network.
     pub const fn names_addresses(self) -> bool {
         self.needs_addresses
+    }
+
+    /// Whether it holds rules. A list of addresses protects only as far as the site's own rule does.
+    pub fn has_rules(self) -> bool {
+        self.point != Point::Unknown
+    }
+
+    /// Whether the equipment's listing can show its stamp.
+    pub fn has_stamp(self) -> bool {
+        self.names_addresses() && self.has_rules()
     }
 
     /// Whether it also filters the traffic within a device's subnet.
@@ -191,19 +210,21 @@ pub struct Export<'a> {
     pub policy: &'a Revision,
     pub site: &'a SiteId,
     pub resolution: &'a Resolution,
-    /// One for a policy. A combination has one for each set of devices.
+    /// One for a policy. A combination has one for each set of devices, or for each policy in turn.
     pub rules: Vec<Ruleset>,
     pub enforce: bool,
     pub now: Timestamp,
     /// Header lines: approvers, warnings and devices left out.
     pub notes: Vec<String>,
-    /// The stamp of each approval in it.
-    pub stamps: Vec<String>,
+    /// The digest of each policy in it, unless its approval is older than stamps.
+    pub digests: Vec<Option<String>>,
+    pub format: Format,
     pub options: Options,
 }
 
 impl Export<'_> {
-    pub fn render(&self, format: Format) -> Result<String, String> {
+    pub fn render(&self) -> Result<String, String> {
+        let format = self.format;
         // A firewall keeps its old list after an error, so an expired block must still answer, with no addresses.
         if self.is_expired() && format.name != "edl" {
             return Err(format!(
@@ -226,6 +247,33 @@ impl Export<'_> {
             ));
         }
         (format.render)(self)
+    }
+
+    fn stamp(&self, digest: &str, part: Option<Part>) -> Stamp {
+        let digest = digest.to_owned();
+        Stamp { digest, format: Some(self.format), is_monitoring: !self.enforce, part }
+    }
+
+    /// The stamps for the whole export, or for one of its parts that equipment can hold without the others.
+    fn stamps(&self, part: Option<Part>) -> impl Iterator<Item = Stamp> {
+        let digests = self.digests.iter().flatten().filter(|_| self.format.has_stamp());
+        digests.map(move |digest| self.stamp(digest, part))
+    }
+
+    /// A block also ends the connections that are open. Other rules leave them, because they may be care.
+    fn is_block(&self) -> bool {
+        self.policy.content.target.finding.is_some()
+    }
+
+    /// Refuses monitor mode for rules that go before the site's own.
+    fn check_enforcing(&self, rules: &str) -> Result<(), String> {
+        match self.enforce {
+            true => Ok(()),
+            false => Err(format!(
+                "{rules} cannot monitor, because a rule that logs would also permit what your own rules deny: \
+                use the simulation or the format suricata, and export these with --enforce"
+            )),
+        }
     }
 
     fn expires(&self) -> Option<Timestamp> {
@@ -266,6 +314,12 @@ impl Export<'_> {
         identifier(&self.policy.name, self.site)
     }
 
+    /// The end of the identifier, for equipment with short names.
+    fn checksum(&self) -> String {
+        let mut identifier = self.identifier();
+        identifier.split_off(identifier.len() - 8)
+    }
+
     fn title(&self) -> String {
         let Revision { name, number, content, .. } = self.policy;
         let mode = if self.enforce { "enforce" } else { "monitor" };
@@ -299,7 +353,7 @@ impl Export<'_> {
             self.expires()
                 .map(|end| format!("Expires: {}. Roll back then.", end.to_rfc3339_millis())),
         );
-        header.extend(self.stamps.iter().map(|stamp| format!("Stamp: {stamp}")));
+        header.extend(self.stamps(None).map(|stamp| format!("Stamp: {stamp}")));
         header.extend(self.notes.iter().map(|note| plain(&note.replace('?', "."))));
         let comments = header.iter().filter_map(|line| Some(format!("{} {line}", comment?)));
         let lines: Vec<_> =

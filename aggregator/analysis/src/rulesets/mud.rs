@@ -12,6 +12,7 @@ use crate::segmentation::ruleset::{DNS, DO_NOT_BLOCK, NTP, addresses_of, effecti
 
 const PRECONDITIONS: &[&str] = &[
     "Bind the controller classes. MUD has no monitor mode, so the mode of the MUD manager applies.",
+    "The manager replaces a device's earlier file or port list with this one. Assign it only to devices that have neither.",
     "Outside TCP, any packet that looks like a reply passes.",
 ];
 

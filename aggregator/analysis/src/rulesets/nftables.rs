@@ -10,9 +10,11 @@ use crate::segmentation::ruleset::Rule;
 
 const PRECONDITIONS: &[&str] = &[
     "Load with nft -f on a router that forwards the traffic of the devices. Traffic within a subnet is not filtered.",
-    "Tracked connections survive. To recheck one: conntrack -D -s STRANGER -d DEVICE",
     "FTP and TFTP need entries for their data ports, as learned policies have, or a conntrack helper.",
 ];
+
+const SURVIVING: &str =
+    "Tracked connections survive. To recheck one: conntrack -D -s STRANGER -d DEVICE";
 
 const BY_MAC: &str = "IPv6 is covered by MAC address, so this must be the first router of the devices. \
     A call to an address that does not follow from the MAC address is stopped only at its answer.";
@@ -28,12 +30,15 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
     let mut forward =
         vec!["type filter hook forward priority filter - 10; policy accept;".to_owned()];
     // A comment of the table would outlast `nft flush table`.
-    forward.extend(export.stamps.iter().map(|stamp| format!("counter comment \"{stamp}\"")));
+    forward.extend(export.stamps(None).map(|stamp| format!("counter comment \"{stamp}\"")));
     forward.extend(
         export.expires().map(|end| format!("meta time >= {} accept", end.as_millis() / 1_000)),
     );
     let (macs, identifiers): (Vec<_>, Vec<_>) = ipv6::macs(export.resolution).into_iter().unzip();
     let mut preconditions = PRECONDITIONS.to_vec();
+    if !export.is_block() {
+        preconditions.push(SURVIVING);
+    }
     if !macs.is_empty() {
         preconditions.push(BY_MAC);
         lines.push(set("macs", "ether_addr", &macs));
@@ -41,14 +46,11 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
         lines.push(chain("answers_ipv6", &answers(export)));
         forward.push(format!("{FROM_MACS} ct direction reply jump answers_ipv6"));
     }
-    forward.extend(
-        [
-            "ct state established,related accept",
-            "icmp type != echo-request accept",
-            "icmpv6 type != echo-request accept",
-        ]
-        .map(String::from),
-    );
+    if !export.is_block() {
+        forward.push("ct state established,related accept".to_owned());
+    }
+    forward.extend(["icmp", "icmpv6"].map(|icmp| format!("{icmp} type != echo-request accept")));
+    let mut jumps = Vec::new();
     for family in Family::BOTH {
         let (kind, devices) = if export.is_by_network() {
             (format!("{family}_addr; flags interval"), export.devices(family))
@@ -65,20 +67,36 @@ pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
         for direction in Direction::BOTH {
             let name = format!("{direction}_{family}");
             let side = direction.order("saddr", "daddr").0;
+            let mut selectors = Vec::new();
             if !devices.is_empty() {
-                let ip = family.choose("ip", "ip6");
-                forward.push(format!("{ip} {side} @devices_{family} jump {name}"));
+                selectors.push(format!("{} {side} @devices_{family}", family.choose("ip", "ip6")));
             }
             if is_by_mac {
-                forward.push(format!("ip6 {side} & {IDENTIFIER} @identifiers jump {name}"));
-                let is_outbound = direction == Direction::Outbound;
-                forward.extend(is_outbound.then(|| format!("{FROM_MACS} jump {name}")));
+                selectors.push(format!("ip6 {side} & {IDENTIFIER} @identifiers"));
             }
+            if is_by_mac && direction == Direction::Outbound {
+                selectors.push(FROM_MACS.to_owned());
+            }
+            jumps.extend(selectors.iter().map(|selector| format!("{selector} jump {name}")));
             let rules = verdicts(export, direction, family, direction);
             lines
                 .push(chain(&name, &[open_connections(export, direction, family), rules].concat()));
+            if export.is_block() {
+                let replies = format!("{name}_replies");
+                let jump = |selector| format!("ct direction reply {selector} jump {replies}");
+                forward.extend(selectors.iter().map(jump));
+                lines.push(chain(
+                    &replies,
+                    &verdicts(export, direction.opposite(), family, direction),
+                ));
+            }
         }
     }
+    // A block checks every packet of a connection, and has just checked the replies.
+    if export.is_block() {
+        forward.push("ct direction reply accept".to_owned());
+    }
+    forward.extend(jumps);
     lines.extend([chain("forward", &forward), "}".to_owned()]);
     Ok(export.document(Some('#'), &preconditions, &rollback(&export.identifier()), lines))
 }

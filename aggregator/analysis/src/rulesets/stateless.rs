@@ -13,6 +13,10 @@ use crate::segmentation::ruleset::{Rule, Ruleset, port_ranges, push_range};
 pub(super) const WIDENING: &str = "The filter is stateless, so it allows more than the policy: any packet that looks like a reply passes. \
     Where the devices may call a peer on every port, only its new TCP connections and pings are stopped.";
 
+/// An interface takes one list, and these lists permit all other hosts.
+pub(super) const ONLY_LIST: &str = "Bind these only to an interface that has no list of your own: see show ip interface. \
+    For any other, export cisco-acl with --precede.";
+
 #[derive(Clone, Debug)]
 pub(super) struct Term {
     pub(super) denies: bool,
@@ -28,6 +32,10 @@ pub(super) enum Packets {
     All,
     Replies,
     EchoRequests,
+    /// The first packet of a TCP handshake.
+    Syns,
+    /// Packets from some source ports.
+    FromPorts(Ports),
     /// The second packet of a TCP handshake.
     SynAcks,
     /// Datagrams from the ports to a client's port.

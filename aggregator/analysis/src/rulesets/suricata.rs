@@ -1,19 +1,21 @@
 //! Suricata rules. A `pass` rule would silence the site's own rules, so the ordered entries are flattened into
 //! disjoint sets of forbidden ports and peers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
+use super::forbidden::{both_ways, ports_by_peers};
 use super::{Export, join, plain};
 use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::ruleset::{Ruleset, port_ranges, push_range};
+use crate::segmentation::ruleset::Ruleset;
+use crate::segmentation::stamp::Part;
 
 const PRECONDITIONS: &[&str] = &[
     "Set exception-policy: ignore. With the default, starting inline cuts every open TCP connection.",
     "Queue packets with --queue-bypass, so that a stopped Suricata blocks nothing.",
     "Load into a running engine, which already knows the direction of open UDP flows.",
-    "Your own rules that let traffic through override these. Open TCP connections survive.",
+    "Your own rules that let traffic through override these. Only a block ends open TCP connections.",
     "Protocols other than TCP, UDP and ICMP are matched only where forbidden in both directions.",
 ];
 
@@ -28,47 +30,70 @@ const SID_BASE: u32 = 1_000_000_000;
 /// Suricata matches each IPv6 fragment under this protocol, whatever it carries.
 const IPV6_FRAGMENT: Protocol = Protocol::new(44);
 
+/// Each protocol with the options for its packets, and whether those are the server's.
+const NEW_CONNECTIONS: [(Protocol, &str, bool); 2] = [
+    (Protocol::TCP, "flow:to_server; flags:S,CEFRPU;", false),
+    (Protocol::UDP, "flow:to_server;", false),
+];
+
+/// The same for a block. Suricata tests a rule that names only addresses once in a flow, so each also tests the TTL.
+const EVERY_PACKET: [(Protocol, &str, bool); 4] = [
+    (Protocol::TCP, "flow:to_server; ttl:>0;", false),
+    (Protocol::TCP, "flow:to_client; ttl:>0;", true),
+    (Protocol::UDP, "flow:to_server; ttl:>0;", false),
+    (Protocol::UDP, "flow:to_client; ttl:>0;", true),
+];
+
 /// Forbidden traffic of one protocol.
 struct Forbidden {
     protocol: String,
     options: String,
     ports: String,
     peers: AddressSet,
+    /// It matches the server's packets.
+    is_reply: bool,
 }
 
 pub(super) fn render(export: &Export<'_>) -> Result<String, String> {
     let action = if export.enforce { "drop" } else { "alert" };
     let (name, revision, identifier) =
         (plain(&export.policy.name), export.policy.number, export.identifier());
-    let stamps = export.stamps.iter().map(|stamp| format!("metadata:wardmesh_stamp {stamp}; "));
-    let stamps = String::from_iter(stamps);
-    let (mut lines, mut sids) = (Vec::new(), BTreeSet::new());
+    let (mut rules, mut sids) = (Vec::new(), BTreeSet::new());
     for (family, direction) in
         export.families().flat_map(|family| Direction::BOTH.map(|one| (family, one)))
     {
         let devices = lists(export.devices(family));
-        for Forbidden { protocol, options, ports, peers } in
-            forbidden(export.ruleset(), direction, family)
+        for Forbidden { protocol, options, ports, peers, is_reply } in
+            forbidden(export.ruleset(), direction, family, export.is_block())
         {
             let key = format!("{identifier} {family} {direction} {protocol} {options} {ports}");
             let mut sid = SID_BASE + crc32c::crc32c(key.as_bytes()) % SID_BASE;
             for peers in &peer_lists(&peers, family) {
-                for (source, destination) in
+                for (client, server) in
                     devices.iter().map(|devices| direction.order(devices, peers))
                 {
                     while !sids.insert(sid) {
                         sid += 1;
                     }
-                    lines.push(format!(
-                        "{action} {protocol} {source} any -> {destination} {ports} \
-                        (msg:\"WARDMESH {name} forbidden {direction} {protocol}\"; {options} \
-                        threshold:type limit,track by_src,count 1,seconds 300; {stamps}sid:{sid}; rev:{revision};)"
-                    ));
+                    let ends = match is_reply {
+                        true => format!("{server} {ports} -> {client} any"),
+                        false => format!("{client} any -> {server} {ports}"),
+                    };
+                    let rule = format!(
+                        "{action} {protocol} {ends} (msg:\"WARDMESH {name} forbidden {direction} {protocol}\"; {options} \
+                        threshold:type limit,track by_src,count 1,seconds 300;"
+                    );
+                    rules.push((rule, sid));
                 }
             }
         }
     }
-    Ok(export.document(Some('#'), PRECONDITIONS, ROLLBACK, lines))
+    let lines = rules.iter().zip(Part::all(rules.len())).map(|((rule, sid), part)| {
+        let stamps =
+            export.stamps(Some(part)).map(|one| format!("metadata:wardmesh_stamp {one}; "));
+        format!("{rule} {}sid:{sid}; rev:{revision};)", String::from_iter(stamps))
+    });
+    Ok(export.document(Some('#'), PRECONDITIONS, ROLLBACK, lines.collect()))
 }
 
 fn lists(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
@@ -89,11 +114,15 @@ fn peer_lists(forbidden: &AddressSet, family: Family) -> Vec<String> {
     }
 }
 
-fn forbidden(rules: &Ruleset, direction: Direction, family: Family) -> Vec<Forbidden> {
+fn forbidden(
+    rules: &Ruleset,
+    direction: Direction,
+    family: Family,
+    is_block: bool,
+) -> Vec<Forbidden> {
     let mut all = Vec::new();
-    for (protocol, options) in
-        [(Protocol::TCP, "flow:to_server; flags:S,CEFRPU;"), (Protocol::UDP, "flow:to_server;")]
-    {
+    let matches: &[_] = if is_block { &EVERY_PACKET } else { &NEW_CONNECTIONS };
+    for &(protocol, options, is_reply) in matches {
         for (peers, ranges) in ports_by_peers(rules, (direction, family), protocol) {
             let ports = match ranges.as_slice() {
                 [Ports::ALL] => vec!["any".to_owned()],
@@ -104,6 +133,7 @@ fn forbidden(rules: &Ruleset, direction: Direction, family: Family) -> Vec<Forbi
                 options: options.to_owned(),
                 ports,
                 peers: peers.clone(),
+                is_reply,
             }));
         }
     }
@@ -112,6 +142,7 @@ fn forbidden(rules: &Ruleset, direction: Direction, family: Family) -> Vec<Forbi
         options,
         ports: "any".to_owned(),
         peers,
+        is_reply: false,
     };
     all.push(portless(
         "icmp",
@@ -120,13 +151,6 @@ fn forbidden(rules: &Ruleset, direction: Direction, family: Family) -> Vec<Forbi
     ));
 
     // Suricata cannot tell a request from a reply in the remaining protocols.
-    let both_ways = |protocol| {
-        rules.blocked_peers(direction, protocol, 0).intersection(&rules.blocked_peers(
-            direction.opposite(),
-            protocol,
-            0,
-        ))
-    };
     let tracked = BTreeSet::from([Protocol::ICMP, Protocol::TCP, Protocol::UDP, IPV6_FRAGMENT]);
     let mut named = tracked.clone();
     named.extend(
@@ -138,25 +162,10 @@ fn forbidden(rules: &Ruleset, direction: Direction, family: Family) -> Vec<Forbi
     all.extend(
         named
             .difference(&tracked)
-            .map(|one| portless("ip", format!("ip_proto:{one};"), both_ways(*one))),
+            .map(|one| portless("ip", format!("ip_proto:{one};"), both_ways(rules, *one))),
     );
     let others = join(named.iter().map(|one| format!("ip_proto:!{};", one.number(family))), " ");
     let unnamed = (0..=u8::MAX).map(Protocol::new).find(|one| !named.contains(one));
-    all.extend(unnamed.map(|one| portless("ip", others, both_ways(one))));
+    all.extend(unnamed.map(|one| portless("ip", others, both_ways(rules, one))));
     all
-}
-
-/// Groups all ports by the peers that are forbidden on them.
-fn ports_by_peers(
-    rules: &Ruleset,
-    (direction, family): (Direction, Family),
-    protocol: Protocol,
-) -> BTreeMap<AddressSet, Vec<Ports>> {
-    let ranges = rules.rules(direction).into_iter().filter_map(|rule| rule.entry.ports);
-    let mut groups = BTreeMap::<_, Vec<Ports>>::new();
-    for ports in port_ranges(ranges) {
-        let peers = rules.blocked_peers(direction, protocol, ports.first).only(family);
-        push_range(groups.entry(peers).or_default(), ports);
-    }
-    groups
 }

@@ -12,6 +12,7 @@ use wardmesh_domain::state::resources::segmentation::{
 use wardmesh_domain::state::resources::v1::policies::Policy;
 use wardmesh_domain::state::testkit::{at, site, tenant};
 
+use super::forbidden::hosts_by_ports;
 use super::stateless::{Packets, terms};
 use super::*;
 use crate::segmentation::addresses::AddressSet;
@@ -108,10 +109,11 @@ fn render_with(
         enforce,
         now: at(0),
         notes,
-        stamps: Vec::new(),
+        digests: vec![None],
+        format: format.parse()?,
         options,
     }
-    .render(format.parse()?)
+    .render()
 }
 
 #[test]
@@ -171,8 +173,110 @@ fn stateless_filters_pass_allowed_flows_both_ways_and_stop_forbidden_tcp() {
 }
 
 #[test]
+fn preceding_denials_spare_allowed_flows_and_stop_forbidden_ones_or_are_refused() {
+    let mut refused = 0;
+    for seed in 0..SEEDS * 4 {
+        let rules = Ruleset::new(&random_policy(seed), &resolution());
+        for flow @ (direction, peer, protocol, port) in flows() {
+            let lists =
+                Direction::BOTH.map(|way| preceding::denials(&rules, way, Family::of(peer)));
+            let [Ok(outbound), Ok(inbound)] = lists else {
+                assert!(peer.is_ipv6(), "seed {seed}");
+                refused += 1;
+                continue;
+            };
+            let passes = |way: Direction, (source, destination): (u16, u16)| {
+                let terms = if way == Direction::Outbound { &outbound } else { &inbound };
+                !terms.iter().any(|term| {
+                    let is_kind = match term.packets {
+                        Packets::Syns | Packets::EchoRequests => way == direction,
+                        Packets::FromPorts(ports) => ports.contains(source),
+                        _ => true,
+                    };
+                    is_kind
+                        && term.peers.contains(peer)
+                        && term.protocol == Some(protocol)
+                        && term.ports.is_none_or(|own| own.contains(destination))
+                })
+            };
+            let request = passes(direction, (50_000, port));
+            let may_be_reply =
+                rules.blocker(direction.opposite(), peer, protocol, 50_000).is_none();
+            let has_flags =
+                protocol == Protocol::ICMP || protocol == Protocol::TCP && peer.is_ipv4();
+            if rules.blocker(direction, peer, protocol, port).is_none() {
+                assert!(
+                    request && passes(direction.opposite(), (port, 50_000)),
+                    "seed {seed}: {flow:?}"
+                );
+            } else if has_flags || !may_be_reply {
+                assert!(!request, "seed {seed}: {flow:?}");
+            }
+        }
+    }
+    assert!(refused > 0);
+}
+
+#[test]
+fn a_firewalls_denials_hold_each_address_once_with_exactly_its_forbidden_ports() {
+    for seed in 0..SEEDS {
+        let rules = Ruleset::new(&random_policy(seed), &resolution());
+        for flow @ (direction, peer, protocol, port) in flows().filter(|flow| flow.2.has_ports()) {
+            let mut hosts = hosts_by_ports(&rules, (direction, Family::of(peer)), protocol);
+            hosts.retain(|one| one.peers.contains(peer));
+            let is_blocked = rules.blocker(direction, peer, protocol, port).is_some();
+            let denied = Vec::from_iter(
+                hosts.iter().map(|one| one.ports.iter().any(|own| own.contains(port))),
+            );
+            assert_eq!(denied, [is_blocked], "seed {seed}: {flow:?}");
+        }
+    }
+}
+
+#[test]
+fn rules_before_the_sites_own_cannot_monitor_and_none_are_written_for_a_fortigate() {
+    let precedes = Options { precedes: true, ..Options::default() };
+    for (format, options) in [("cisco-acl", precedes), ("aerleon-stateful", Options::default())] {
+        let rules =
+            |enforce| render_with("p", Definition::default(), format, enforce, options.clone());
+        assert!(rules(false).unwrap_err().contains("or the format suricata"));
+        assert!(!rules(true).unwrap().contains("fortigate"));
+    }
+}
+
+#[test]
+fn no_network_policy_blocks_its_routers_protocols() {
+    let mut resolution = resolution();
+    let covered = ["10.1.0.0/24", "fd01::/64"].map(|text| text.parse::<Prefix>().unwrap());
+    networks::freeze(&mut resolution, &covered.into_iter().collect());
+    let udp = [1_985, 2_029, 3_222, 3_784].map(|port| (Protocol::UDP, port));
+    let services =
+        [88, 89, 103, 112].map(|number| (Protocol::new(number), 0)).into_iter().chain(udp);
+    for (protocol, port) in services {
+        for seed in 0..SEEDS {
+            let rules = Ruleset::new(&random_policy(seed), &resolution);
+            let blocks = |direction, peer: &str| {
+                rules.blocker(direction, peer.parse().unwrap(), protocol, port).is_some()
+            };
+            let peers = ["224.0.0.18", "ff02::12", "10.1.0.3", "fd01::3"];
+            assert!(
+                !peers.iter().any(|peer| blocks(Direction::Outbound, peer)),
+                "seed {seed}: {protocol}"
+            );
+            assert!(!blocks(Direction::Inbound, "10.1.0.3"), "seed {seed}: {protocol}");
+        }
+        let closed = Ruleset::new(&Definition::default(), &resolution);
+        assert!(
+            closed
+                .blocker(Direction::Outbound, "8.8.8.8".parse().unwrap(), protocol, port)
+                .is_some()
+        );
+    }
+}
+
+#[test]
 fn monitor_mode_blocks_nothing_and_names_stay_text() {
-    for format in FORMATS {
+    for format in FORMATS.iter().filter(|one| one.name != "aerleon-stateful") {
         let text = String::from_iter([true, false].map(|is_header| {
             let options = Options { is_header, ..Options::default() };
             render_with("a\"; \nflush?", Definition::default(), format.name, false, options)
@@ -234,7 +338,7 @@ fn a_combination_blocks_exactly_what_either_policy_blocks() {
 }
 
 #[test]
-fn formats_without_comments_have_none_and_lists_for_others_end_in_no_permit() {
+fn formats_without_comments_have_none_and_rules_before_the_sites_own_only_deny() {
     for seed in 0..SEEDS {
         let text = |format, options| {
             render_with("p", random_policy(seed), format, true, options).unwrap_or_default()
@@ -248,7 +352,8 @@ fn formats_without_comments_have_none_and_lists_for_others_end_in_no_permit() {
         let preceding = text("cisco-acl", Options { precedes: true, ..Options::default() });
         let mut entries = preceding.lines().filter(|line| is_entry(line.trim_start()));
         assert!(
-            entries.all(|line| line.contains("host 10.1.0.9") || line.contains("host fd01::9")),
+            entries.all(|line| line.starts_with(" deny ")
+                && (line.contains("host 10.1.0.9") || line.contains("host fd01::9"))),
             "{preceding}"
         );
         let stateful = text("aerleon-stateful", Options::default());
@@ -256,7 +361,7 @@ fn formats_without_comments_have_none_and_lists_for_others_end_in_no_permit() {
             stateful
                 .split("- name: ")
                 .skip(1)
-                .all(|term| term.contains("-address: ") && !term.contains("established")),
+                .all(|term| term.contains("-address: ") && term.contains("action: deny")),
             "{stateful}"
         );
     }

@@ -22,11 +22,11 @@ static FILE: LazyLock<File> = LazyLock::new(|| {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Service {
+pub(crate) struct Service {
     #[expect(dead_code, reason = "explains the row")]
     name: String,
-    pub(super) transport: Protocol,
-    pub(super) ports: Ports,
+    pub(crate) transport: Protocol,
+    pub(crate) ports: Ports,
     pub(super) direction: Option<Direction>,
     /// It is a web port, which the devices' own servers may use.
     #[serde(default)]
@@ -57,12 +57,12 @@ impl Service {
 }
 
 /// The services that the allow-lists keep closed.
-pub(super) fn services() -> &'static [Service] {
+pub(crate) fn services() -> &'static [Service] {
     &FILE.service
 }
 
 /// The services that the level `contain` closes.
-pub(super) fn ransomware_paths() -> &'static [Service] {
+pub(crate) fn ransomware_paths() -> &'static [Service] {
     &FILE.contain
 }
 

@@ -10,10 +10,11 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::resources::segmentation::{
-    Definition, Direction, Draft, Entry, Peer, Target, Verdict,
+    Definition, Direction, Draft, Entry, Peer, Prefix, Target, Verdict,
 };
 use wardmesh_domain::uses::Use;
 
+use super::review::labelled;
 use super::sample_of;
 use super::site::{Devices, Site};
 use super::traffic::{Conversation, History};
@@ -36,6 +37,13 @@ pub struct Block {
     /// The operator's choice of the offender.
     pub peer: Option<IpAddr>,
     pub expires: Timestamp,
+    /// The finding's block that has not ended, whose offenders stay blocked.
+    pub earlier: Option<Draft>,
+}
+
+/// The role of a block's addresses.
+fn offender_role() -> Peer {
+    Peer::role("offender")
 }
 
 /// A host to block.
@@ -52,6 +60,15 @@ fn is_new_viewer(site: &Site, host: &Device) -> bool {
     let class = host.class().filter(|_| host.category() == Some(Category::Medical));
     is_provisional(host, site.suspicions.intrusions.get(&host.id).copied())
         && claims.chain(class).all(|one| &*one.value == "imaging-workstation")
+}
+
+fn is_medical(site: &Site, device: &Device) -> bool {
+    device.category() == Some(Category::Medical) && site.has_standing(device)
+}
+
+/// Whether the other devices may need a host, so that it is cut off only from those of its finding.
+fn may_be_needed(site: &Site, host: DeviceId) -> bool {
+    site.host(host).is_some_and(|host| is_medical(site, host) && !is_new_viewer(site, host))
 }
 
 impl<'b> Offender<'b> {
@@ -88,9 +105,7 @@ impl<'b> Offender<'b> {
         let callers: Devices = calls.filter_map(|one| one.peer.device).collect();
         site.select(|device| {
             let via = site.via(device.id);
-            let is_medical = device.category() == Some(Category::Medical)
-                && site.has_standing(device)
-                || is_care_device(device);
+            let is_medical = is_medical(site, device) || is_care_device(device);
             via.contains(&id)
                 || is_medical && via.iter().chain([&device.id]).any(|one| callers.contains(one))
         })
@@ -209,18 +224,61 @@ impl Block {
         Vec::from_iter(BTreeSet::from_iter(cautions))
     }
 
-    /// A site's devices that the finding names, and its medical devices.
+    /// Adds the earlier block to a new one. Its entries hold for all offenders, so both must protect the same devices.
+    fn keep_earlier(&self, new: &mut Draft, all: &[History<'_>]) -> Result<(), String> {
+        let Some(Draft { definition, target, .. }) = &self.earlier else { return Ok(()) };
+        let is_added = |(site, roles): (&String, &BTreeMap<_, Vec<Prefix>>)| {
+            let before = definition.bindings.get(site).and_then(|own| own.get(&offender_role()));
+            let mut now = roles.get(&offender_role()).into_iter().flatten();
+            now.any(|one| before.is_none_or(|before| !before.contains(one)))
+        };
+        if new.definition.bindings.iter().any(is_added) {
+            // Blocking another host must not free the first one sooner.
+            new.target.expires = new.target.expires.max(target.expires);
+        }
+        for (id, devices) in &target.devices {
+            let bound =
+                definition.bindings.get(id.as_str()).and_then(|own| own.get(&offender_role()));
+            let bound = bound.map_or(&[][..], Vec::as_slice);
+            let roles = new.definition.bindings.entry(id.to_string()).or_default();
+            let addresses = roles.entry(offender_role()).or_default();
+            let mut protected = Devices::from_iter(devices.iter().copied());
+            protected.extend(new.target.devices.get(id).into_iter().flatten());
+            if let Some(site) = all.iter().map(|one| one.site).find(|site| site.id == *id) {
+                let hosts = |prefixes: &[Prefix]| {
+                    Devices::from_iter(
+                        prefixes.iter().filter_map(|one| site.any_holder(one.host()?)),
+                    )
+                };
+                let (before, now) = (hosts(bound), hosts(addresses));
+                let is_needed = |hosts: &Devices| hosts.iter().any(|id| may_be_needed(site, *id));
+                if !addresses.is_empty() && is_needed(&before) != is_needed(&now) {
+                    return Err(format!(
+                        "the finding's block of {} cannot also hold {}, because a medical host is cut off from fewer devices than others: \
+                        block it from one of its own findings",
+                        sample_of(bound, NAMED_MAX),
+                        sample_of(&*addresses, NAMED_MAX)
+                    ));
+                }
+                protected.retain(|id| !before.contains(id) && !now.contains(id));
+            }
+            addresses.extend(bound);
+            addresses.sort_unstable();
+            addresses.dedup();
+            new.target.devices.insert(id.clone(), Vec::from_iter(protected));
+        }
+        Ok(())
+    }
+
+    /// A site's devices that the finding names, and its medical devices, known or presumed.
     fn protected(&self, site: &Site, offenders: &[Offender<'_>]) -> Devices {
         let ends = [self.facts.source, self.facts.peer].into_iter().filter_map(|end| end?.device);
         let mut devices: Devices =
             self.affected.iter().copied().chain(ends).map(|id| site.whole_of(id)).collect();
-        let is_medical = |device: &Device| {
-            device.category() == Some(Category::Medical) && site.has_standing(device)
-        };
-        // The other devices may need a medical host.
-        let mut hosts = offenders.iter().filter_map(|one| site.host(one.device?));
-        if hosts.all(|host| !is_medical(host) || is_new_viewer(site, host)) {
-            devices.extend(site.select(is_medical));
+        if !offenders.iter().filter_map(|one| one.device).any(|id| may_be_needed(site, id)) {
+            devices.extend(site.select(|device| {
+                is_medical(site, device) || is_care_device(device) || device.is_presumed_equipment()
+            }));
         }
         devices.retain(|id| site.has(*id) && offenders.iter().all(|one| one.device != Some(*id)));
         devices
@@ -235,7 +293,7 @@ impl Block {
                 "{ip} is another host at each site: block it from one of its own findings"
             ));
         }
-        let peer = Peer::role("offender");
+        let peer = offender_role();
         let mut definition = Definition {
             draft: true,
             default: Verdict::Allow,
@@ -295,7 +353,7 @@ impl Block {
             devices,
             not_covered: vec!["Traffic of the offender with other hosts, from another address, or within its own subnet.".to_owned()],
         };
-        Ok(Draft {
+        let mut draft = Draft {
             definition,
             target,
             origin: format!("proposed from {}", self.finding),
@@ -304,6 +362,16 @@ impl Block {
                 .map(|reason| format!("Not blocked: {reason}."))
                 .chain(harmed)
                 .collect(),
-        })
+        };
+        self.keep_earlier(&mut draft, all).map(|()| draft)
     }
+}
+
+/// A block's addresses at a site, each with its holder's name. Empty for a policy or a patch.
+pub fn offenders_at(block: &Draft, site: &Site) -> Vec<String> {
+    let roles = block.definition.bindings.get(site.id.as_str());
+    let bound =
+        roles.filter(|_| block.target.finding.is_some()).and_then(|own| own.get(&offender_role()));
+    let name = |one: &Prefix| one.host().map_or_else(|| one.to_string(), |ip| labelled(site, ip));
+    bound.into_iter().flatten().map(name).collect()
 }

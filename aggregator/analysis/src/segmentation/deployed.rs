@@ -3,13 +3,15 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use wardmesh_domain::documents::{self, NeedAnswers, RuleCheck, RuleCoverage};
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::{self, CorrectedExport, NeedAnswers, RuleCheck, RuleCoverage};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::state::resources::segmentation::{Definition, Deployment, Revision, Rollout};
 
 use super::ipv6::{self, Cover};
+use super::monitor::DOCUMENTS_VERSION;
 use super::networks;
 use super::resolve::protected;
 use super::ruleset::Ruleset;
@@ -26,6 +28,8 @@ pub struct Deployed {
     pub(super) check: Option<RuleCheck>,
     /// As it is stored.
     coverage: Option<RuleCoverage>,
+    /// The rules were exported by release 0.6.0 or an earlier one.
+    pub(super) is_uncorrected: bool,
 }
 
 /// The stored document of a kind about a rollout. One that cannot be read counts as absent, and is written again.
@@ -60,6 +64,8 @@ impl Deployed {
             policy: revisions.find(|one| one.number == deployment.revision)?,
             format: state.enforcement(rollout).and_then(|one| one.format.as_ref()?.parse().ok()),
             coverage: coverage_of(state, name, rollout),
+            is_uncorrected: state.apply_version() >= DOCUMENTS_VERSION
+                && stored::<CorrectedExport>(state, name, rollout).is_none(),
             check,
             deployment,
         })
@@ -96,7 +102,16 @@ impl Deployed {
         devices.filter(|id| !uncovered.contains(id)).map(|id| site.whole_of(*id)).collect()
     }
 
-    /// Whether the latest listing lacked the rules.
+    /// Whether the rules are only a list of addresses for the site's own, which Wardmesh does not know.
+    pub fn is_only_a_list(&self) -> bool {
+        self.format.is_some_and(|format| !format.has_rules())
+    }
+
+    pub fn is_expired(&self, now: Timestamp) -> bool {
+        self.policy.content.target.is_expired(now)
+    }
+
+    /// Whether the rules are known to be gone.
     pub fn is_missing(&self) -> bool {
         self.check.as_ref().is_some_and(|check| check.is_missing)
     }

@@ -30,21 +30,54 @@ pub(super) enum Cause {
     Addresses,
     Exemptions,
     Listing,
+    Export,
 }
 
 impl Cause {
-    pub(super) const ALL: [Self; 4] =
-        [Self::Leaks, Self::Addresses, Self::Exemptions, Self::Listing];
+    pub(super) const ALL: [Self; 5] =
+        [Self::Leaks, Self::Addresses, Self::Exemptions, Self::Listing, Self::Export];
 
-    pub(super) fn key(self, policy: &str, site: &SiteId) -> AlertKey {
-        let suffix = match self {
+    const fn suffix(self) -> &'static str {
+        match self {
             Self::Leaks => "",
             Self::Addresses => ", addresses",
             Self::Exemptions => ", exemptions",
             Self::Listing => ", listing",
-        };
-        AlertKey::new(DRIFT, Some(site.clone()), &format!("{policy}{suffix}"))
+            Self::Export => ", export",
+        }
     }
+
+    pub(super) fn key(self, policy: &str, site: &SiteId) -> AlertKey {
+        AlertKey::new(DRIFT, Some(site.clone()), &format!("{policy}{}", self.suffix()))
+    }
+
+    pub(super) fn is_of(self, key: &AlertKey) -> bool {
+        key.rule == DRIFT && key.key.ends_with(self.suffix())
+    }
+}
+
+/// The harm that rules can do if release 0.6.0 or an earlier one exported them.
+fn export_fault(deployed: &Deployed) -> Option<(Severity, &'static str)> {
+    let is_block = deployed.policy.content.target.finding.is_some();
+    Some(match deployed.format.map(|format| format.name) {
+        Some("aerleon-stateful") => (
+            Severity::High,
+            "its allowing rules override the firewall's own, and on a FortiGate it overwrote existing policies",
+        ),
+        _ if deployed.rules().spares_routers() => {
+            (Severity::High, "it drops VRRP and the routers' other protocols")
+        }
+        Some("nftables" | "suricata") if is_block => {
+            (Severity::High, "it leaves the offender's open connections working")
+        }
+        Some("cisco-acl") => {
+            (Severity::Medium, "its permits override the interface's own entries, if it had any")
+        }
+        None => {
+            (Severity::Medium, "its format is not known, and some formats overrode existing rules")
+        }
+        Some(_) => return None,
+    })
 }
 
 /// Forbidden conversations that were answered or reset after the confirmation.
@@ -200,6 +233,14 @@ impl Reporter<'_> {
         Some(alert)
     }
 
+    fn export(&self) -> Option<Alert> {
+        let is_loaded = self.deployed.is_uncorrected && !self.deployed.is_missing();
+        let (severity, fault) = is_loaded.then(|| export_fault(self.deployed))??;
+        let title =
+            format!("Export and load the {} again at {}: {fault}", self.subject(), self.site.id);
+        Some(self.alert(Cause::Export, severity, title))
+    }
+
     /// The gravest moves come first. Any move ends a patch's mitigation, which makes it at least medium.
     fn moves(&self, mut news: Vec<&Move>, is_mitigating: bool) -> Option<Alert> {
         news.sort_by_key(|one| std::cmp::Reverse(one.severity));
@@ -245,6 +286,7 @@ impl Report {
             (Cause::Leaks, leaks, Some(deployment.at)),
             (Cause::Exemptions, exemptions, Some(deployment.at)),
             (Cause::Listing, listing, None),
+            (Cause::Export, reporter.export(), None),
         ] {
             self.ended.extend(alert.is_none().then(|| reporter.ended(cause, as_of)));
             self.alerts.extend(alert);

@@ -8,7 +8,8 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Prefix, Protocol, Support, Verdict,
 };
 
-use super::grant::keep_answers;
+use super::grant::keep_written;
+use super::level::Level;
 use super::networks::is_network_policy;
 use super::roles::Derived;
 use super::services::EPHEMERAL;
@@ -48,9 +49,10 @@ pub fn learn(selector: Definition, histories: &[History<'_>]) -> Result<Draft, S
     Ok(Draft { definition, warnings, origin: "learned".to_owned(), ..Draft::default() })
 }
 
-/// Keeps people's answers, and the earlier bindings that still apply and were not learned anew, such as those of other sites.
+/// Keeps the entries that people wrote, and the earlier bindings that still apply and were not learned anew, such as those of other sites.
 pub fn keep_decisions(old: &Definition, new: &mut Definition) {
-    keep_answers(old, new);
+    let of_level = Level::of(old).own_entries();
+    keep_written(old, new, |entry| of_level.contains(entry));
     let mut used: BTreeSet<Peer> = new.entries.iter().map(|entry| entry.peer.clone()).collect();
     used.extend([Peer::role("dns"), Peer::role("ntp")]);
     for (site, bindings) in &old.bindings {

@@ -48,7 +48,9 @@ impl Level {
     /// The traffic that it blocks, for a person who compares the levels.
     pub const fn blocks(self) -> &'static str {
         match self {
-            Self::Contain => "only new SMB, NetBIOS, RPC, RDP, SSH, Telnet, WinRM and VNC",
+            Self::Contain => {
+                "only new SMB, NetBIOS, RPC, RDP, SSH, Telnet, WinRM and VNC, to the devices and from them to offices, guests and the internet"
+            }
             Self::Boundary => {
                 "new traffic with offices, guests, unknown networks and the internet, and new administration"
             }
@@ -94,8 +96,7 @@ impl Level {
     /// Replaces the entries of a policy's level with those of this one. `contain` drops the learned entries that it does not need.
     pub fn apply(self, definition: &mut Definition) {
         let former = Self::of(definition);
-        let replaced: Vec<_> =
-            former.entries().into_iter().chain(administration::denials()).collect();
+        let replaced = former.own_entries();
         definition.entries.retain(|entry| !replaced.contains(entry));
         if self == Self::Contain {
             keep_ransomware_paths(definition);
@@ -106,6 +107,11 @@ impl Level {
         let guesses: Vec<_> = definition.entries.extract_if(.., |entry| is_guess(entry)).collect();
         definition.entries.extend(self.entries());
         guesses.into_iter().for_each(|guess| push_after_denials(definition, guess));
+    }
+
+    /// The entries that it writes, or that precede a wide entry at any level.
+    pub(super) fn own_entries(self) -> Vec<Entry> {
+        self.entries().into_iter().chain(administration::denials()).collect()
     }
 
     fn entries(self) -> Vec<Entry> {

@@ -40,6 +40,7 @@ pub mod reach;
 pub mod resolve;
 pub mod review;
 mod roles;
+mod routing;
 pub mod rule_uses;
 pub mod ruleset;
 pub mod selection;

@@ -37,7 +37,7 @@ const RETIREMENT: &str = "policy-retirement";
 const OUTAGE: &str = ", outage";
 
 /// The first apply version with documents.
-const DOCUMENTS_VERSION: u16 = 4;
+pub(super) const DOCUMENTS_VERSION: u16 = 4;
 
 /// The policies that are watched at one site.
 #[derive(Default)]
@@ -352,7 +352,7 @@ impl Report {
                 is_new |= alert.detail.get("peers") != finding.detail.get("peers");
             }
             alert.at = alert.at.max(finding.last_seen.plus(Duration::from_nanos(1)));
-            is_new && alert.key.rule != RETIREMENT
+            is_new && alert.key.rule != RETIREMENT && !Cause::Export.is_of(&alert.key)
         });
     }
 }

@@ -8,6 +8,7 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Protocol, Verdict,
 };
 
+use super::grant::keep_written;
 use super::learn::add_entries;
 use super::resolve::resolve;
 use super::ruleset::Ruleset;
@@ -141,26 +142,69 @@ fn denials(advisory: &str, restriction: &Restriction, histories: &[History<'_>])
     }
 }
 
-/// Updates a patch for the sites of `histories`. Other sites keep their devices, peers and restricted ports.
+fn is_restriction(entry: &Entry) -> bool {
+    (entry.action, entry.direction, &entry.peer) == (Verdict::Deny, Direction::Inbound, &Peer::Any)
+}
+
+/// The denials to add to those that other sites have. All sites share a patch's entries, so its ports cannot change for one.
+fn shared_denials(
+    patch: &Draft,
+    restriction: &Restriction,
+    wanted: Vec<Entry>,
+) -> Result<Vec<Entry>, String> {
+    let known = Vec::from_iter(patch.definition.entries.iter().filter(|one| is_restriction(one)));
+    let has_ports = known.iter().all(|entry| entry.ports.is_some());
+    if matches!(restriction, Restriction::Reviewed) {
+        // A service may listen on further ports at this site.
+        return Ok(wanted.into_iter().filter(|entry| has_ports && entry.ports.is_some()).collect());
+    }
+    if known.iter().all(|one| wanted.contains(one)) && wanted.iter().all(|one| known.contains(&one))
+    {
+        return Ok(Vec::new());
+    }
+    let ports = BTreeSet::from_iter(known.iter().filter_map(|entry| entry.ports));
+    Err(format!(
+        "the patch restricts {} at {}, and all of its sites share that choice: create it for all sites to change the ports",
+        if has_ports { format!("the ports {}", sample(ports)) } else { "every port".to_owned() },
+        sample(patch.target.devices.keys())
+    ))
+}
+
+/// Updates a patch for the sites of `histories`. Other sites keep their devices, peers and restricted ports, and all keep
+/// the entries and known peers that people added.
 pub fn propose(
     mut patch: Draft,
     advisory: &str,
     restriction: &Restriction,
     histories: &[History<'_>],
-) -> Draft {
-    let Draft { definition, target, warnings, .. } = &mut patch;
+) -> Result<Draft, String> {
     let is_studied = |site: &str| histories.iter().any(|history| history.site.id.as_str() == site);
-    if target.devices.keys().all(|site| is_studied(site.as_str())) {
-        definition.entries.clear();
+    let mut denials = denials(advisory, restriction, histories);
+    let earlier = patch.definition.clone();
+    let is_anew = patch.target.devices.keys().all(|site| is_studied(site.as_str()));
+    if is_anew {
+        patch.definition.entries.clear();
+    } else {
+        denials = shared_denials(&patch, restriction, denials)?;
     }
-    definition.bindings.retain(|site, _| !is_studied(site));
-    for entry in denials(advisory, restriction, histories) {
+    let Draft { definition, target, warnings, .. } = &mut patch;
+    let is_learned = |peer: &Peer| {
+        earlier.entries.iter().any(|entry| entry.peer == *peer && entry.support.is_some())
+    };
+    for (_, roles) in definition.bindings.iter_mut().filter(|(site, _)| is_studied(site)) {
+        roles.retain(|peer, _| !is_learned(peer));
+    }
+    for entry in denials {
         if !definition.entries.contains(&entry) {
             definition.entries.push(entry);
         }
     }
     definition.draft = true;
     admit_known_peers(definition, histories);
+    if is_anew {
+        let known = Entry::new(Verdict::Allow, Direction::Inbound, Peer::role(KNOWN_PEERS));
+        keep_written(&earlier, definition, |entry| is_restriction(entry) || *entry == known);
+    }
     warnings.clear();
     for history in histories {
         target.devices.insert(history.site.id.clone(), history.subjects.iter().copied().collect());
@@ -182,7 +226,7 @@ pub fn propose(
         target.not_covered.insert(0, "Other ports. A named service may explain only some of the CVEs; --all-ports restricts every port.".to_owned());
     }
     target.advisory = Some(advisory.to_owned());
-    Draft { origin: "proposed from traffic".to_owned(), ..patch }
+    Ok(Draft { origin: "proposed from traffic".to_owned(), ..patch })
 }
 
 /// Puts entries before a definition's denials, for the inbound services that were answered and those that follow from a protocol.
@@ -192,8 +236,8 @@ pub(super) fn admit_known_peers(definition: &mut Definition, histories: &[Histor
         (one.answered || one.direction == Direction::Outbound)
             && !history.site.suspicions.is_attacker(one.peer_ip())
     });
-    let (mut allowed, denied): (Vec<_>, Vec<_>) =
-        definition.entries.drain(..).partition(|entry| entry.action == Verdict::Allow);
+    let (denied, mut allowed): (Vec<_>, Vec<_>) =
+        definition.entries.drain(..).partition(is_restriction);
     let is_denied = |entry: &Entry| {
         denied.iter().any(|denial| {
             denial.direction == entry.direction

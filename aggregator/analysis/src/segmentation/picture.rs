@@ -33,6 +33,8 @@ pub struct Group {
     pub place: String,
     /// The devices were seen to exchange this traffic.
     pub is_learned: bool,
+    /// Whole networks may use a path of ransomware to the devices.
+    pub is_wide_open: bool,
     /// The names of its members.
     pub members: Vec<String>,
 }
@@ -203,6 +205,7 @@ fn group(direction: Option<Direction>, parties: &[&Party], detail: &str) -> Grou
         detail: detail.to_owned(),
         place: place(kind, parties.iter().filter_map(|one| one.network.as_deref())),
         is_learned: false,
+        is_wide_open: false,
         members: parties.iter().map(|one| one.name.clone()).collect(),
     }
 }
@@ -211,15 +214,34 @@ fn services<'a>(columns: impl Iterator<Item = &'a Column>, most: usize) -> Strin
     sample_of(columns.flat_map(|column| &column.services).collect::<BTreeSet<_>>(), most)
 }
 
-/// A group with any port but administration. It names the closed services that some members may use all the same.
+/// The access of a group with most ports, given the administration services that all of its members may use.
+fn wide_detail(direction: Direction, shared: &[&Column]) -> String {
+    let of = |kind| shared.iter().copied().filter(move |column| column.kind == kind);
+    let has = |kind| of(kind).next().is_some();
+    match () {
+        () if has(Kind::RansomwarePaths) => {
+            format!("Most ports, including {}", services(of(Kind::RansomwarePaths), SERVICES_MAX))
+        }
+        () if has(Kind::Administration) => {
+            "Any port but file sharing and remote control".to_owned()
+        }
+        () if has(Kind::Web) && direction == Direction::Inbound => {
+            "Any port but administration, and the devices' web ports".to_owned()
+        }
+        () => "Any port but administration".to_owned(),
+    }
+}
+
+/// A group with most ports. It names the closed services that some members may use all the same.
 fn wide_group(reach: &Reach, direction: Direction, parties: &[&Party]) -> Group {
-    let closed = reach.filtered(direction).filter(|column| {
-        let is_open_to_all =
-            |party: &&Party| party.uses(column) || party.addresses.only(column.family).is_empty();
-        column.kind != Kind::Other && !parties.iter().all(is_open_to_all)
+    let is_absent =
+        |party: &&Party, column: &Column| party.addresses.only(column.family).is_empty();
+    let sensitive = reach.filtered(direction).filter(|column| {
+        column.kind != Kind::Other && !parties.iter().all(|party| is_absent(party, column))
     });
-    let closed: Vec<_> = closed.collect();
-    let mut group = group(Some(direction), parties, "Any port but administration");
+    let (shared, closed): (Vec<_>, Vec<_>) = sensitive
+        .partition(|column| parties.iter().all(|one| one.uses(column) || is_absent(one, column)));
+    let mut group = group(Some(direction), parties, &wide_detail(direction, &shared));
     let mut privileged = Vec::new();
     for (party, member) in parties.iter().zip(&mut group.members) {
         let further = || closed.iter().copied().filter(|one| party.uses(one));
@@ -284,6 +306,7 @@ fn learned(
             counted(users.len() as u64, "device")
         ),
         is_learned: true,
+        is_wide_open: false,
         members,
     };
     (!peers.is_empty()).then(|| (group, addresses.into_iter().collect()))
@@ -309,7 +332,8 @@ fn allowed(
         }
     }
     let is_exempt = |party: &&Party| !party.addresses.intersection(&history.site.exempt).is_empty();
-    let groups = by_access.into_iter().map(|(access, members)| match access {
+    let wide: AddressSet = reach.filtered(direction).flat_map(Column::wide_networks).collect();
+    let describe = |access, members: Vec<&Party>| match access {
         Access::EveryPort if members.iter().all(is_exempt) => {
             group(Some(direction), &members, "Never blocked")
         }
@@ -320,8 +344,14 @@ fn allowed(
             let open = columns.filter(|column| members.iter().any(|one| one.uses(column)));
             group(Some(direction), &members, &format!("Only {}", services(open, SERVICES_MAX)))
         }
+    };
+    let groups = by_access.into_iter().map(|(access, members)| {
+        let is_wide_open = members.iter().any(|one| !one.addresses.intersection(&wide).is_empty());
+        Group { is_wide_open, ..describe(access, members) }
     });
-    learned.into_iter().chain(groups).collect()
+    let mut groups = Vec::from_iter(learned.into_iter().chain(groups));
+    groups.sort_by_key(|group| !group.is_wide_open);
+    groups
 }
 
 fn cut_off(reach: &Reach, parties: &[Party]) -> Vec<Group> {
@@ -349,6 +379,7 @@ fn cut_off(reach: &Reach, parties: &[Party]) -> Vec<Group> {
         detail: "Such as file sharing and remote desktop".to_owned(),
         place: String::new(),
         is_learned: false,
+        is_wide_open: false,
         members: services.iter().map(ToString::to_string).collect(),
     }));
     groups

@@ -99,6 +99,14 @@ impl Column {
     pub(super) fn is_general(&self) -> bool {
         self.services.contains(&Service::UNNAMED)
     }
+
+    /// The networks of a site's size or more that may use a path of ransomware to the devices.
+    pub(super) fn wide_networks(&self) -> Vec<Prefix> {
+        let is_path = (self.direction, self.kind) == (Direction::Inbound, Kind::RansomwarePaths);
+        let mut open = if is_path { self.open.prefixes() } else { Vec::new() };
+        open.retain(|prefix| prefix.0.prefix_len() <= self.family.choose(16, 48));
+        open
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

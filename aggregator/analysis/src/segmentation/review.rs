@@ -14,14 +14,17 @@ use super::ipv6::{self, Cover};
 use super::learn::add_entries;
 use super::level::Level;
 use super::needs::{self, Assessed, Status};
-use super::reach::{Reach, Service, Subject};
+use super::networks::exceptions_role;
+use super::reach::{Column, Reach, Service, Subject};
 use super::resolve::resolve;
 use super::roles::Derived;
-use super::ruleset::Ruleset;
+use super::ruleset::{Ruleset, addresses_of};
+use super::sample;
 use super::simulate::replay;
 use super::site::Site;
 use super::traffic::{Distrust, History};
 use super::warnings::{Kind, Warning};
+use crate::host_kinds::is_care_device;
 use crate::rulesets::FORMATS;
 
 #[derive(Debug)]
@@ -83,7 +86,9 @@ impl Review {
             moving,
             reach,
         };
-        review.warnings = review.address_warnings(resolution, history);
+        review.warnings.extend(wide_open(&review.reach));
+        review.warnings.extend(excepted_equipment(resolution, history.site));
+        review.warnings.extend(review.address_warnings(resolution, history));
         review.warnings.extend(match level {
             Level::Boundary => review.boundary_warnings(history),
             Level::Contain => contain_warnings(resolution),
@@ -143,6 +148,23 @@ impl Review {
     }
 }
 
+fn wide_open(reach: &Reach) -> Option<Warning> {
+    let columns = || reach.columns.iter().filter(|column| !column.wide_networks().is_empty());
+    let networks: AddressSet = columns().flat_map(Column::wide_networks).collect();
+    let callers = match networks.intersection(&reach.external).is_empty() {
+        true => sample(networks.prefixes()),
+        false => "parts or all of the internet".to_owned(),
+    };
+    Kind::WideOpen(callers).about(BTreeSet::from_iter(columns().flat_map(|one| &one.services)))
+}
+
+fn excepted_equipment(resolution: &Resolution, site: &Site) -> Option<Warning> {
+    let exceptions = addresses_of(&exceptions_role(), resolution).without(&site.exempt);
+    let devices = site.hosts.values().filter(|host| is_care_device(&host.device));
+    let excepted = devices.flat_map(|host| &host.addresses).filter(|ip| exceptions.contains(**ip));
+    Kind::ExceptedEquipment.about(excepted.map(|ip| labelled(site, *ip)))
+}
+
 fn contain_warnings(resolution: &Resolution) -> Vec<Warning> {
     let offices = resolution.peers.get(&Derived::OfficeZones.peer());
     let unzoned = offices.is_none_or(Vec::is_empty).then(|| Kind::NoOfficeZone.alone());
@@ -174,7 +196,7 @@ fn other_hosts(history: &History<'_>, Prefix(network): Prefix) -> Vec<String> {
 }
 
 /// An address, followed by its holder's name if it has one.
-fn labelled(site: &Site, ip: IpAddr) -> String {
+pub(super) fn labelled(site: &Site, ip: IpAddr) -> String {
     match site.name_at(ip) {
         name if name == ip.to_string() => name,
         name => format!("{ip} {name}"),

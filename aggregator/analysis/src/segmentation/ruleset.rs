@@ -12,15 +12,18 @@ use wardmesh_domain::state::resources::segmentation::{
 use super::addresses::AddressSet;
 use super::roles::Derived;
 use super::traffic::Conversation;
-use super::{ipv6, networks};
+use super::{ipv6, networks, routing};
 
 /// Roles that every site has.
 pub(crate) const DNS: &str = "dns";
 pub(crate) const NTP: &str = "ntp";
 pub(crate) const DO_NOT_BLOCK: &str = "do-not-block";
 
-pub(super) const DHCP: Ports = Ports { first: 67, last: 68 };
-pub(super) const DHCPV6: Ports = Ports { first: 546, last: 547 };
+/// Labels the rules that let a network's routers hear each other.
+const ROUTERS: &str = "own-routers";
+
+pub(crate) const DHCP: Ports = Ports { first: 67, last: 68 };
+pub(crate) const DHCPV6: Ports = Ports { first: 546, last: 547 };
 
 const IGMP: Protocol = Protocol::new(2);
 
@@ -183,7 +186,34 @@ impl Ruleset {
         let devices = networks::frozen(resolution).unwrap_or_else(|| {
             addresses.chain(ipv6::prefixes(resolution).iter().copied()).collect()
         });
-        Self { devices, rules, allows_igmp }
+        let mut ruleset = Self { devices, rules, allows_igmp };
+        let routers = ruleset.routers_rules(resolution);
+        ruleset.rules.splice(..0, routers);
+        ruleset
+    }
+
+    /// The rules that allow the routers' own protocols, as far as these rules would block them.
+    fn routers_rules(&self, resolution: &Resolution) -> Vec<Rule> {
+        let mut rules = Vec::new();
+        for direction in Direction::BOTH {
+            let peers = routing::peers(resolution, direction);
+            for (protocol, ports) in routing::SERVICES.into_iter().filter(|_| !peers.is_empty()) {
+                let blocked =
+                    self.blocked_peers(direction, protocol, ports.map_or(0, |one| one.first));
+                let entry = Entry::new(Verdict::Allow, direction, Peer::role(ROUTERS));
+                rules.push(Rule {
+                    entry: entry.on(protocol, ports),
+                    peers: peers.intersection(&blocked),
+                });
+            }
+        }
+        rules.retain(|rule| !rule.peers.is_empty());
+        rules
+    }
+
+    /// Whether the policy's own entries would cut its networks' routers off from each other.
+    pub(super) fn spares_routers(&self) -> bool {
+        self.entries().any(|entry| entry.peer == Peer::role(ROUTERS))
     }
 
     pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
@@ -362,6 +392,7 @@ impl Ruleset {
             // DHCP is allowed by its destination port in both directions, and a group sends no reply.
             let has_replies = !rule.is_dhcp()
                 && entry.peer != Peer::Network(MULTICAST_GROUPS)
+                && entry.peer != Peer::role(ROUTERS)
                 && Derived::of(&entry.peer) != Some(Derived::Multicast);
             let peers = peers.without(&denied);
             if entry.action == Verdict::Allow

@@ -524,7 +524,7 @@ impl Site {
     }
 
     /// A far host is named by its address, because this site's readers get the text.
-    pub(crate) fn name(&self, device: DeviceId) -> String {
+    pub fn name(&self, device: DeviceId) -> String {
         match self.addresses(device).first().filter(|_| !self.has(device)) {
             Some(ip) => ip.to_string(),
             None => self.summary(device).map_or_else(|| device.to_string(), |summary| summary.name),

@@ -1,5 +1,6 @@
-//! The stamp of a blocking export, and the search for it in the listing of a router or firewall.
+//! The stamp by which loaded rules are recognised: a digest of their content, with their format and mode.
 
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 
 use data_encoding::HEXLOWER;
@@ -9,11 +10,14 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::resources::segmentation::{Peer, Prefix, Resolution, Revision};
 
 use super::addresses::AddressSet;
+use crate::rulesets::Format;
 
 /// Marks a simulation whose exports have a stamp. An approval without it keeps its exports unchanged.
 const MARK: Peer = Peer::Network(Prefix(IpNet::new_assert(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 32)));
 
+const PREFIX: &str = "wardmesh-";
 const DIGEST_BYTES: usize = 8;
+const MONITOR: &str = "-monitor";
 
 pub(super) fn mark(resolution: &mut Resolution) {
     resolution.peers.insert(MARK, Vec::new());
@@ -28,7 +32,10 @@ pub fn of(
     approved: &Resolution,
     limits: &[Prefix],
 ) -> Option<String> {
-    approved.peers.get(&MARK)?;
+    approved.peers.contains_key(&MARK).then(|| digest(policy, site, approved, limits))
+}
+
+fn digest(policy: &Revision, site: &SiteId, approved: &Resolution, limits: &[Prefix]) -> String {
     let mut digest = Sha256::new();
     let mut add = |line: String| digest.update(line + "\n");
     let definition = &policy.content.definition;
@@ -41,70 +48,68 @@ pub fn of(
     for prefix in AddressSet::from_iter(limits.iter().copied()).prefixes() {
         add(format!("limit {prefix}"));
     }
-    Some(format!("wardmesh-{}", HEXLOWER.encode(&digest.finalize()[..DIGEST_BYTES])))
+    format!("{PREFIX}{}", HEXLOWER.encode(&digest.finalize()[..DIGEST_BYTES]))
 }
 
-fn is_comment(line: &str) -> bool {
-    line.starts_with(['#', '!'])
+/// The digest of a revision's monitoring rules at a site. They follow the traffic, so it holds no address.
+pub fn of_monitoring(policy: &Revision, site: &SiteId) -> String {
+    digest(policy, site, &Resolution::default(), &[])
 }
 
-/// Refuses a text that cannot show which rules are in force. Suricata has no listing but its rule files.
-pub fn check_listing(listing: &str) -> Result<(), &'static str> {
-    let lines = || listing.lines().map(str::trim);
-    let is_title =
-        |line: &str| is_comment(line) && line.contains(" Wardmesh ") && line.contains(", mode ");
-    if listing.trim_start().starts_with("{\"nftables\"") {
-        return Err(
-            "nft's JSON does not always show a dormant table: give the output of 'nft list ruleset'",
-        );
-    }
-    if lines().any(is_title) && !lines().any(|line| line.contains("(msg:\"WARDMESH ")) {
-        return Err(
-            "this is the export, which does not show what is loaded: give the equipment's own listing, such as the output of 'nft list ruleset'",
-        );
-    }
-    Ok(())
+/// One of the rules or lists of an export, which equipment can hold without the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Part {
+    /// From 1.
+    pub number: usize,
+    pub count: usize,
 }
 
-/// Whether a listing has a stamp outside its comments and outside dormant nftables tables.
-pub fn is_in(listing: &str, stamp: &str) -> bool {
-    let mut is_dormant = false;
-    listing.lines().map(str::trim).any(|line| {
-        if line.starts_with("table ") {
-            is_dormant = false;
-        }
-        is_dormant |= line.starts_with("flags ") && line.contains("dormant");
-        !is_dormant && !is_comment(line) && line.contains(stamp)
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const STAMP: &str = "wardmesh-0123456789abcdef";
-
-    fn table(flags: &str) -> String {
-        format!(
-            "table inet wards {{\n{flags}\tchain forward {{\n\t\tcounter packets 0 bytes 0 comment \"{STAMP}\"\n\t}}\n}}\n"
-        )
+impl Part {
+    pub(crate) fn all(count: usize) -> impl Iterator<Item = Self> {
+        (1..=count).map(move |number| Self { number, count })
     }
 
-    #[test]
-    fn only_a_rule_in_force_shows_the_stamp() {
-        let dormant = "table inet other {\n\tflags dormant\n}\n";
-        for (listing, is_loaded) in [
-            (table(""), true),
-            (table("").replace('\n', "\r\n"), true),
-            (format!("{dormant}{}{dormant}", table("")), true),
-            (table("\tflags dormant\n"), false),
-            (table("").replace("0123", "3210"), false),
-            (format!("ip access-list extended wards\n remark {STAMP}\n"), true),
-            (format!("# drop tcp any any -> any 22 (metadata:wardmesh_stamp {STAMP};)"), false),
-            (String::new(), false),
-        ] {
-            assert_eq!(check_listing(&listing), Ok(()));
-            assert_eq!(is_in(&listing, STAMP), is_loaded, "{listing}");
-        }
+    fn read(text: &str) -> Option<Self> {
+        let (number, count) = text.split_once("of")?;
+        let part = Self { number: number.parse().ok()?, count: count.parse().ok()? };
+        (1..=part.count).contains(&part.number).then_some(part)
+    }
+}
+
+/// A digest as it stands in the rules, such as `wardmesh-5d1f0c2ab9e47733-cisco-acl-monitor-1of2`.
+#[derive(Clone)]
+pub struct Stamp {
+    pub digest: String,
+    /// `None` in the rules that release 0.6.0 exported.
+    pub format: Option<Format>,
+    pub is_monitoring: bool,
+    pub part: Option<Part>,
+}
+
+impl Stamp {
+    /// `None` for any other word.
+    pub(crate) fn read(word: &str) -> Option<Self> {
+        let length = PREFIX.len() + 2 * DIGEST_BYTES;
+        let (digest, rest) = word.split_at_checked(length).filter(|_| word.starts_with(PREFIX))?;
+        let (rest, part) = match rest.rsplit_once('-').map(|(rest, last)| (rest, Part::read(last)))
+        {
+            Some((rest, part @ Some(_))) => (rest, part),
+            _ => (rest, None),
+        };
+        let name = rest.strip_suffix(MONITOR).unwrap_or(rest);
+        let format = match name {
+            "" => None,
+            _ => Some(name.strip_prefix('-')?.parse().ok()?),
+        };
+        Some(Self { digest: digest.to_owned(), format, is_monitoring: name != rest, part })
+    }
+}
+
+impl fmt::Display for Stamp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.digest)?;
+        self.format.iter().try_for_each(|format| write!(f, "-{}", format.name))?;
+        f.write_str(if self.is_monitoring { MONITOR } else { "" })?;
+        self.part.iter().try_for_each(|Part { number, count }| write!(f, "-{number}of{count}"))
     }
 }

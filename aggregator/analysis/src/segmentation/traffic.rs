@@ -19,11 +19,13 @@ use super::administration;
 use super::care::Care;
 use super::outage::{Silence, Silences};
 use super::reach::Service;
+use super::routing;
 use super::sample;
 use super::selection::{OwnServers, Selection, is_personal, may_be_equipment};
 use super::services::{INFRASTRUCTURE, is_group};
 use super::site::{Devices, Site};
 use super::survey::Survey;
+use super::warnings::SHORT_HISTORY;
 use crate::host_kinds::is_a;
 
 /// The history that a policy should be learned from and proven on.
@@ -275,6 +277,12 @@ impl Traffic {
         };
         for (key, totals) in &self.totals {
             let Key { initiator, responder, protocol, port, answered, is_probe } = *key;
+            // A covered network's routers talk to each other whatever its policy says.
+            let is_on_link = responder.ip.is_multicast()
+                || included(initiator).is_some() && included(responder).is_some();
+            if selection.networks().is_some() && is_on_link && routing::is_routing(protocol, port) {
+                continue;
+            }
             let is_logon = administration::is_logon(protocol, port);
             let is_computer = |device, other: End| {
                 selection.is_bystander(site, device)
@@ -418,7 +426,7 @@ impl Conversation {
     }
 
     /// `tcp 104 to 10.0.0.5`.
-    pub(super) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let port =
             if self.protocol.has_ports() { format!(" {}", self.port) } else { String::new() };
         format!("{}{port} {} {}", self.protocol, self.direction.order("to", "from").0, self.peer.ip)
@@ -552,7 +560,7 @@ impl<'a> History<'a> {
                 "No data: no traffic of these devices was recorded at {site} in this period."
             )),
             days @ ..RECOMMENDED_DAYS => spots.push(format!(
-                "Short history at {site}: {days} of the recommended {RECOMMENDED_DAYS} days. \
+                "{SHORT_HISTORY}{site}: {days} of the recommended {RECOMMENDED_DAYS} days. \
                 Ask about standby servers, drug library updates, vendor service and rare alarms."
             )),
             _ => {}

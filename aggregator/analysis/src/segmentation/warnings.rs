@@ -10,6 +10,9 @@ use super::{sample, sample_of};
 /// Follows [`FORECAST_MARK`] in the sentence of an open need, and precedes its name. This is a stored format.
 const OPEN_NEED: &str = "Open need ";
 
+/// Begins the sentence about too few days of traffic. This is a stored format.
+pub(super) const SHORT_HISTORY: &str = "Short history at ";
+
 /// The hosts that a sentence about admitted hosts names.
 const NAMED_MAX: usize = 64;
 
@@ -38,6 +41,9 @@ pub enum Kind {
     NewNetwork,
     FirstStep,
     NoOfficeZone,
+    /// With the networks that may use its services.
+    WideOpen(String),
+    ExceptedEquipment,
 }
 
 #[derive(Clone, Debug)]
@@ -57,6 +63,8 @@ pub enum Sentence<'a> {
     },
     /// Another part of the forecast.
     Forecast,
+    /// The simulation had fewer days of traffic than recommended.
+    ShortHistory,
     Other,
 }
 
@@ -102,6 +110,8 @@ impl Kind {
             Self::NewNetwork => ("new-network", "Boundary: ", "A new ward needs a zone and a new export"),
             Self::FirstStep => ("first-step", "Contain: ", "This is a first step: other ports stay open"),
             Self::NoOfficeZone => ("no-office-zone", "Contain: ", "No network has the zone office or guest"),
+            Self::WideOpen(_) => ("wide-open", "", "Whole networks may log on to the devices"),
+            Self::ExceptedEquipment => ("excepted-equipment", "", "Some exceptions are medical equipment, which stays unprotected"),
         };
         Label { name, mark, headline }
     }
@@ -116,6 +126,11 @@ impl Warning {
         self.kind.label().headline
     }
 
+    /// Whether the rules leave open what they are meant to close.
+    pub const fn is_severe(&self) -> bool {
+        matches!(self.kind, Kind::WideOpen(_) | Kind::ExceptedEquipment)
+    }
+
     /// Whether the approval asks about it.
     pub const fn is_question(&self) -> bool {
         matches!(self.kind, Kind::OpenNeed(_) | Kind::LimitedNetwork(..))
@@ -128,6 +143,9 @@ impl Warning {
 
     /// Reads a stored sentence back. Nothing else may depend on its words.
     pub fn read(sentence: &str) -> Sentence<'_> {
+        if sentence.starts_with(SHORT_HISTORY) {
+            return Sentence::ShortHistory;
+        }
         let Some(text) = sentence.strip_prefix(FORECAST_MARK) else { return Sentence::Other };
         match text.strip_prefix(OPEN_NEED).and_then(|rest| rest.split_once(": ")) {
             Some((name, question)) => Sentence::OpenNeed { name, question },
@@ -204,6 +222,12 @@ impl Warning {
             Kind::NoOfficeZone => format!(
                 "No network at {site} has the zone 'office' or 'guest', so the devices may still call every internal host on the closed ports."
             ),
+            Kind::WideOpen(networks) => format!(
+                "At {site}, every host in {networks} may open {some} to the devices. Ransomware spreads this way: allow single hosts instead."
+            ),
+            Kind::ExceptedEquipment => format!(
+                "These exceptions at {site} are medical equipment, and no rule protects them: {many}. Except only computers."
+            ),
         }
     }
 }
@@ -238,7 +262,9 @@ mod tests {
             Kind::NetworksWithoutZone => Kind::NewNetwork,
             Kind::NewNetwork => Kind::FirstStep,
             Kind::FirstStep => Kind::NoOfficeZone,
-            Kind::NoOfficeZone => return None,
+            Kind::NoOfficeZone => Kind::WideOpen("the internet".to_owned()),
+            Kind::WideOpen(_) => Kind::ExceptedEquipment,
+            Kind::ExceptedEquipment => return None,
         })
     }
 
@@ -257,6 +283,7 @@ mod tests {
                 }
                 (Sentence::OpenNeed { .. }, _) | (_, Kind::OpenNeed(_)) => panic!("{sentence}"),
                 (Sentence::Forecast, _) => _ = forecast.insert(warning.name()),
+                (Sentence::ShortHistory, _) => panic!("{sentence}"),
                 (Sentence::Other, _) => {}
             }
         }
@@ -277,5 +304,7 @@ mod tests {
             "Forecast: Open need alarms: Do they send alarms? The rules at a may block that.";
         let question = "Do they send alarms? The rules at a may block that.";
         assert_eq!(Warning::read(stored), Sentence::OpenNeed { name: "alarms", question });
+        let stored = "Short history at a: 1 of the recommended 14 days. Ask about standby servers.";
+        assert_eq!(Warning::read(stored), Sentence::ShortHistory);
     }
 }

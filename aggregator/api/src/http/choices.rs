@@ -63,7 +63,7 @@ choices! {
     FlowOrders = ["time", "bytes"];
     ActionOrders = ["reduction", "urgency"], default "reduction";
     Ratings = wardmesh_analysis::advisories::Rating::ALL.map(|one| one.1);
-    PolicyLevels = wardmesh_analysis::segmentation::level::Level::WITH_CONTAIN.map(|one| one.as_str()), default "services";
+    PolicyLevels = wardmesh_analysis::segmentation::level::Level::WITH_CONTAIN.map(|one| one.as_str()), default "contain";
     NeedAnswerWords = wardmesh_analysis::segmentation::answers::NEED_ANSWERS;
     Assessments = device_filter::ASSESSMENTS;
     Groupings = ["software"];

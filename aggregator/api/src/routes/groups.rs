@@ -1,5 +1,6 @@
 //! `/groups`: device groups, which firewalls and NAC servers fetch as feeds.
 
+use axum::http::HeaderMap;
 use sha2::{Digest, Sha256};
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::resources::segmentation::{DeviceGroup, GroupChange, GroupSettings};
@@ -47,8 +48,12 @@ struct GroupView {
     joining: Option<usize>,
     /// A filter's medical devices that no longer match and are still listed.
     leaving: Option<usize>,
+    /// Why the feed answers an error, if its policy has no approval at the site.
+    problem: Option<String>,
     /// Path of the feed.
     feed: String,
+    /// Its whole address. It starts with `http.public_url`, or else with the address at which the node was asked.
+    feed_url: String,
     /// Expiry time of the token.
     until: String,
     /// Time of the latest fetch with the group's token, accurate to ten minutes.
@@ -73,8 +78,41 @@ const fn notice(settings: &GroupSettings) -> &'static str {
     }
 }
 
+fn problem(settings: &GroupSettings, view: &View<'_>) -> Option<String> {
+    let (name, site) = settings.policy.as_ref().zip(settings.site.as_ref())?;
+    let rollout = view.rollout(name, site);
+    let is_approved = rollout.is_some_and(|one| view.standing_approval(name, &one).is_some());
+    (!is_approved).then(|| {
+        format!("'{name}' is not approved at {site}, so the feed fails and the firewall keeps its last list")
+    })
+}
+
+/// A filter as a query string. Text in the filter language has a colon or a space before any equals sign.
+fn as_query(filter: &str) -> String {
+    let name = filter.split(['=', ':', ' ']).next().unwrap_or_default();
+    match filter.is_empty() || filter[name.len()..].starts_with('=') {
+        true => filter.to_owned(),
+        false => url::form_urlencoded::Serializer::new(String::new())
+            .append_pair("filter", filter)
+            .finish(),
+    }
+}
+
+/// Refuses a misspelt class or rule, which would leave a group empty.
+async fn check_keywords(api: &Api, asked: &Asked, query: &str) -> Result<(), Problem> {
+    let mut terms = stored_terms(Listing::Devices, query);
+    for (_, class) in
+        url::form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name == "class")
+    {
+        terms.extend(stored_terms(Listing::Devices, &as_query(&format!("class:{class}"))));
+    }
+    Ok(api.check_keywords(asked, &terms, "/filter").await?)
+}
+
 impl GroupView {
-    fn of(group: &DeviceGroup, now: Timestamp) -> Self {
+    fn of(group: &DeviceGroup, view: &View<'_>, origin: &str) -> Self {
+        let now = view.at();
+        let feed = format!("/api/v1/groups/{}/feed", group.settings.name);
         let (settings, members) = (&group.settings, || group.members.values());
         let of_filter = |count: usize| settings.policy.is_none().then_some(count);
         Self {
@@ -91,7 +129,9 @@ impl GroupView {
             leaving: of_filter(
                 members().filter(|one| one.is_listed(now) && one.leaves_at.is_some()).count(),
             ),
-            feed: format!("/api/v1/groups/{}/feed", settings.name),
+            problem: problem(settings, view),
+            feed_url: format!("{origin}{feed}"),
+            feed,
             until: time(settings.until),
             fetched_at: group.fetched.as_ref().map(|(at, _)| time(*at)),
             fetched_by: group.fetched.as_ref().map(|(_, address)| address.clone()),
@@ -112,13 +152,14 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<DeviceGroup, Problem> {
 #[describe(tag = "policies", operation_id = "list_groups",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<GroupView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list(api: Api, headers: HeaderMap, request: ListRequest) -> Reply {
+    let origin = api.console_origin(&headers);
     let view = api.view(&request.asked);
     request.answer(
         &view,
         view.device_groups(),
         |one| one.settings.name.as_bytes().to_vec(),
-        |one| GroupView::of(one, view.at()),
+        |one| GroupView::of(one, &view, &origin),
     )
 }
 
@@ -132,8 +173,8 @@ struct NewGroup {
     site: Option<String>,
     /// Name of a policy or patch that is approved at the site.
     policy: Option<String>,
-    /// Filters of `GET /devices`, as a query string.
-    #[schema(example = "class=infusion-pump&risk=high")]
+    /// Terms of the filter language, or filters of `GET /devices` as a query string.
+    #[schema(example = "class:infusion-pump risk:high")]
     filter: Option<String>,
     /// Token lifetime; by default 365 days.
     ttl: Option<String>,
@@ -171,11 +212,15 @@ async fn commit(api: &Api, asked: &Asked, change: GroupChange, why: &str) -> Res
 fn answer(
     api: &Api,
     asked: &Asked,
+    headers: &HeaderMap,
     name: &str,
     token: Option<String>,
 ) -> Result<Json<GroupView>, Problem> {
     let group = find(api, asked, name)?;
-    Ok(Json(GroupView { token, ..GroupView::of(&group, api.view(asked).at()) }))
+    Ok(Json(GroupView {
+        token,
+        ..GroupView::of(&group, &api.view(asked), &api.console_origin(headers))
+    }))
 }
 
 /// Create a device group and its token
@@ -184,7 +229,7 @@ fn answer(
 #[describe(tag = "policies", operation_id = "create_group",
     request_body = NewGroup,
     responses((status = 201, body = GroupView)))]
-async fn create(api: Api, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
+async fn create(api: Api, headers: HeaderMap, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
     let is_plain =
         new.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     if !is_plain || !(1..=NAME_LENGTH_MAX).contains(&new.name.len()) {
@@ -193,9 +238,9 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
             format!("'name' must have 1 to {NAME_LENGTH_MAX} letters, digits, '-' or '_'"),
         ));
     }
-    let filter = new.filter.unwrap_or_default();
+    let filter = as_query(new.filter.unwrap_or_default().trim());
     api.view(&asked).check_storable(Listing::Devices, &filter)?;
-    api.check_keywords(&asked, &stored_terms(Listing::Devices, &filter), "/filter").await?;
+    check_keywords(&api, &asked, &filter).await?;
     match (&new.policy, filter.len(), &new.site) {
         (Some(_), 1.., _) | (None, 0, _) => {
             return Err(Problem::field("", "exactly one of 'policy' and 'filter' is required"));
@@ -228,7 +273,8 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
         members::store(&api, &asked, &new.name, evaluated.changes, None).await?.unwrap_or(index);
     Ok(applied_at(
         index,
-        (StatusCode::CREATED, answer(&api, &asked, &new.name, Some(token))?).into_response(),
+        (StatusCode::CREATED, answer(&api, &asked, &headers, &new.name, Some(token))?)
+            .into_response(),
     ))
 }
 
@@ -252,6 +298,7 @@ struct RenewGroup {
 async fn renew(
     api: Api,
     Path(name): Path<String>,
+    headers: HeaderMap,
     asked: Asked,
     Body(new): Body<RenewGroup>,
 ) -> Reply {
@@ -261,7 +308,7 @@ async fn renew(
     let (token, hash) = new.rotate.then(new_token).transpose()?.unzip();
     let settings = GroupSettings { hash: hash.unwrap_or(old.hash), until, ..old };
     let index = commit(&api, &asked, GroupChange::Renew(settings), &new.reason).await?;
-    Ok(applied_at(index, answer(&api, &asked, &name, token)?.into_response()))
+    Ok(applied_at(index, answer(&api, &asked, &headers, &name, token)?.into_response()))
 }
 
 /// Delete a device group and revoke its token

@@ -33,7 +33,7 @@ impl Tone {
             }
             "current" | "deployed" | "vendor_fix" | "done" | "allowed" => Self::Good,
             "needs-enrolment" => Self::Medium,
-            "simulated" | "watching" | "invited" => Self::Info,
+            "simulated" | "monitoring" | "watching" | "invited" => Self::Info,
             _ => Self::Neutral,
         }
     }

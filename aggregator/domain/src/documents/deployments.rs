@@ -69,3 +69,33 @@ impl Kind for RuleCoverage {
     const NAME: &str = "rule-coverage";
     const VERSION: u16 = 1;
 }
+
+/// Rules that only count or log are loaded. They protect nothing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RuleMonitoring {
+    /// The revision that they were exported from.
+    pub revision: u64,
+    /// The name of their format.
+    pub format: String,
+}
+
+record!(RuleMonitoring { revision, format });
+
+impl Kind for RuleMonitoring {
+    const NAME: &str = "rule-monitoring";
+    const VERSION: u16 = 1;
+}
+
+/// The confirmed rules were exported after release 0.6.0, whose exports could open a network or miss a block's sessions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CorrectedExport {
+    /// The revision that was confirmed.
+    pub revision: u64,
+}
+
+record!(CorrectedExport { revision });
+
+impl Kind for CorrectedExport {
+    const NAME: &str = "corrected-export";
+    const VERSION: u16 = 1;
+}

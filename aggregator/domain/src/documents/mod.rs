@@ -41,7 +41,7 @@ pub use answers::NeedAnswers;
 pub use approvers::Approvers;
 pub use backup::{BackupSchedule, LatestBackup};
 pub use deadlines::Deadlines;
-pub use deployments::{EarlierApproval, RuleCheck, RuleCoverage};
+pub use deployments::{CorrectedExport, EarlierApproval, RuleCheck, RuleCoverage, RuleMonitoring};
 pub use figures::{FigureDays, FigureMembers};
 pub use identity::{
     AccountHistory, ApproverMakers, CredentialOrigin, LastSignIn, MissingFactorClaims,

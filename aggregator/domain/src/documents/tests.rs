@@ -426,6 +426,8 @@ fn kinds_keep_their_encoding() {
                     .into(),
             },
         ),
+        Change::put("sample", Vec::new(), &RuleMonitoring { revision: 2, format: text("a") }),
+        Change::put("sample", Vec::new(), &CorrectedExport { revision: 2 }),
     ]
     .map(|change| {
         let content = change.content.unwrap();

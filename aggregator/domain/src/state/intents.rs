@@ -263,6 +263,8 @@ declare::intents! {
     241 => RemoveDevices(super::inventory::removal::Removal), since 6, super::inventory::removal::REMOVE;
     /// What the leader has learned about the networks that several sensors see.
     242 => LearnHomes(super::inventory::homes::Learned), since 7, super::inventory::homes::LEARN;
+    /// Approves a policy at a site without a second person.
+    243 => ApproveAlone(segmentation::SoleApproval), since 7, segmentation::APPROVE_ALONE;
     /// A note that needs apply version 3.
     #[cfg(test)]
     255 => TestNote(Note), since 3, NOTE;

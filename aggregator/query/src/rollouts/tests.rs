@@ -42,7 +42,7 @@ impl Simulated {
     async fn approve(&self, by: Principal, at: Option<&str>) -> Result<u64, Error> {
         let asked = Requester::new(by);
         let policy = self.api.policy(&asked, NAME, None)?;
-        self.api.approve_policy(&asked, &policy, at.map(site), &BTreeMap::new(), "").await
+        self.api.approve_policy(&asked, &policy, at.map(site), &Consent::default()).await
     }
 
     /// Each approval as `SITE APPROVER`, with `+` after a clinical one.

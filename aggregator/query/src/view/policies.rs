@@ -13,7 +13,9 @@ use wardmesh_analysis::segmentation::networks::Bound;
 use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::correlate::INCIDENT;
-use wardmesh_domain::documents::{EarlierApproval, NeedAnswers, RuleCheck, RuleCoverage};
+use wardmesh_domain::documents::{
+    EarlierApproval, NeedAnswers, RuleCheck, RuleCoverage, RuleMonitoring,
+};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::alerts::Facts;
 use wardmesh_domain::state::detection::finding_devices::Role;
@@ -26,6 +28,9 @@ use wardmesh_domain::state::resources::segmentation::{Peer, Resolution, Simulati
 use wardmesh_domain::state::resources::v1::policies::PolicySet;
 
 use super::View;
+
+/// How the origin of a restored revision begins. The restored revision's number follows.
+pub const ROLLBACK: &str = "rollback to revision ";
 
 /// The devices that one policy protects at one site.
 pub(crate) struct Protection {
@@ -172,6 +177,26 @@ impl View<'_> {
         deployed::check_of(&self.state, name, rollout)
     }
 
+    /// The monitoring rules that a site has loaded.
+    pub fn rule_monitoring(&self, name: &str, rollout: &Rollout) -> Option<RuleMonitoring> {
+        Some(self.access_record(&NeedAnswers::key(name, &rollout.site))?.value)
+    }
+
+    /// Whether a rollback has restored a revision from before this one.
+    pub fn is_rolled_back(&self, name: &str, revision: u64) -> bool {
+        let revisions = self.policy_revisions(name);
+        let latest = revisions.last().filter(|latest| latest.number > revision);
+        let restored = latest.and_then(|latest| latest.content.origin.strip_prefix(ROLLBACK));
+        restored.and_then(|number| number.parse::<u64>().ok()).is_some_and(|to| to < revision)
+    }
+
+    /// A finding's block, if some revision of it has not ended: the latest of those.
+    pub fn running_block(&self, name: &str) -> Option<Draft> {
+        let revisions = self.policy_revisions(name);
+        let running = revisions.iter().rfind(|one| !one.content.target.is_expired(self.at()));
+        running.map(|one| one.content.clone())
+    }
+
     pub fn rule_coverage(&self, name: &str, rollout: &Rollout) -> Option<RuleCoverage> {
         deployed::coverage_of(&self.state, name, rollout)
     }
@@ -276,6 +301,7 @@ impl View<'_> {
             began,
             peer: None,
             expires: self.at(),
+            earlier: None,
         };
         Some(Incident { block, paths })
     }

@@ -56,8 +56,10 @@ pub(super) fn deploy(staff: &super::people::Staff) -> anyhow::Result<()> {
     staff.network.post(&path(POLICY, "/simulate"), &json!({}))?;
     for (site, ..) in &SITES[..2] {
         let mut step = json!({"site": site, "revision": revision, "reason": "CHG0012290"});
+        let mut approval = step.clone();
+        approval["accept"] = json!(["short-history", "open-needs"]);
         for approver in [&staff.network, &staff.biomed] {
-            approver.post(&path(POLICY, "/approve"), &step).context("the demo's approval")?;
+            approver.post(&path(POLICY, "/approve"), &approval).context("the demo's approval")?;
         }
         step["format"] = "nftables".into();
         staff.network.post(&path(POLICY, "/confirm"), &step).context("the demo's deployment")?;

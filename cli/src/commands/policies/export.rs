@@ -39,7 +39,7 @@ struct Rules {
     /// Write blocking rules; requires approval
     #[arg(long)]
     enforce: bool,
-    /// For cisco-acl: write entries that go before your own
+    /// For cisco-acl: write only denials, to go before your own entries
     #[arg(long)]
     precede: bool,
     /// For ise-dacl: write the list of this address family [default: ipv4]

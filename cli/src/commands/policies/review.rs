@@ -124,6 +124,11 @@ fn review(review: &Value, format: Format, out: &mut dyn Write) -> Result<(), Fai
         number("/devices"),
     )?;
     show::section(GROUPS, items(&review["groups"]), out)?;
+    show::section(columns!("BLOCKED HOST" ""), items(&review["offenders"]), out)?;
+    if items(&review["groups"]).is_empty() {
+        show::section(columns!("DEVICE" "/name", "ID" "/id"), items(&review["subjects"]), out)?;
+    }
+    show::section(columns!("BLOCKED WHILE IN USE" ""), items(&review["in_use"]), out)?;
     let mut questions = items(&review["questions"]).to_vec();
     for question in &mut questions {
         question["answer"] = review["answers"][at(question, "/id")].clone();

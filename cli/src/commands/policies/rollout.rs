@@ -48,7 +48,7 @@ pub(crate) enum Verb {
     /// Approve a simulated revision for enforcement
     #[command(
         after_help = "Examples:\n  wardmesh policies approve pumps --site south --answer vendor-service=not-needed --reason CHG-1042\n  \
-        wardmesh policies approve ICSMA-22-174-01\n\n\
+        wardmesh policies approve ICSMA-22-174-01 --accept short-history\n\n\
         Life-support devices need two approvers, one of them a clinical engineer."
     )]
     Approve {
@@ -60,6 +60,9 @@ pub(crate) enum Verb {
         /// Record not-needed, covered or open for a need, or hosts for a network or name (repeatable)
         #[arg(long = "answer", value_name = "NEED=ANSWER", value_parser = need_and_answer)]
         answers: Vec<(String, String)>,
+        /// Approve despite these risks, which the audit log records
+        #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = ["short-history", "open-needs", "no-second-approver"])]
+        accept: Vec<String>,
         #[command(flatten)]
         reason: Reason,
     },
@@ -72,19 +75,22 @@ pub(crate) enum Verb {
     /// Confirm that the approved rules are in force, and start drift detection
     #[command(
         after_help = "Examples:\n  nft list ruleset | wardmesh policies confirm wards --site south --loaded -\n  \
-        wardmesh policies confirm ICSMA-22-174-01 --site south"
+        wardmesh policies confirm ICSMA-22-174-01 --site south --format ise-dacl"
     )]
     Confirm {
         #[command(flatten)]
         policy: Chosen,
         #[command(flatten)]
         place: Place,
-        /// Name the format that was loaded, which decides what a patch mitigates
+        /// Name the format that was loaded; with --loaded, the stamp tells it
         #[arg(long, value_parser = FORMATS)]
         format: Option<String>,
         /// Check the equipment's own listing of its rules for the export's stamp; - is standard input
         #[arg(long, value_name = "FILE")]
         loaded: Option<PathBuf>,
+        /// Record that the rules are gone, unless --loaded has them
+        #[arg(long)]
+        record_missing: bool,
         #[command(flatten)]
         reason: Reason,
     },
@@ -125,16 +131,22 @@ impl Verb {
             }
             Self::Export(export) => return export.run(&client, out),
             Self::Remove { name } => return client.delete(&path(name, ""), &[]).map(drop),
-            Self::Approve { policy, site, answers, reason } => {
+            Self::Approve { policy, site, answers, accept, reason } => {
                 let mut body =
                     json!({"site": site, "revision": policy.revision, "reason": reason.text});
                 answers.iter().for_each(|(need, answer)| body["answers"][need] = json!(answer));
+                if !accept.is_empty() {
+                    body["accept"] = json!(accept);
+                }
                 (path(&policy.name, "/approve"), body)
             }
-            Self::Confirm { policy, place, format, loaded, reason } => {
+            Self::Confirm { policy, place, format, loaded, record_missing, reason } => {
                 let mut body = json!({"site": place.site, "networks": place.network, "revision": policy.revision, "reason": reason.text, "format": format});
                 if let Some(file) = loaded {
                     body["loaded"] = crate::input::text(file)?.into();
+                }
+                if *record_missing {
+                    body["record_missing"] = true.into();
                 }
                 (path(&policy.name, "/confirm"), body)
             }

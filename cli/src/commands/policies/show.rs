@@ -209,14 +209,18 @@ pub(super) fn status(policy: &Value, format: Format, out: &mut dyn Write) -> Res
             ));
         }
         warn_of_approvers(site);
-        if site["status"] == "needs-second-approval" {
+        if let Some(missing) = site["missing_approver"].as_str() {
+            let alone = match site["may_approve_alone"] == true {
+                true => {
+                    ". If there is nobody, a clinical engineer approves with --accept no-second-approver"
+                }
+                false => "",
+            };
+            note(&format!("next: {missing} must approve at {} too{alone}", at(site, "/site")));
+        }
+        if site["status"] == "monitoring" {
             note(&format!(
-                "next: {} at {} need two approvers, one of them a clinical engineer",
-                if items(&policy["networks"]).is_empty() {
-                    "life-support devices"
-                } else {
-                    "networks"
-                },
+                "{}: the loaded rules only monitor, and protect nothing",
                 at(site, "/site")
             ));
         }

@@ -151,7 +151,7 @@ fn an_answer_reaches_risk_and_policies_and_can_be_undone() {
     );
     assert_eq!(cluster.list("devices?filter=looks_like:tcp/7410").len(), 11);
     assert!(cluster.list("devices?filter=looks_like:tcp/*,udp/*").len() >= 11);
-    cluster.post("policies/pumps/learn", &json!({"class": "infusion-pump"}));
+    cluster.post("policies/pumps/learn", &json!({"class": "infusion-pump", "level": "services"}));
     assert!(cluster.get("policies/pumps").to_string().contains("7410"));
 
     let answer = cluster.list("look-alikes").remove(0);

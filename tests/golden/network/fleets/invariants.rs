@@ -223,19 +223,11 @@ impl Ward {
         let id = self.cluster.get("devices/10.20.1.200")["id"].clone();
         self.cluster
             .post("devices/labels", &json!({"ids": [id], "labels": {"class": "infusion-pump"}}));
-        self.cluster.post("policies/pumps/learn", &json!({"class": "infusion-pump"}));
+        self.cluster
+            .post("policies/pumps/learn", &json!({"class": "infusion-pump", "level": "services"}));
         self.cluster.post("policies/pumps/simulate", &site);
-        self.cluster.post("policies/pumps/approve", &site);
-        let grant = json!({"name": "biomed", "role": "clinical-engineer"});
-        let token: Value =
-            serde_json::from_str(&self.cluster.request_as(None, "POST credentials", &grant).1)
-                .unwrap();
-        assert_eq!(
-            self.cluster
-                .request_as(token["token"].as_str(), "POST policies/pumps/approve", &site)
-                .0,
-            200
-        );
+        let accept = ["short-history", "open-needs", "no-second-approver"];
+        self.cluster.post("policies/pumps/approve", &json!({"site": "a", "accept": accept}));
         |cluster| {
             let (status, rules) = cluster.request_as(
                 None,

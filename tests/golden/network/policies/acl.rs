@@ -90,9 +90,12 @@ impl Acl {
 
     /// Whether the first packet and its answer arrive. A group sends no answer.
     pub(super) fn passes(&self, flow: Flow) -> bool {
-        self.delivers(flow)
-            && (flow.server.0.is_multicast()
-                || self.permits(flow.protocol, [flow.server, flow.client], true))
+        self.delivers(flow) && (flow.server.0.is_multicast() || self.answers(flow))
+    }
+
+    /// Whether the server's packets on an open connection arrive.
+    pub(super) fn answers(&self, flow: Flow) -> bool {
+        self.permits(flow.protocol, [flow.server, flow.client], true)
     }
 
     fn permits(&self, protocol: &str, ends: [(Ipv4Addr, u16); 2], is_answer: bool) -> bool {

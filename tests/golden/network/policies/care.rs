@@ -27,7 +27,7 @@ impl Cluster {
     }
 
     pub(super) fn confirm(&self) {
-        self.ok("POST policies/p/confirm", json!({"site": "a"}));
+        self.ok("POST policies/p/confirm", json!({"site": "a", "format": "nftables"}));
     }
 
     pub(super) fn zone(&self, prefix: &str, zone: &str) {

@@ -43,7 +43,7 @@ impl Case {
 
     fn learned(file: &'static str, class: &str) -> Self {
         let case = Self::new(file, "p");
-        case.ward.ok("POST policies/p/learn", json!({"class": class}));
+        case.ward.ok("POST policies/p/learn", json!({"class": class, "level": "services"}));
         case.approved()
     }
 
@@ -160,7 +160,7 @@ fn a_format_that_cannot_stop_a_datagram_is_refused_and_mitigates_nothing() {
 fn a_patch_that_covers_some_cves_mitigates_nothing() {
     let Some(case) = Case::patched("patch-covers-some-cves", "ICSMA-22-251-01") else { return };
     let reasons =
-        case.step("confirm", json!({"site": "a"}))["sites"][0]["not_mitigated"].to_string();
+        case.step("confirm", json!({"site": "a", "format": "nftables"}))["sites"][0]["not_mitigated"].to_string();
     assert!(reasons.contains("CVE-2022-26392") && !case.is_mitigated(), "{reasons}");
 }
 

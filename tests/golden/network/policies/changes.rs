@@ -120,7 +120,7 @@ fn boundary_blocks_no_ordinary_change_and_no_level_blocks_one_silently() {
         let mut ward = hospital(has_zones);
         ward.ok("POST policies/p/learn", json!({"class": "infusion-pump", "level": level}));
         let simulation = ward.approve_twice("p");
-        ward.ok("POST policies/p/confirm", json!({"site": "a"}));
+        ward.ok("POST policies/p/confirm", json!({"site": "a", "format": "nftables"}));
         let (acl, about) = (Acl::of(&ward, "cisco-acl"), format!("{level}, zones: {has_zones}"));
 
         assert_closed(&acl, &OUTSIDERS, &simulation);
@@ -186,7 +186,10 @@ fn a_block_holds_against_a_care_host_that_boundary_allows() {
     ward.ok("PUT policies/q", json!({"class": "infusion-pump", "definition": {"default": "allow", "entries": [{"action": "deny", "direction": "inbound", "peer": "10.1.0.12"}]}}));
     for name in ["p", "q"] {
         ward.approve_twice(name);
-        ward.ok(&format!("POST policies/{name}/confirm"), json!({"site": "a"}));
+        ward.ok(
+            &format!("POST policies/{name}/confirm"),
+            json!({"site": "a", "format": "nftables"}),
+        );
     }
     let combined = ward.ok("GET sites/a/rules?format=cisco-acl&enforce=true", Value::Null);
     let acl = Acl::read(combined.as_str().unwrap(), PUMPS.map(|pump| pump.parse().unwrap()).into());

@@ -67,7 +67,7 @@ fn it_is_counted_apart_and_excuses_no_violation_of_an_allow_list() {
     ward.ok("POST policies/first/learn", json!({"class": "lab-analyser", "level": "contain"}));
     ward.deploy("first");
     assert_eq!(figures(&ward), [1, 0]);
-    ward.ok("POST policies/strict/learn", json!({"class": "lab-analyser"}));
+    ward.ok("POST policies/strict/learn", json!({"class": "lab-analyser", "level": "services"}));
     ward.deploy("strict");
     assert_eq!(figures(&ward), [0, 1]);
 

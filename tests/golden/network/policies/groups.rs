@@ -14,7 +14,7 @@ fn fetch(ward: &Cluster, token: &str, path: &str) -> (u16, String) {
 fn a_policy_feed_lists_only_approved_devices_and_fails_without_an_approval() {
     let mut ward = Cluster::ward("ct-scanner");
     let group = json!({"name": "g", "policy": "p", "site": "a"});
-    ward.ok("POST policies/p/learn", json!({"class": "ct-scanner"}));
+    ward.ok("POST policies/p/learn", json!({"class": "ct-scanner", "level": "services"}));
     ward.refuses("POST groups", group.clone(), "not approved");
     ward.deploy("p");
     let token = create(&ward, group);
@@ -75,7 +75,7 @@ fn a_token_reads_only_its_own_feed_and_a_finding_precedes_its_expiry() {
 #[test]
 fn an_approved_device_keeps_its_mac_address_in_the_feed_at_a_new_ip_address() {
     let mut ward = Cluster::ward("ct-scanner");
-    ward.ok("POST policies/p/learn", json!({"class": "ct-scanner"}));
+    ward.ok("POST policies/p/learn", json!({"class": "ct-scanner", "level": "services"}));
     ward.deploy("p");
     let token = create(&ward, json!({"name": "g", "policy": "p", "site": "a"}));
     ward.talk((10, 44), SERVER, 3613);

@@ -15,8 +15,10 @@ fn a_pump_policy_from_one_site_blocks_only_the_intruder_at_the_others() {
         cluster.replay(site, &Sensor::Current.read(capture(frames).path()));
     }
     cluster.offline.settle();
-    let policy =
-        cluster.ok("POST policies/p/learn", json!({"class": "infusion-pump", "site": "a"}));
+    let policy = cluster.ok(
+        "POST policies/p/learn",
+        json!({"class": "infusion-pump", "level": "services", "site": "a"}),
+    );
     assert_eq!(
         column(&policy["definition"]["entries"], "direction"),
         json!(["outbound"]),
@@ -47,7 +49,7 @@ fn an_inferred_role_leaves_out_a_host_that_few_devices_call() {
     }
     ward.talk(DEVICE, STRANGER, 3613);
     let mut definition =
-        ward.ok("POST policies/p/learn", json!({"class": "infusion-pump"}))["definition"].take();
+        ward.ok("POST policies/p/learn", json!({"class": "infusion-pump", "level": "services"}))["definition"].take();
     definition["bindings"] = json!({});
     ward.ok("PUT policies/p", json!({"definition": definition}));
     let result = ward.ok("POST policies/p/simulate", json!({}));
@@ -78,7 +80,7 @@ fn iot_sentinel_devices_are_mostly_allowed_in_a_capture_left_out() {
         let mac = std::fs::read_to_string(device.join("expected/_iotdevice-mac.txt")).unwrap();
         cluster.relabel(&format!("mac={}", mac.trim()), json!({"model": "subject"}));
         let mut definition =
-            cluster.ok("POST policies/p/learn", json!({"model": "subject"}))["definition"].take();
+            cluster.ok("POST policies/p/learn", json!({"model": "subject", "level": "services"}))["definition"].take();
         // A second site separates the last capture. It gets the learned addresses, so no role is inferred from it.
         cluster.replay("b", &last);
         definition["bindings"]["b"] =
@@ -120,7 +122,8 @@ fn no_published_mud_file_allows_everything_inside() {
 #[test]
 fn learning_again_keeps_a_bound_dns_server() {
     let ward = Cluster::ward("ct-scanner");
-    let learn = || ward.ok("POST policies/p/learn", json!({"class": "ct-scanner"}));
+    let learn =
+        || ward.ok("POST policies/p/learn", json!({"class": "ct-scanner", "level": "services"}));
     let mut definition = learn()["definition"].take();
     definition["bindings"]["a"]["role:dns"] = json!(["10.0.0.53"]);
     ward.ok("PUT policies/p", json!({"definition": definition}));

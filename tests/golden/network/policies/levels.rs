@@ -56,7 +56,7 @@ pub(super) fn learned(case: &str, class: &str, level: &str) -> (Cluster, Value) 
 
 pub(super) fn deployed(case: &str, class: &str, level: &str) -> Cluster {
     let ward = learned(case, class, level).0;
-    ward.ok("POST policies/p/confirm", json!({"site": "a"}));
+    ward.ok("POST policies/p/confirm", json!({"site": "a", "format": "nftables"}));
     ward
 }
 
@@ -139,7 +139,7 @@ fn an_open_need_names_the_hosts_that_serve_it_for_others() {
 #[test]
 fn an_approval_records_its_answers_and_the_rest_as_open() {
     let ward = learned("monthly-drug-library", "infusion-pump", "peers").0;
-    let approve = |answers: Value| json!({"site": "a", "answers": answers});
+    let approve = |answers: Value| accepting(json!({"site": "a", "answers": answers}));
     ward.refuses("POST policies/p/approve", approve(json!({"coffee": "covered"})), "unknown need");
     ward.refuses("POST policies/p/approve", approve(json!({"alarms": "yes"})), "not-needed");
     let policy = ward.ok("POST policies/p/approve", approve(json!({"alarms": "not-needed"})));
@@ -156,7 +156,7 @@ fn an_approval_records_its_answers_and_the_rest_as_open() {
     );
 
     ward.ok("DELETE policies/p", Value::Null);
-    ward.ok("POST policies/p/learn", json!({"class": "infusion-pump"}));
+    ward.ok("POST policies/p/learn", json!({"class": "infusion-pump", "level": "services"}));
     ward.approve_twice("p");
     assert_eq!(ward.get("policies/p")["sites"][0]["needs"][0]["answer"], "open");
 }

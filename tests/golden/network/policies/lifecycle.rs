@@ -6,7 +6,7 @@ const ENFORCE: &str = "GET policies/p/export?site=a&format=nftables&enforce=true
 
 fn learned(class: &str) -> Cluster {
     let ward = Cluster::ward(class);
-    ward.ok("POST policies/p/learn", json!({"class": class}));
+    ward.ok("POST policies/p/learn", json!({"class": class, "level": "services"}));
     ward
 }
 
@@ -20,14 +20,17 @@ fn enforcing_on_life_support_takes_a_simulation_and_two_people() {
     ward.ok("POST policies/p/simulate", json!({}));
     ward.refuses(ENFORCE, Value::Null, "not approved");
     let approve = |token: &str| {
-        assert_eq!(ward.request_as(Some(token), "POST policies/p/approve", &json!({})).0, 200)
+        assert_eq!(
+            ward.request_as(Some(token), "POST policies/p/approve", &accepting(json!({}))).0,
+            200
+        )
     };
     let [first, second] =
         ["net-1", "net-2"].map(|name| ward.token_for(name, "network-engineer", &[]));
     for token in [&first, &first, &second] {
         approve(token);
-        ward.refuses(ENFORCE, Value::Null, "second person");
-        ward.refuses("POST policies/p/confirm", json!({"site": "a"}), "second person");
+        ward.refuses(ENFORCE, Value::Null, "a clinical engineer must");
+        ward.refuses("POST policies/p/confirm", json!({"site": "a"}), "a clinical engineer must");
     }
     approve(&ward.token_for("biomed", "clinical-engineer", &["a"]));
     let rules = ward.ok(ENFORCE, Value::Null).to_string();
@@ -65,6 +68,7 @@ fn an_edit_needs_its_own_approval_and_can_be_rolled_back() {
         "revision 41",
     );
     assert_eq!(ward.ok("POST policies/p/rollback", json!({"revision": 1}))["definition"], first);
+    assert!(ward.ok(ENFORCE, Value::Null).to_string().contains("revision 1,"));
     ward.refuses("DELETE policies/p", Value::Null, "is deployed at a");
     ward.ok("POST policies/p/withdraw", json!({"site": "a"}));
     ward.ok("DELETE policies/p", Value::Null);
@@ -82,10 +86,14 @@ fn mistakes_in_a_file_are_named() {
     );
     ward.refuses("PUT policies/p", file("peer = 'any'\nports = 104"), "must be tcp or udp");
     ward.refuses("PUT policies/p", file("peer = '10.0.0.5/8'"), "host bits");
-    ward.refuses("POST policies/p/learn", json!({"class": "pmup"}), "unknown class");
+    ward.refuses(
+        "POST policies/p/learn",
+        json!({"class": "pmup", "level": "services"}),
+        "unknown class",
+    );
     ward.ok("PUT policies/p", file("peer = 'role:pacs'"));
     ward.ok("POST policies/p/simulate", json!({}));
-    ward.ok("POST policies/p/approve", json!({}));
+    ward.ok("POST policies/p/approve", accepting(json!({})));
     ward.refuses(ENFORCE, Value::Null, "No address at a for role:pacs");
 }
 
@@ -102,7 +110,8 @@ fn a_violation_names_the_policy_and_the_peer_once_a_draft_is_approved() {
     assert!(title.contains("'p'") && title.contains("tcp 3613 to 10.0.0.66"), "{title}");
     assert_eq!(found[0]["count"], 1);
     assert!(ward.raised("policy-drift").is_empty());
-    let relearned = ward.ok("POST policies/q/learn", json!({"class": "ct-scanner"}));
+    let relearned =
+        ward.ok("POST policies/q/learn", json!({"class": "ct-scanner", "level": "services"}));
     assert_eq!(
         relearned["definition"]["bindings"]["a"]["role:tcp-3613-server"],
         json!(["10.0.0.5"])
@@ -179,7 +188,7 @@ fn addresses_from_an_old_capture_are_exported_with_a_warning() {
 fn an_export_states_that_only_a_part_of_the_history_was_simulated() {
     let ward = learned("ct-scanner");
     ward.ok("POST policies/p/simulate", json!({"since": "-2h"}));
-    ward.ok("POST policies/p/approve", json!({}));
+    ward.ok("POST policies/p/approve", accepting(json!({})));
     assert!(ward.ok(ENFORCE, Value::Null).to_string().contains("Only the traffic since"));
 }
 

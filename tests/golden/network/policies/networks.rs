@@ -11,17 +11,17 @@ use super::care::has;
 use super::standing::assert_only;
 use super::*;
 
-const WARDS: [&str; 2] = ["10.1.4.0/23", "10.1.8.0/24"];
-const PUMP: &str = "10.1.4.21";
-const ANONYMOUS: &str = "10.1.8.30";
+pub(super) const WARDS: [&str; 2] = ["10.1.4.0/23", "10.1.8.0/24"];
+pub(super) const PUMP: &str = "10.1.4.21";
+pub(super) const ANONYMOUS: &str = "10.1.8.30";
 const WARD_PC: &str = "10.1.4.50";
 const EXCEPTION: &str = "10.1.4.51";
 const STATION: &str = "10.1.4.5";
-const SERVER_IP: &str = "10.1.0.11";
-const HELPDESK: &str = "10.1.3.31";
-const BIOMED: &str = "10.1.3.32";
+pub(super) const SERVER_IP: &str = "10.1.0.11";
+pub(super) const HELPDESK: &str = "10.1.3.31";
+pub(super) const BIOMED: &str = "10.1.3.32";
 
-fn zoned() -> Cluster {
+pub(super) fn zoned() -> Cluster {
     Cluster::prepared("wards", || {
         let mut ward = Cluster::new();
         for (client, server, port) in [
@@ -54,11 +54,11 @@ fn zoned() -> Cluster {
     })
 }
 
-fn selector(level: &str) -> Value {
+pub(super) fn selector(level: &str) -> Value {
     json!({"site": "a", "networks": WARDS, "except": [EXCEPTION], "level": level})
 }
 
-fn deployed(level: &str) -> Cluster {
+pub(super) fn deployed(level: &str) -> Cluster {
     let ward = zoned();
     ward.roll_out("p", selector(level));
     ward
@@ -297,10 +297,8 @@ fn an_approval_from_before_stamps_exports_the_same_rules_without_one() {
     let step = Step::Simulate((rollout.site.clone(), Box::new(simulation)));
     let intent = Intent::ChangePolicy(PolicyChange { name: "p".to_owned(), expected: None, step });
     ward.offline.apply(intent.into_action(tenant));
-    let biomed = ward.token_for("biomed", "clinical-engineer", &[]);
-    for token in [None, Some(&*biomed)] {
-        assert_eq!(ward.request_as(token, "POST policies/p/approve", &json!({})).0, 200);
-    }
+    ward.approve_as("p", "network", "network-engineer");
+    ward.approve_as("p", "biomed", "clinical-engineer");
     let unstamped = stamped.lines().filter(|line| !line.contains("wardmesh-"));
     assert_eq!(Vec::from_iter(ward.nftables("p").lines()), Vec::from_iter(unstamped));
     assert!(ward.check_loaded("p", &ward.listing("p")).1.contains("older than stamps"));
@@ -312,9 +310,7 @@ fn an_approval_from_before_stamps_exports_the_same_rules_without_one() {
 fn every_network_needs_two_approvers() {
     let ward = zoned();
     ward.ok("POST policies/p/learn", json!({"site": "a", "networks": [WARDS[1]]}));
-    for step in ["simulate", "approve"] {
-        ward.ok(&format!("POST policies/p/{step}"), json!({}));
-    }
+    ward.sign("p");
     assert_eq!(ward.get("policies/p")["level"], "contain");
     assert_eq!(ward.status("p")["status"], "needs-second-approval");
 }
@@ -337,13 +333,17 @@ fn the_cut_of_a_later_unidentified_unit_is_listed_and_reported() {
 }
 
 #[test]
-fn a_failed_check_only_reports_and_ends_with_its_cause() {
+fn a_refused_listing_changes_nothing_unless_asked_to_and_missing_rules_end_with_their_cause() {
     let mut ward = deployed("contain");
     let rules = ward.nftables("p");
     let listing = ward.listing("p");
     let dormant = listing.replacen(" {\n", " {\n\tflags dormant\n", 1);
     for faulty in ["", &dormant] {
+        let before = ward.status("p");
         assert_eq!(ward.check_loaded("p", faulty).0, 409);
+        assert_eq!((ward.status("p"), ward.about_policies()), (before, Vec::new()));
+        let timer = json!({"site": "a", "loaded": faulty, "record_missing": true});
+        ward.refuses("POST policies/p/confirm", timer, "no active rule");
         assert_only(&ward.about_policies(), &["high policy-drift", "are not loaded"]);
         let status = ward.status("p");
         assert_eq!(
@@ -360,7 +360,7 @@ fn a_failed_check_only_reports_and_ends_with_its_cause() {
             (&json!("deployed"), &json!(2))
         );
     }
-    ward.check_loaded("p", "");
+    ward.ok("POST policies/p/confirm", json!({"site": "a", "record_missing": true}));
     assert_eq!(ward.about_policies().len(), 1);
     ward.ok("POST policies/p/withdraw", json!({"site": "a"}));
     assert_eq!(ward.about_policies(), [""; 0]);
@@ -380,6 +380,10 @@ fn one_ward_has_its_own_stamp_and_counts_the_others_as_outside() {
         json!({"site": "a", "networks": [WARDS[1]], "loaded": listing}),
     );
     assert_eq!(ward.status("p")["coverage"], "1 covered, 1 outside");
+    for again in [json!({"site": "a", "loaded": listing}), json!({"site": "a"})] {
+        let policy = ward.ok("POST policies/p/confirm", again);
+        assert_eq!(policy["sites"][0]["coverage"], "1 covered, 1 outside");
+    }
     assert!(
         ward.get(&format!("sites/a/reach?from={HELPDESK}&to={PUMP}&port=445"))["passes"] == true
     );

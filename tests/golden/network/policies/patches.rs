@@ -2,16 +2,16 @@
 
 use super::*;
 
-const ID: &str = "FICTIONAL-26-001";
-const ADVISORY: &str = include_str!("../../../../cli/demo/advisory.json");
+pub(super) const ID: &str = "FICTIONAL-26-001";
+pub(super) const ADVISORY: &str = include_str!("../../../../cli/demo/advisory.json");
 
-fn exposed(advisory: &str) -> Cluster {
+pub(super) fn exposed(advisory: &str) -> Cluster {
     let ward = Cluster::ward("lab-analyser");
     ward.ok("POST advisories/import", serde_json::from_str(advisory).unwrap());
     ward
 }
 
-fn patched() -> Cluster {
+pub(super) fn patched() -> Cluster {
     let ward = exposed(ADVISORY);
     ward.ok("POST patches", json!({"advisory": ID}));
     assert!(!is_mitigated(&ward));
@@ -20,7 +20,7 @@ fn patched() -> Cluster {
     ward
 }
 
-fn is_mitigated(ward: &Cluster) -> bool {
+pub(super) fn is_mitigated(ward: &Cluster) -> bool {
     let device = ward.list("devices?class=lab-analyser").remove(0);
     ward.list(&format!("devices/{}/exposures", device["id"].as_str().unwrap()))[0]["state"]
         == "mitigated"
@@ -181,9 +181,7 @@ fn a_peer_that_only_sent_unanswered_datagrams_is_named_and_not_admitted() {
 
 /// Confirms an approved patch in a format, and returns the reasons that it does not mitigate.
 fn confirmed(ward: &Cluster, format: &str) -> String {
-    for step in ["simulate", "approve"] {
-        ward.ok(&format!("POST policies/{ID}/{step}"), json!({"site": "a"}));
-    }
+    ward.sign(ID);
     let policy =
         ward.ok(&format!("POST policies/{ID}/confirm"), json!({"site": "a", "format": format}));
     assert_eq!(ward.get(&format!("policies/{ID}"))["sites"][0]["deployed_format"], format);
@@ -197,6 +195,7 @@ fn a_format_mitigates_only_the_flaws_that_it_can_filter() {
         ("A crafted UDP request stops it", "cisco-acl", "over UDP"),
         ("Its web server needs no password", "cisco-acl", ""),
         ("A crafted message stops it", "cisco-acl", "UDP is not filtered"),
+        ("Its web server needs no password", "edl", "lists only addresses"),
     ] {
         let mut advisory: Value = serde_json::from_str(ADVISORY).unwrap();
         advisory["vulnerabilities"][0]["notes"] = json!([{"category": "summary", "text": flaw}]);
@@ -223,22 +222,64 @@ fn an_exemption_for_a_whole_subnet_reopens_the_exposure() {
 fn a_combination_has_the_policy_and_the_patch_of_a_device() {
     let ward = patched();
     let combined = "GET sites/a/rules?device=10.0.0.10&format=cisco-acl&precede=true&enforce=true";
-    ward.ok("POST policies/p/learn", json!({"class": "lab-analyser"}));
+    ward.ok("POST policies/p/learn", json!({"class": "lab-analyser", "level": "services"}));
     let text = || ward.ok(combined, Value::Null).as_str().unwrap().to_owned();
-    assert!(text().contains("Left out: p, because") && !text().contains("eq 3613"), "{}", text());
+    assert!(text().contains("Left out: p, because") && !text().contains("3612"), "{}", text());
     ward.deploy("p");
-    for part in
-        ["permit tcp host 10.0.0.10 host 10.0.0.5 eq 3613", "deny ip host 10.0.0.10 any", ID]
-    {
-        assert!(
-            text().contains(part) && !text().contains("permit ip any any"),
-            "{part}: {}",
-            text()
-        );
+    for part in [
+        "deny tcp host 10.0.0.10 host 10.0.0.5 range 0 3612",
+        "deny tcp host 10.0.0.10 11.0.0.0 0.255.255.255",
+        ID,
+    ] {
+        assert!(text().contains(part) && !text().contains("\n permit"), "{part}: {}", text());
     }
     ward.refuses(
         "GET sites/a/rules?device=10.0.0.5&format=cisco-acl",
         Value::Null,
         "no policy or patch",
     );
+}
+
+#[test]
+fn creating_a_patch_again_keeps_the_entries_and_known_peers_that_people_added() {
+    let ward = exposed(ADVISORY);
+    let create = || ward.ok("POST patches", json!({"advisory": ID}))["definition"].take();
+    let mut definition = create();
+    let written = json!({"action": "allow", "direction": "inbound", "peer": "10.0.0.8", "protocol": "tcp", "ports": "2575"});
+    definition["entries"].as_array_mut().unwrap().insert(0, written);
+    definition["bindings"]["a"]["role:known-peers"] = json!(["10.0.0.7"]);
+    let edited = ward.ok(&format!("PUT policies/{ID}"), json!({"definition": definition}));
+    assert_eq!(create(), edited["definition"]);
+}
+
+#[test]
+fn one_site_cannot_change_the_ports_that_a_patch_restricts_at_another() {
+    let mut ward = exposed(ADVISORY);
+    let mut exchange = Exchange::new(ward.offline.state().at());
+    exchange.place(
+        End::Client,
+        MacAddress([0x00, 0x1b, 0x21, 0, 9, 10]),
+        Ipv4Addr::new(10, 9, 0, 10),
+        64,
+    );
+    exchange.announce(End::Client);
+    exchange.connection(3_613, &[(End::Client, &[7; 300]), (End::Server, &[7; 300])], 1_460);
+    ward.replay("b", &Sensor::Current.read(capture(exchange.frames()).path()));
+    ward.relabel(
+        "ip=10.9.0.10",
+        json!({"class": "lab-analyser", "vendor": "Glucolux", "model": "DropGas 2"}),
+    );
+    let denied = |request: Value| {
+        let entries = ward.ok("POST patches", request)["definition"]["entries"].take();
+        let denials = entries.as_array().unwrap().iter().filter(|one| one["action"] == "deny");
+        Value::from_iter(denials.map(|one| one["ports"].clone()))
+    };
+    assert_eq!(denied(json!({"advisory": ID, "site": "a"})), json!([null]));
+    ward.refuses(
+        "POST patches",
+        json!({"advisory": ID, "site": "b", "ports": ["443"]}),
+        "restricts every port at a",
+    );
+    assert_eq!(denied(json!({"advisory": ID, "ports": ["443"]})), json!(["443", "443"]));
+    assert_eq!(denied(json!({"advisory": ID, "site": "b"})), json!(["443", "443"]));
 }

@@ -76,7 +76,7 @@ impl Cluster {
     /// The status and the body of a confirmation with a listing.
     pub(super) fn check_loaded(&mut self, name: &str, listing: &str) -> (u16, String) {
         self.wait(1);
-        let body = json!({"site": "a", "format": "nftables", "loaded": listing});
+        let body = json!({"site": "a", "loaded": listing});
         self.request_as(None, &format!("POST policies/{name}/confirm"), &body)
     }
 
@@ -227,7 +227,10 @@ fn only_the_equipments_own_listing_with_the_stamp_passes_the_check() {
     ward.approve_twice("p");
     let first = ward.listing("p");
     let stamp = ward.status("p")["stamp"].take();
-    assert!(first.contains(&format!("counter comment {stamp}")), "{first}");
+    assert!(
+        first.contains(&format!("counter comment \"{}-nftables\"", stamp.as_str().unwrap())),
+        "{first}"
+    );
     assert_eq!(ward.check_loaded("p", "").0, 409);
     assert!(ward.check_loaded("p", &ward.nftables("p")).1.contains("this is the export"));
     assert_eq!(ward.status("p")["status"], "approved");
@@ -281,21 +284,16 @@ fn the_last_complete_approval_stays_exportable_until_the_next_or_a_withdrawal() 
     };
     ward.ok("POST policies/p/learn", json!({"class": "infusion-pump", "level": "boundary"}));
     assert_unchanged(&mut ward);
-    let sign = |ward: &Cluster| {
-        for step in ["simulate", "approve"] {
-            ward.ok(&format!("POST policies/p/{step}"), json!({"site": "a"}));
-        }
-    };
-    sign(&ward);
+    ward.sign("p");
     assert_eq!(ward.status("p")["status"], "needs-second-approval");
     assert_unchanged(&mut ward);
 
     ward.ok("POST policies/p/withdraw", json!({"site": "a"}));
-    sign(&ward);
+    ward.sign("p");
     ward.refuses(
         "GET policies/p/export?site=a&format=nftables&enforce=true",
         Value::Null,
-        "second person",
+        "a clinical engineer must",
     );
     ward.approve_twice("p");
     assert!(ward.nftables("p").contains("revision 2, mode enforce"));
@@ -320,7 +318,7 @@ fn the_downloadable_list_of_a_windows_scanner_fits() {
     }
     ward.call(flow(SCANNER, ARCHIVE, "tcp", 104), true);
     ward.relabel(&format!("ip={SCANNER}"), json!({"class": "ct-scanner"}));
-    ward.ok("POST policies/p/learn", json!({"class": "ct-scanner"}));
+    ward.ok("POST policies/p/learn", json!({"class": "ct-scanner", "level": "services"}));
     ward.approve_twice("p");
     let [short, whole] = ["radius-dacl", "cisco-acl"].map(|format| Acl::of(&ward, format));
     let plain = ward.ok(

@@ -37,7 +37,10 @@ impl Group {
         );
         group.wait(1);
         group.send("POST work-items", json!({"advisory": ADVISORY}));
-        group.send("POST policies/pumps/learn", json!({"class": "infusion-pump"}));
+        group.send(
+            "POST policies/pumps/learn",
+            json!({"class": "infusion-pump", "level": "services"}),
+        );
         group
     }
 

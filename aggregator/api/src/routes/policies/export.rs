@@ -39,7 +39,7 @@ pub(super) struct ExportParameters {
     max_entries: Option<u32>,
     /// `ise-dacl`: `ipv4` (the default) or `ipv6`.
     family: Option<String>,
-    /// `cisco-acl`: write entries that go before the site's own.
+    /// `cisco-acl`: write only denials, to go before the site's own entries. Needs `enforce`.
     precede: Option<bool>,
     /// Write only the header, which `edl`, `ise-dacl` and `mud` otherwise leave out.
     header: Option<bool>,

@@ -36,7 +36,7 @@ struct LearnPolicy {
     vendor: Option<String>,
     /// Model.
     model: Option<String>,
-    /// Prefixes to cover at `site`, with every host in them. The level is then `contain`, by default, or `boundary`.
+    /// Prefixes to cover at `site`, with every host in them. The level is then `contain` or `boundary`.
     #[schema(value_type = Vec<String>)]
     networks: Vec<Prefix>,
     /// Addresses or prefixes within them to leave uncovered.
@@ -60,8 +60,7 @@ impl LearnPolicy {
         let is_by_network = !self.networks.is_empty();
         let level = match &self.level {
             Some(name) => name.parse().map_err(|cause: String| Problem::field("/level", cause))?,
-            None if is_by_network => Level::Contain,
-            None => Level::Services,
+            None => Level::Contain,
         };
         if is_by_network && !level.suits_networks() {
             return Err(Problem::field("/level", "networks take the level contain or boundary"));
@@ -102,7 +101,9 @@ impl LearnPolicy {
     }
 }
 
-/// Learn a least-privilege draft from recorded traffic
+/// Learn a draft from recorded traffic
+///
+/// Learning a policy again keeps the entries that people wrote.
 #[describe(tag = "policies", operation_id = "learn_policy",
     request_body = LearnPolicy,
     params(("name" = String, Path, description = "Policy name.")),

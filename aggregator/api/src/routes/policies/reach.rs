@@ -104,6 +104,8 @@ pub(super) struct ReachGroup {
     place: String,
     /// Whether the devices were seen to exchange this traffic.
     learned: bool,
+    /// Whether whole networks may use a path of ransomware to the devices. Such groups come first.
+    wide_open: bool,
     /// The names of all its members.
     members: Vec<String>,
 }
@@ -116,6 +118,7 @@ impl ReachGroup {
             detail: group.detail,
             place: group.place,
             learned: group.is_learned,
+            wide_open: group.is_wide_open,
             members: group.members,
         }
     }

@@ -42,7 +42,7 @@ async fn finding_at_site(api: &Api, asked: &Asked, id: &str) -> Result<(Finding,
 struct NewBlock {
     /// Lifetime, such as `4h`; by default 24 hours and at most 30 days.
     duration: Option<String>,
-    /// Address to block instead of the finding's offender.
+    /// Address to block instead of the finding's offender, or beside those that are blocked already.
     #[schema(value_type = Option<String>)]
     peer: Option<IpAddr>,
     /// Reason for the audit log.
@@ -52,6 +52,7 @@ struct NewBlock {
 /// Propose a time-limited block of a finding's offenders
 ///
 /// An incident's offenders are its acting hosts. The block is a policy named `block-` and the finding's ID, and covers the sites that they reached.
+/// Until it ends, a further proposal adds its offenders and sets a new end. A new offender never shortens it.
 #[describe(tag = "policies", operation_id = "propose_block",
     request_body = NewBlock,
     params(("id" = String, Path, description = "Finding ID.")),
@@ -69,9 +70,12 @@ async fn block(api: Api, Path(id): Path<String>, asked: Asked, Body(new): Body<N
     let (finding, _) = finding_at_site(&api, &asked, &id).await?;
     let incident = api.view(&asked).incident(&finding);
     let block = incident.ok_or_else(|| Problem::no_such("finding", &id))?.block;
-    let block = Block { peer: new.peer, expires: block.expires.plus(lifetime), ..block };
+    let name = format!("block-{}", finding.id);
+    let latest = api.policy(&asked, &name, None).map_or(0, |one| one.number);
+    let earlier = api.view(&asked).running_block(&name);
+    let block = Block { peer: new.peer, expires: block.expires.plus(lifetime), earlier, ..block };
     let draft = api.draft_block(&asked, &finding, block).await?;
-    save(&api, &asked, (&format!("block-{}", finding.id), None), draft, &new.reason).await
+    save(&api, &asked, (&name, Some(latest)), draft, &new.reason).await
 }
 
 /// A revision to propose.

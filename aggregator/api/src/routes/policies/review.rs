@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_analysis::rulesets::Format;
+use wardmesh_analysis::segmentation::block::offenders_at;
 use wardmesh_analysis::segmentation::picture::{self, Access};
 use wardmesh_analysis::segmentation::review::hosts_before_and_after;
 use wardmesh_analysis::segmentation::simulate::{Simulated, simulate};
@@ -88,6 +89,8 @@ struct PolicyQuestion {
 struct PolicyCaution {
     /// Such as `flat-network` or `ipv6-open`.
     kind: &'static str,
+    /// Whether the rules leave open what they are meant to close.
+    severe: bool,
     /// A few words.
     headline: &'static str,
     /// The whole text.
@@ -103,11 +106,13 @@ impl ReviewView {
         let cautions = simulated.forecast.risks.iter().chain(own).filter(|one| !one.is_question());
         let cautions = cautions.map(|one| PolicyCaution {
             kind: one.name(),
+            severe: one.is_severe(),
             headline: one.headline(),
             text: one.text(&site.id),
             hosts: one.hosts.clone(),
         });
-        let cautions = cautions.collect();
+        let mut cautions: Vec<_> = cautions.collect();
+        cautions.sort_by_key(|one| !one.severe);
         let Some(review) = &simulated.review else { return Self { cautions, ..Self::default() } };
         let needs = review.needs.iter().map(|one| NeedView {
             need: &one.need.name,
@@ -142,6 +147,15 @@ impl ReviewView {
     }
 }
 
+/// A device that the rules apply to.
+#[derive(Debug, Serialize, ToSchema)]
+struct ReviewedDevice {
+    /// Device ID.
+    id: String,
+    /// Display name.
+    name: String,
+}
+
 /// One revision at one site, as its approval shows it.
 #[derive(Debug, Serialize, ToSchema)]
 struct SiteReview {
@@ -153,6 +167,10 @@ struct SiteReview {
     simulated: bool,
     /// Number of devices that the policy applies to.
     devices: usize,
+    /// Those devices, by name.
+    subjects: Vec<ReviewedDevice>,
+    /// The addresses that a block cuts them off from, each with its host's name.
+    offenders: Vec<String>,
     /// Whether a second approver is needed.
     life_support: bool,
     /// Number of recorded flows.
@@ -161,6 +179,8 @@ struct SiteReview {
     blocked: u64,
     /// Those of these that were answered.
     blocked_answered: u64,
+    /// Their connections, each with its device's name.
+    in_use: Vec<String>,
     /// Days with recorded traffic.
     days: u64,
     /// The days that a policy should be tested on.
@@ -211,15 +231,24 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
         let answered = simulated.blocked.iter().filter(|(one, _)| one.answered);
         let groups =
             reach.into_iter().flat_map(|one| picture::groups(one, history, scope.as_deref()));
+        let named =
+            |id: &DeviceId| ReviewedDevice { id: id.to_string(), name: history.site.name(*id) };
+        let mut subjects = Vec::from_iter(history.subjects.iter().map(named));
+        subjects.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(SiteReview {
             site: id.to_string(),
             revision: revision.number,
             simulated: recorded.is_some(),
             devices: history.subjects.len(),
+            subjects,
+            offenders: offenders_at(&revision.content, history.site),
             life_support: simulated.simulation.life_support,
             flows: simulated.simulation.flows,
             blocked: simulated.simulation.blocked,
-            blocked_answered: answered.map(|(one, _)| one.totals.flows).sum(),
+            blocked_answered: answered.clone().map(|(one, _)| one.totals.flows).sum(),
+            in_use: answered
+                .map(|(one, _)| format!("{}: {}", history.site.name(one.device), one.describe()))
+                .collect(),
             days: history.days(),
             recommended_days: RECOMMENDED_DAYS,
             hosts_before,

@@ -6,6 +6,7 @@ use wardmesh_domain::state::resources::segmentation::Draft;
 use super::save;
 use super::view::PolicyView;
 use crate::query::segmentation::refusal;
+use crate::query::view::ROLLBACK;
 use crate::routes::prelude::*;
 
 operations! {
@@ -91,7 +92,6 @@ async fn roll_back(
         return Err(refusal(format!("'{name}' has no earlier revision")).into());
     }
     let old = api.policy(&asked, &name, to.revision.or(Some(latest - 1)))?;
-    let draft =
-        Draft { origin: format!("rollback to revision {}", old.number), ..old.content.clone() };
+    let draft = Draft { origin: format!("{ROLLBACK}{}", old.number), ..old.content.clone() };
     save(&api, &asked, (&name, Some(latest)), draft, &to.reason).await
 }

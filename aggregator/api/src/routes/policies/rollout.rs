@@ -9,6 +9,7 @@ use super::changed;
 use super::view::PolicyView;
 use crate::http::body::LargeBody;
 use crate::query::confirmations::{Confirmed, Loaded};
+use crate::query::consent::{Consent, Risk};
 use crate::routes::prelude::*;
 
 operations! {
@@ -23,11 +24,12 @@ operations! {
 struct ApprovePolicy {
     /// Site ID; by default every site where the revision was simulated on traffic.
     site: Option<String>,
-    /// Revision; by default the latest.
+    /// The revision that the approver has read. The answer is 409 if a later one has replaced it.
     revision: Option<u64>,
     /// `not-needed`, `covered` or `open` for each open need of the simulation, and `hosts` for a network or a name. None changes a rule.
-    /// A need without an answer is recorded as open.
     answers: BTreeMap<String, String>,
+    /// The risks that the approver accepts. A short history, or a need without an answer, is refused unless it is named here.
+    accept: Vec<Risk>,
     /// Reason for the audit log.
     reason: String,
 }
@@ -35,6 +37,7 @@ struct ApprovePolicy {
 /// Approve a simulated revision for enforcement
 ///
 /// Life-support devices need two approvers, one of them a clinical engineer or an administrator.
+/// Neither may have issued the other's token.
 /// If the cluster fails between two sites, the error names those that were approved.
 /// With `http.require_mfa`, only a console session of a person with a second factor can approve.
 #[describe(tag = "policies", operation_id = "approve_policy",
@@ -52,7 +55,9 @@ async fn approve(
     check_answers(&api, &asked, &wanted.answers)?;
     let policy = api.policy(&asked, &name, wanted.revision)?;
     let site = wanted.site.map(|site| api.site_named(&asked, &site)).transpose()?;
-    let index = api.approve_policy(&asked, &policy, site, &wanted.answers, &wanted.reason).await?;
+    let consent =
+        Consent { answers: wanted.answers, accepted: wanted.accept, reason: wanted.reason };
+    let index = api.approve_policy(&asked, &policy, site, &consent).await?;
     let applied = api.view(&asked).applied();
     changed(&api, &asked, &name, index.max(applied))
 }
@@ -86,14 +91,17 @@ struct ConfirmPolicy {
     site: String,
     /// Revision; by default that of the last complete approval.
     revision: Option<u64>,
-    /// All prefixes in which the rules are loaded, if the export was limited. They replace those of an earlier confirmation.
+    /// All prefixes in which the rules are loaded, if the export was limited. By default those of the previous confirmation, or the whole site if the stamp says so.
     #[serde(default)]
     #[schema(value_type = Vec<String>)]
     networks: Vec<Prefix>,
-    /// The format that was loaded. By default that of the previous confirmation, or else one that filters every protocol.
+    /// The format that was loaded, which the stamp in `loaded` overrides. Without either, that of the previous confirmation.
     format: Option<String>,
     /// The equipment's own listing of its rules, such as the output of `nft list ruleset`. It must have the export's stamp, and is not stored.
     loaded: Option<String>,
+    /// Record that the rules are gone, unless `loaded` has them. That raises `policy-drift`.
+    #[serde(default)]
+    record_missing: bool,
     /// Reason for the audit log.
     #[serde(default)]
     reason: String,
@@ -104,7 +112,8 @@ struct ConfirmPolicy {
 /// Starts drift detection. For a patch, the exposures of the covered devices become `mitigated` if the
 /// rules keep strangers from each network CVE. Otherwise `not_mitigated` gives the reasons.
 ///
-/// If `loaded` lacks the stamp, the answer is 409, and a deployment raises `policy-drift`. Repeating a check only records its time.
+/// If `loaded` has monitoring rules, the status becomes `monitoring`. If it lacks the stamp, the answer is 409 and nothing changes.
+/// Repeating a check only records its time.
 #[describe(tag = "policies", operation_id = "confirm_policy",
     request_body = ConfirmPolicy,
     params(("name" = String, Path, description = "Policy name.")),
@@ -117,13 +126,23 @@ async fn confirm(
 ) -> Reply {
     api.prepare_policies(&asked).await?;
     api.policy(&asked, &name, given.revision)?;
-    let ConfirmPolicy { site, revision, networks, format, loaded, reason } = given;
-    let loaded = Loaded { site: site.clone(), revision, networks, format, listing: loaded, reason };
+    let ConfirmPolicy { site, revision, networks, format, loaded, record_missing, reason } = given;
+    let loaded = Loaded {
+        site: site.clone(),
+        revision,
+        networks,
+        format,
+        listing: loaded,
+        records_missing: record_missing,
+        reason,
+    };
     let Confirmed { index, not_mitigated } = api.confirm_policy(&asked, &name, loaded).await?;
     // Below apply version 3 the reasons are not stored.
     let latest = api.policy(&asked, &name, None)?;
     let mut view = PolicyView::whole(&api.view(&asked), &latest);
-    if let Some(own) = view.sites.iter_mut().find(|one| one.site == site) {
+    if let Some(own) =
+        view.sites.iter_mut().find(|one| one.site == site && !not_mitigated.is_empty())
+    {
         own.not_mitigated = not_mitigated;
     }
     Ok(applied_at(index, Json(view).into_response()))

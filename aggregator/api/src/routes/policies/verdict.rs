@@ -36,7 +36,8 @@ struct ReachVerdict {
     /// Revision number.
     revision: u64,
     /// `in-force`; `bypassed` if the connection stays within a subnet and meets no router; `missing` if the
-    /// equipment's listing lacked the rules; or `simulated` for a revision that is not deployed.
+    /// rules are gone; `unknown` for a list of addresses in your own rule; or `monitoring` or `simulated` for a revision
+    /// that is not deployed.
     state: &'static str,
     /// Whether it allows the connection.
     passes: bool,
@@ -59,10 +60,15 @@ impl ReachVerdict {
         let name = &latest.name;
         let Some(rollout) = view.rollout(name, &site.id) else { return Vec::new() };
         let loaded = rollout.deployment.as_ref().map(|one| one.revision);
-        let deployed = view.deployments(name).remove(&site.id).zip(loaded);
+        let deployed = view
+            .deployments(name)
+            .remove(&site.id)
+            .filter(|one| !one.is_expired(view.at()))
+            .zip(loaded);
         let deployed = deployed.and_then(|(deployed, number)| {
             let state = match () {
                 () if deployed.is_missing() => "missing",
+                () if deployed.is_only_a_list() => "unknown",
                 () if !connection.meets(&deployed, site) => "bypassed",
                 () => IN_FORCE,
             };
@@ -72,10 +78,13 @@ impl ReachVerdict {
         let mut revisions = view.policy_revisions(name).into_iter();
         let simulated =
             revisions.find(|one| one.number == simulation.revision && Some(one.number) != loaded);
-        let simulated = simulated.and_then(|one| {
-            let decision = connection.under(&one.content.definition, &simulation.resolution)?;
-            Some(Self::new(name, one.number, "simulated", decision))
-        });
+        let monitored = view.rule_monitoring(name, &rollout).map(|one| one.revision);
+        let simulated =
+            simulated.filter(|one| !one.content.target.is_expired(view.at())).and_then(|one| {
+                let state = if monitored == Some(one.number) { "monitoring" } else { "simulated" };
+                let decision = connection.under(&one.content.definition, &simulation.resolution)?;
+                Some(Self::new(name, one.number, state, decision))
+            });
         deployed.into_iter().chain(simulated).collect()
     }
 
@@ -135,8 +144,7 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     }
     let connection = Connection { client, server, protocol, port };
     let view = api.view(&asked);
-    let mut policies = view.latest_policies();
-    policies.retain(|one| !one.content.target.is_expired(view.at()));
+    let policies = view.latest_policies();
     let verdicts = policies.iter().flat_map(|one| ReachVerdict::of(&view, one, &site, connection));
     let verdicts: Vec<_> = verdicts.collect();
     let deciding = verdicts.iter().filter(|one| one.state == IN_FORCE).min_by_key(|one| one.passes);

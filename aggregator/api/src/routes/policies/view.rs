@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::query::approvals::Approver;
+use crate::query::consent::has_short_history;
 use wardmesh_analysis::rulesets::review_due;
 use wardmesh_analysis::segmentation::level::Level;
 use wardmesh_analysis::segmentation::networks::Bound;
@@ -11,7 +12,7 @@ use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_common::mud::Allowed;
 use wardmesh_domain::documents::RuleCoverage;
 use wardmesh_domain::state::resources::segmentation::{
-    Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
+    Approval, Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
 };
 
 use crate::http::choices::NeedAnswerWords;
@@ -115,8 +116,8 @@ struct AllowedView {
 pub(super) struct RolloutView {
     /// Site ID.
     pub(super) site: String,
-    /// `simulated`, `needs-second-approval`, `approved`, `deployed`, `drifted`, or `outdated` if all of
-    /// that concerns other revisions.
+    /// `simulated`, `needs-second-approval`, `approved`, `monitoring`, `deployed`, `drifted`, or `outdated` if
+    /// all of that concerns other revisions.
     status: &'static str,
     /// Revision that was simulated last.
     simulated_revision: u64,
@@ -126,6 +127,8 @@ pub(super) struct RolloutView {
     simulated_blocked: u64,
     /// Its warnings.
     simulated_warnings: Vec<String>,
+    /// Whether it had so few days of traffic that an approval must accept that.
+    short_history: bool,
     /// The needs that it left open, with the approvers' answers.
     needs: Vec<AnsweredNeed>,
     /// Revision that has at least one approver.
@@ -134,6 +137,12 @@ pub(super) struct RolloutView {
     approvers: Vec<String>,
     /// The same with their credentials.
     approvals: Vec<Approver>,
+    /// `a second person` or `a clinical engineer` while the approval waits for one.
+    missing_approver: Option<&'static str>,
+    /// Whether one person approved without the second approver that it needs.
+    approved_alone: bool,
+    /// Whether so few people can approve at the site that one may do so alone.
+    may_approve_alone: bool,
     /// Flows that the approved simulation blocked.
     approved_blocked: Option<u64>,
     /// Warnings of the approved simulation.
@@ -142,6 +151,8 @@ pub(super) struct RolloutView {
     exportable_revision: Option<u64>,
     /// The stamp of that export without `network`; null for an approval that is older than stamps.
     stamp: Option<String>,
+    /// Revision whose monitoring rules a listing showed. They protect nothing.
+    monitored_revision: Option<u64>,
     /// Revision that is confirmed as deployed.
     deployed_revision: Option<u64>,
     /// User who confirmed it.
@@ -160,7 +171,7 @@ pub(super) struct RolloutView {
     deployed_stamp: Option<String>,
     /// Time of the latest check against the equipment's listing; null if there was none.
     checked_at: Option<String>,
-    /// Whether that listing lacked the rules.
+    /// Whether the rules are recorded as gone.
     rules_missing: bool,
     /// Format of the deployed rules, if the confirmation named it.
     deployed_format: Option<String>,
@@ -222,8 +233,11 @@ impl RolloutView {
                 revisions.iter().find(|one| one.number == approval.simulation.revision)?;
             stamp::of(approved, &rollout.site, &approval.simulation.resolution, &[])
         });
+        let monitored_revision = state.rule_monitoring(name, rollout).map(|one| one.revision);
+        let is_blocking = deployment.is_some() && !rules_missing;
         let status = match (deployment, rollout.approval_of(revision)) {
             (_, Some(approval)) if !approval.is_complete() => "needs-second-approval",
+            _ if monitored_revision == Some(revision) && !is_blocking => "monitoring",
             (Some(deployed), _) if deployed.drifted || rules_missing => "drifted",
             (Some(deployed), _) if deployed.revision == revision => "deployed",
             (_, Some(_)) => "approved",
@@ -237,16 +251,21 @@ impl RolloutView {
             simulated_flows: rollout.simulation.flows,
             simulated_blocked: rollout.simulation.blocked,
             simulated_warnings: rollout.simulation.warnings.clone(),
+            short_history: has_short_history(policy, rollout),
             needs: AnsweredNeed::all(state, name, rollout),
             approved_revision: approval.map(|one| one.simulation.revision),
             approvers: approval.iter().flat_map(|one| one.approvers.keys().cloned()).collect(),
             approvals: Approver::all(state, name, rollout),
+            missing_approver: approval.and_then(Approval::missing_approver),
+            approved_alone: approval.is_some_and(Approval::is_by_one_person),
+            may_approve_alone: rollout.simulation.life_support && !state.has_two_approvers(rollout),
             approved_blocked: approval.map(|one| one.simulation.blocked),
             approved_warnings: approval
                 .map(|one| state.answered_warnings(name, &rollout.site, &one.simulation))
                 .unwrap_or_default(),
             exportable_revision: standing.map(|one| one.simulation.revision),
             stamp,
+            monitored_revision,
             deployed_revision: deployment.map(|one| one.revision),
             confirmed_by: deployment.map(|one| one.by.clone()),
             confirmed_at: deployment.map(|one| time(one.at)),
@@ -255,7 +274,7 @@ impl RolloutView {
             outside_devices: coverage.as_ref().map(|one| one.outside),
             coverage: coverage.as_ref().map(describe),
             checked_at: time_of(check.as_ref().and_then(|one| one.checked_at)),
-            deployed_stamp: check.map(|one| one.stamp),
+            deployed_stamp: check.map(|one| one.stamp).filter(|stamp| !stamp.is_empty()),
             rules_missing,
             deployed_format: enforcement.and_then(|one| one.format.clone()),
             not_mitigated: enforcement.map(|one| one.not_mitigated.clone()).unwrap_or_default(),

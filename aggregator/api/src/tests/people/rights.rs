@@ -175,6 +175,22 @@ async fn an_approval_shows_a_recent_reset_and_no_old_invitation() {
 }
 
 #[tokio::test]
+async fn nobody_approves_alone_once_a_colleague_has_signed_in() {
+    let node = Node::new();
+    let lead = lead(&node).await;
+    let link = node.invite(&lead, json!({})).await;
+    let alone = r#"{"accept": ["no-second-approver"]}"#;
+    let approved = lead.post(&pump_policy(&node.fake, "first").await, alone).await.json();
+    assert_eq!(approved["sites"][0]["approved_alone"], true);
+
+    let colleague = node.personal_token(&node.enrol(&link).await).await;
+    lead.post(&pump_policy(&node.fake, "second").await, alone).await.is_problem(409, "refused");
+    let joined = colleague.post("/api/v1/policies/first/approve", "{}").await.json();
+    let site = &joined["sites"][0];
+    assert_eq!([&site["status"], &site["approved_alone"]], [&json!("approved"), &json!(false)]);
+}
+
+#[tokio::test]
 async fn a_leavers_work_and_tokens_are_listed_and_handed_over() {
     let node = Node::new();
     let lead = lead(&node).await;

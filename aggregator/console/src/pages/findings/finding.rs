@@ -29,6 +29,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         }
         _ => Html::default(),
     };
+    let block = response::block_card(&page, &id).await?;
     let choices = Owners::read(&page).await?;
     let tickets = crate::pages::work::tickets::card(&page, &id).await?;
     let stix = Link::console("/findings").join(&id).join("stix");
@@ -52,6 +53,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
     let guide =
         if is_incident { ui::disclosure("General guide for incidents", guide) } else { guide };
     page.render(heading, html! {
+        (block)
         (spread)
         div.split {
             div.stack { (ui::card("Facts", facts(&page, &finding))) (guide) (devices) (connections(&finding)) }

@@ -204,13 +204,12 @@ impl<'a> Incident<'a> {
                     div { h4 { "Would cut" } ul.cuts {
                         @if let Some(steps) = cut { li { (ui::sentence(&steps)) } }
                         @if let Some(steps) = &partly { li { "A part of " (steps) } }
-                        li { "New connections with " (ui::plural(consequences["protected_count"].number(), "device")) }
+                        li { "New and open connections with " (ui::plural(consequences["protected_count"].number(), "device")) }
                         @if !usual.is_empty() { li { "Its normal use of " (list(&usual)) } }
                     } }
                     div { h4 { "Would not cut" } ul {
                         @if let Some(steps) = uncut { li { (ui::sentence(&steps)) } }
                         @if let Some(steps) = &partly { li { "The rest of " (steps) } }
-                        li { "Open connections" }
                         @for subnet in consequences["subnets"].items().iter().take(NAMES_MAX) { li { "Its own subnet, " (subnet.text()) } }
                     } }
                 }

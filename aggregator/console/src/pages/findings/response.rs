@@ -63,6 +63,39 @@ pub(super) fn shortcuts(page: &Page, finding: &Value) -> Html {
     } }
 }
 
+/// The finding's block with its offenders and its state at each site, if one was proposed.
+pub(super) async fn block_card(page: &Page, id: &str) -> Result<Html, Failure> {
+    let name = format!("block-{id}");
+    let block = page.optional(Link::api("/policies").join(&name)).await?;
+    if block["kind"] != "block" {
+        return Ok(html! {});
+    }
+    let has_ended = ui::timestamp(&block["expires"]) <= ui::timestamp(&page.sites["meta"]["as_of"]);
+    let table = Table::new("Block by site").columns(&["Site", "Blocked hosts", "State"]);
+    let table = table.rows(block["definition"]["bindings"].members(), |(site, roles)| html! {
+        @let rollout = block["sites"].items().iter().find(|one| one["site"] == site.as_str());
+        td { (page.site_title(site)) }
+        td.mono { (roles["role:offender"].plain()) }
+        td { @match rollout {
+            None => (ui::badge(Tone::Neutral, "Not simulated")),
+            Some(one) => {
+                (ui::status(one["status"].text()))
+                @if one["deployed_revision"].is_null() || one["rules_missing"].flag() { small { "Nothing is blocked" } }
+                @else if one["deployed_revision"] != block["revision"] { small { "The earlier revision " (one["deployed_revision"].number()) " is loaded" } }
+            }
+        } }
+    });
+    let link = html! { a href=(page.link("/policies").join(&name)) { "Open the block" } };
+    Ok(ui::card_with(
+        "Block",
+        link,
+        html! {
+            p { @if has_ended { (ui::status("expired")) " Ended " } @else { "Ends " } (ui::time(&block["expires"])) }
+            (table)
+        },
+    ))
+}
+
 /// A button that proposes the usual block.
 pub(super) fn quick_block(page: &Page, finding: &Value) -> Html {
     let action = Link::console("/findings").join(finding["id"].text()).join("block");
@@ -139,7 +172,7 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Html {
         }
         @if has_peer && page.may("POST", "/findings/{id}/block") {
             (ui::disclosure("Block the offending host", page.form(here.join("block"), html! {
-                p.muted { "Proposes time-limited rules. Nothing is blocked until they are simulated, approved and loaded." }
+                p.muted { "Proposes time-limited rules. Nothing is blocked until they are simulated, approved and loaded. Hosts that this finding's block has already stay in it." }
                 (Field::new("duration", "Duration").value("24h").select([("4h", "4 hours"), ("24h", "24 hours"), ("7d", "7 days"), ("30d", "30 days")]))
                 (Field::new("peer", "Address").placeholder("The finding's offender").text())
                 (parts::reason().text())

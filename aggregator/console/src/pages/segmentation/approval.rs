@@ -70,6 +70,8 @@ fn choice(page: &Page, policy: &Value, simulated: &[&Value]) -> Html {
 fn question(question: &Value, recorded: &str, may_revise: bool) -> Html {
     let id = question["id"].text();
     let is_need = question["kind"] == "need";
+    // Each approver says so of a need that stays open.
+    let recorded = if is_need && recorded == "open" { "" } else { recorded };
     let name = format!("{ANSWER}{id}");
     let answers = match question["kind"].text() {
         "need" => NEED_ANSWERS,
@@ -82,7 +84,7 @@ fn question(question: &Value, recorded: &str, may_revise: bool) -> Html {
         (ui::hidden(&format!("{RECORDED}{id}"), recorded))
         div.options { @for (value, label) in answers {
             @let revises = CHANGES.contains(&value);
-            label { input.revises[revises] type="radio" name=(name) value=(value) checked[value == recorded] disabled[revises && !may_revise]; (label) }
+            label { input.revises[revises] type="radio" name=(name) value=(value) checked[value == recorded] required[recorded.is_empty()] disabled[revises && !may_revise]; (label) }
         } }
         @if is_need {
             (Field::new(&format!("{ADDRESSES}{id}"), "Addresses or prefixes to allow").value(&question["proposed"].plain()).text())
@@ -107,9 +109,18 @@ fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Html {
         @for one in questions { (question(one, recorded(one), may_revise)) }
         div.verdict {
             @if is_approved { p { (ui::status(site["status"].text())) " Approved by " (rollout::approvers(site)) } }
+            @if let Some(missing) = site["missing_approver"].as_str().filter(|_| is_approved) { p { "It still needs " (missing) "." } }
+            @else if is_approved {}
             @else if !policy["networks"].items().is_empty() { p { "Life support may join these networks, so they need two approvers, one from clinical engineering." } }
             @else if review["life_support"].flag() { p { "Life support needs two approvers, one from clinical engineering." } }
             @if may_approve {
+                @if site["short_history"].flag() {
+                    (ui::hidden("short_history", "true"))
+                    (Field::new("accept", "Approve on this short history").value("short-history").hint("The rules may block rare traffic that it lacks.").checkbox(false))
+                }
+                @if site["may_approve_alone"].flag() {
+                    (Field::new("accept", "Approve alone").value("no-second-approver").hint("Nobody else can approve here. The audit log and the export say so.").checkbox(false))
+                }
                 div.filters {
                     (parts::reason().placeholder("Change ticket").text())
                     button.primary.approves { "Approve" }
@@ -157,12 +168,20 @@ pub(super) async fn approve(page: Page, Path(name): Path<String>, form: Form) ->
             &format!("Saved and simulated revision {revision}. Check it, then approve it."),
         );
     }
+    let accepted = form.all("accept");
+    if form.optional("short_history").is_some() && !accepted.contains(&"short-history") {
+        return Err(Failure::invalid(
+            "The history is short. Tick \"Approve on this short history\", or record more traffic.",
+        ));
+    }
+    if !accepted.is_empty() {
+        request["accept"] = json!(accepted);
+    }
     let policy = page.send("POST", policy::api(&name).join("approve"), &request).await?;
-    let mut sites = policy["sites"].items().iter();
-    let message =
-        match sites.any(|one| one["site"] == site && one["status"] == "needs-second-approval") {
-            true => "Your approval is recorded. A second person must approve too.",
-            false => "Approved. Blocking rules can now be exported.",
-        };
-    page.done(back, message)
+    let own = policy["sites"].items().iter().find(|one| one["site"] == site);
+    let message = match own.and_then(|one| one["missing_approver"].as_str()) {
+        Some(missing) => format!("Your approval is recorded. It still needs {missing}."),
+        None => "Approved. Blocking rules can now be exported.".to_owned(),
+    };
+    page.done(back, &message)
 }

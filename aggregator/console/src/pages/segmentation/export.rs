@@ -6,6 +6,9 @@ use super::policy;
 use crate::pages::parts;
 use crate::prelude::*;
 
+/// The formats that no listing of the equipment shows with a stamp.
+pub(super) const WITHOUT_STAMP: [&str; 4] = ["radius-dacl", "ise-dacl", "edl", "mud"];
+
 /// API name, label and file extension.
 pub(super) const FORMATS: [(&str, &str, &str); 9] = [
     ("nftables", "nftables", "nft"),
@@ -14,7 +17,7 @@ pub(super) const FORMATS: [(&str, &str, &str); 9] = [
     ("radius-dacl", "RADIUS downloadable ACL", "dacl"),
     ("ise-dacl", "Cisco ISE downloadable ACL", "txt"),
     ("aerleon", "Aerleon for routers", "yaml"),
-    ("aerleon-stateful", "Aerleon for Palo Alto, FortiGate and Aruba", "yaml"),
+    ("aerleon-stateful", "Aerleon for Palo Alto and Aruba", "yaml"),
     ("edl", "External dynamic list", "txt"),
     ("mud", "MUD (RFC 8520)", "json"),
 ];
@@ -23,7 +26,7 @@ const PREVIEW_BYTES_MAX: usize = 64 << 10;
 
 async fn rules(page: &Page, name: &str, revision: &str, is_header: bool) -> Result<Body, Failure> {
     let source = page
-        .forward(policy::api(name).join("export"), &["site", "format", "enforce"])
+        .forward(policy::api(name).join("export"), &["site", "format", "enforce", "precede"])
         .with("revision", revision)
         .with("header", if is_header { "true" } else { "" });
     let source = parts::words(page.query("network"))
@@ -56,6 +59,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
                     (field("format", "Format").select(FORMATS.map(|(name, label, _)| (name, label))))
                     (field("enforce", "Mode").value(mode).select([("false", "Monitor only"), ("true", "Enforce (needs approval)")]))
                     (field("network", "Only these networks").placeholder("The whole site").text())
+                    (Field::new("precede", "Cisco ACL: before my own entries").checkbox(page.query("precede") == "true"))
                     button.primary { "Generate rules" }
                 }
             }))
@@ -68,7 +72,9 @@ async fn preview(page: &Page, policy: &Value) -> Result<Html, Failure> {
     let latest = policy["revision"].number();
     let approved = policy::exportable(page, policy).filter(|_| page.query("enforce") == "true");
     let revision = approved.unwrap_or(latest).to_string();
-    let body = rules(page, policy["name"].text(), &revision, false).await?;
+    // Unless it is named, the API refuses a revision that was rolled back.
+    let named = if approved.is_some() { "" } else { &revision };
+    let body = rules(page, policy["name"].text(), named, false).await?;
     let text = to_bytes(body, usize::MAX).await.map_err(Failure::internal)?;
     let mut header = Bytes::new();
     if matches!(page.query("format"), "edl" | "ise-dacl" | "mud") {
@@ -76,7 +82,7 @@ async fn preview(page: &Page, policy: &Value) -> Result<Html, Failure> {
         header = to_bytes(body, usize::MAX).await.map_err(Failure::internal)?;
     }
     let download = page
-        .forward(policy::link(page, policy, "download"), &["format", "enforce"])
+        .forward(policy::link(page, policy, "download"), &["format", "enforce", "precede"])
         .with("revision", &revision);
     let title = match (page.query("format"), page.query("enforce")) {
         ("edl" | "mud", _) => {

@@ -10,6 +10,15 @@ pub(super) fn routes() -> Router {
         .route("/console/segmentation/groups/{name}/delete", post(delete))
 }
 
+/// A stored filter as a person typed it.
+fn filter(query: &str) -> String {
+    let terms = url::form_urlencoded::parse(query.as_bytes()).map(|(name, value)| match &*name {
+        "filter" => value.into_owned(),
+        _ => format!("{name}={value}"),
+    });
+    Vec::from_iter(terms).join(" ")
+}
+
 async fn list(page: Page) -> Reply {
     let (groups, here) =
         (page.list(Link::api("/groups")).await?, Link::console("/segmentation/groups"));
@@ -20,11 +29,12 @@ async fn list(page: Page) -> Reply {
         .paged(&page, &groups)
         .rows(groups.items(), |group| html! {
             @let name = group["name"].text();
-            td { strong { (name) } small { (parts::scope(&page, &group["site"])) } small.anywhere { (group["feed"].text()) } }
+            td { strong { (name) } small { (parts::scope(&page, &group["site"])) } small.anywhere { (group["feed_url"].text()) } }
             td {
                 @if let Some(policy) = group["policy"].as_str() { a href=(page.link("/policies").join(policy)) { (policy) } }
-                @else { (group["filter"].text()) ": " (ui::plural(group["devices"].number(), "device")) ", " (ui::number(group["joining"].number())) " joining" }
-                small { (group["notice"].text()) }
+                @else { (filter(group["filter"].text())) ": " (ui::plural(group["devices"].number(), "device")) ", " (ui::number(group["joining"].number())) " joining" }
+                @if let Some(problem) = group["problem"].as_str() { " " (ui::status("failing")) small { (page.prose(problem)) "." } }
+                @else { small { (group["notice"].text()) } }
             }
             td {
                 @if group["fetched_at"].is_null() { (ui::badge(Tone::Medium, "Never")) }
@@ -43,7 +53,7 @@ async fn list(page: Page) -> Reply {
                 (Field::new("name", "Name").required().text())
                 (parts::any_site(&page))
                 (Field::new("policy", "Approved policy").placeholder("pumps").text())
-                (Field::new("filter", "Or device filter").placeholder("class=infusion-pump").text())
+                (Field::new("filter", "Or device filter").placeholder("class:infusion-pump").text())
                 button.primary { "Create group" }
             }
         },
@@ -62,7 +72,9 @@ async fn create(page: Page, form: Form) -> Reply {
             &parts::filled(&form, &["name", "site", "policy", "filter"]),
         )
         .await?;
-    let advice = html! { "Give it to the firewall as the password for " code { (group["feed"].text()) } ", with any user name." };
+    let advice = html! { "Give it to the firewall as the password for " code { (group["feed_url"].text()) } ", with any user name. "
+        @if group["devices"] == 0 && group["joining"] == 0 { strong { "No device matches its filter now." } }
+    };
     page.render(
         "Device group created",
         parts::shown_once(&page, "Token", group["token"].text(), advice),

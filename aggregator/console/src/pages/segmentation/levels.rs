@@ -9,23 +9,6 @@ pub(super) const CHOICES: [(&str, &str); 3] = [
     ("services", "Services: only the connections that were seen"),
 ];
 
-/// The traffic that passes beside a policy's listed rules, as the end of a sentence.
-pub(super) fn effect(policy: &Value) -> &'static str {
-    match policy["level"].text() {
-        "contain" => {
-            "the level allows all other traffic except file sharing and remote control (SMB, NetBIOS, RPC, RDP, SSH, Telnet, WinRM and VNC)"
-        }
-        "boundary" => {
-            "the level allows any port but administration with all clinical and server networks and care hosts. The rest is denied"
-        }
-        "peers" => {
-            "the level allows any port but administration with the care hosts that were seen. The rest is denied"
-        }
-        _ if policy["definition"]["default"] == "allow" => "all other traffic is allowed",
-        _ => "all other traffic is denied",
-    }
-}
-
 /// The rows of one list of every site of a simulation.
 fn rows<'a>(result: &'a Value, list: &'a str) -> impl Iterator<Item = (&'a Value, &'a Value)> {
     result["sites"]

@@ -24,7 +24,8 @@ pub(super) fn figures(review: &Value) -> Html {
             (ui::stat("Hosts with access", change(&before, &after), "Before and after", Tone::Neutral, None))
             (ui::stat("Internet access", ui::label(review["internet"].text()), "In either direction", Tone::Neutral, None))
         }
-        (ui::stat("Connections blocked", of(&review["blocked"], &review["flows"]), &blocked_note, blocked_tone, None))
+        @let blocked = ui::stat("Connections blocked", of(&review["blocked"], &review["flows"]), &blocked_note, blocked_tone, None);
+        @if answered > 0 { a.stat-link href="#in-use" { (blocked) } } @else { (blocked) }
         @if is_short {
             (ui::stat("Days tested", of(&review["days"], &review["recommended_days"]), "May lack rare traffic", Tone::Medium, None))
         } @else {
@@ -40,10 +41,11 @@ fn groups(review: &Value, side: &str, title: &str) -> Html {
         @if own.is_empty() { p.muted { "No host" } }
         @for group in own {
             @let members = group["members"].items();
-            details.learned[group["learned"].flag()] {
+            details.learned[group["learned"].flag()].wide-open[group["wide_open"].flag()] {
                 summary {
                     b { (group["title"].text()) }
                     small { @if group["learned"].flag() { "Seen: " } (group["detail"].text()) }
+                    @if group["wide_open"].flag() { small { (ui::badge(Tone::Critical, "Open to ransomware")) } }
                     @if !group["place"].text().is_empty() { small { (group["place"].text()) } }
                 }
                 ul tabindex="0" {
@@ -61,10 +63,9 @@ fn cautions(page: &Page, review: &Value) -> Html {
     let limits = review["limits"].items().len() as u64;
     html! { div.cautions {
         @for like in kinds {
-            details {
-                summary { (like[0]["headline"].text()) }
-                @for one in like { p { (page.prose(one["text"].text())) } }
-            }
+            @let texts = html! { @for one in like { p { (page.prose(one["text"].text())) } } };
+            @if like[0]["severe"].flag() { (ui::notice(Tone::Critical, like[0]["headline"].text(), texts)) }
+            @else { details { summary { (like[0]["headline"].text()) } (texts) } }
         }
         @if limits > 0 {
             details {
@@ -73,6 +74,28 @@ fn cautions(page: &Page, review: &Value) -> Html {
             }
         }
     } }
+}
+
+/// The devices and offenders by name, and the working connections that the rules block.
+fn subjects(page: &Page, review: &Value) -> Html {
+    let list = |items: &[Value], show: &dyn Fn(&Value) -> Html| {
+        html! { ul.names tabindex="0" {
+            @for one in items.iter().take(MEMBERS_MAX) { li { (show(one)) } }
+            @if items.len() > MEMBERS_MAX { li { "and " (items.len() - MEMBERS_MAX) " more" } }
+        } }
+    };
+    let text = |one: &Value| html! { (page.prose(one.text())) };
+    let devices = review["subjects"].items();
+    html! {
+        @if !review["offenders"].items().is_empty() { p { "Blocks " strong { (review["offenders"].plain()) } " in both directions, open connections included." } }
+        @if !review["in_use"].items().is_empty() { div #in-use { h3 { "In use, and blocked by these rules" } (list(review["in_use"].items(), &text)) } }
+        @if !devices.is_empty() {
+            details open[review["groups"].items().is_empty()] {
+                summary { "Applies to " (ui::plural(devices.len() as u64, "device")) }
+                (list(devices, &ui::device_link))
+            }
+        }
+    }
 }
 
 pub(super) fn card(page: &Page, policy: &Value, review: &Value) -> Html {
@@ -96,6 +119,7 @@ pub(super) fn card(page: &Page, policy: &Value, review: &Value) -> Html {
                     (groups(review, "cut-off", "Cut off from"))
                 }
             }
+            (subjects(page, review))
             (cautions(page, review))
         },
     )

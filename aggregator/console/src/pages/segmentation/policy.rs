@@ -107,9 +107,7 @@ fn is_done(page: &Page, policy: &Value, step: &str) -> bool {
 
 pub(super) fn next_step(page: &Page, policy: &Value, step: &str) -> Html {
     let next = STEPS.iter().skip_while(|one| **one != step).nth(1);
-    let to = next.map(|next| {
-        page.forward(link(page, policy, next), if step == "export" { &["format"] } else { &[] })
-    });
+    let to = next.map(|next| link(page, policy, next));
     html! { @if let Some(to) = to { p { a.button href=(to) { "Next step" } } } }
 }
 

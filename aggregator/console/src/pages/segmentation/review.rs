@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{levels, policy};
+use super::{picture, policy};
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -28,6 +28,7 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
         .iter()
         .enumerate()
         .partition(|(_, rule)| !is_of_level(&policy, rule));
+    let effect = effect(&page, &policy).await?;
     let table = |name, rules: &[_]| rules_table(&page, name, rules, uses.items(), may_edit);
     let form = |change, body| {
         policy::form(&page, &policy, policy::link(&page, &policy, "edit").join(change), body)
@@ -38,10 +39,11 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
         "review",
         html! {
             (parts::warnings(&page, "Check before you continue", &page.all_prose(&policy["warnings"])))
+            (effect)
             (ui::card("Rules", html! {
                 p {
-                    "The first matching rule decides, and "
-                    strong { (levels::effect(&policy)) }
+                    "The first matching rule decides, " @if !of_level.is_empty() { "including those of the level, " } "and "
+                    strong { "all other traffic is " @if definition["default"] == "allow" { "allowed" } @else { "denied" } }
                     ". DHCP, the site's DNS and time servers, central stations and its do-not-block list always pass."
                 }
                 (form("remove", table("Rules", &own)))
@@ -60,6 +62,26 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
             }
         },
     )
+}
+
+/// The reach table of the chosen site, or else of the first one with addresses in the policy.
+async fn effect(page: &Page, policy: &Value) -> Result<Html, Failure> {
+    let bound = policy["definition"]["bindings"].members().map(|(site, _)| site.as_str());
+    let simulated = policy["sites"].items().iter().map(|one| one["site"].text());
+    let mut sites = [page.site()]
+        .into_iter()
+        .chain(simulated)
+        .chain(bound)
+        .chain(page.site_options().map(|(id, _)| id));
+    let Some(site) = sites.find(|site| !site.is_empty()).filter(|_| policy["level"].is_string())
+    else {
+        return Ok(html! {});
+    };
+    let source = policy::api(policy["name"].text())
+        .join("review")
+        .with("revision", policy["revision"].number());
+    let review = page.optional(source.with("site", site)).await?;
+    Ok(html! { @if review["devices"].number() > 0 { (picture::card(page, policy, &review)) } })
 }
 
 /// Whether a level wrote an entry, and not learning or a person.

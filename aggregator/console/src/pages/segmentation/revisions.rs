@@ -72,7 +72,7 @@ pub(super) async fn roll_back(page: Page, Path(name): Path<String>, form: Form) 
     page.send("POST", policy::api(&name).join("rollback"), &policy::request(&form, &[])?).await?;
     page.done(
         page.back().without("to"),
-        "Restored as a new revision. Loaded rules stay as they are until you export and load it.",
+        "Restored as a new revision. Simulate and approve it, then export and load it: until then, the loaded rules stay as they are.",
     )
 }
 

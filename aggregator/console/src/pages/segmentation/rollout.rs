@@ -24,7 +24,9 @@ pub(super) fn sites(page: &Page, policy: &Value) -> Html {
                 small { (ui::plural(site["approved_blocked"].number(), "connection")) " blocked in its simulation" }
                 (warnings(page, &page.all_prose(&site["approved_warnings"])))
             } })) }
-            td { (ui::or_dash(html! { @if let Some(revision) = site["deployed_revision"].as_u64() {
+            td { (ui::or_dash(html! { @if let Some(revision) = site["monitored_revision"].as_u64() {
+                p { "Revision " (revision) " only monitors, and protects nothing" }
+            } @if let Some(revision) = site["deployed_revision"].as_u64() {
                 "Revision " (revision) " protects " (ui::plural(site["protected_devices"].number(), "device"))
                 @if site["coverage"].is_string() { small { (coverage(page, site)) } }
                 @if let Some(stamp) = site["deployed_stamp"].as_str() { small { code { (stamp) } } }
@@ -46,7 +48,7 @@ pub(super) fn coverage(page: &Page, site: &Value) -> Html {
 /// The names of a site's approvers, and the origin of their credentials.
 pub(super) fn approvers(site: &Value) -> Html {
     let all = site["approvals"].items();
-    html! { (names(all)) @for one in all { (credential(one)) } }
+    html! { (names(all)) @if site["approved_alone"].flag() { ", without a second approver" } @for one in all { (credential(one)) } }
 }
 
 /// The same on one line.
@@ -94,10 +96,38 @@ fn ready_sites(page: &Page, policy: &Value, is_ready: impl Fn(&Value) -> bool) -
 
 pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
     let policy = page.get(policy::api(&name)).await?;
-    let approved = ready_sites(&page, &policy, |site| site["exportable_revision"].is_number());
+    let simulated = ready_sites(&page, &policy, |_| true);
+    let is_loaded = |site: &Value| {
+        site["monitored_revision"].is_number()
+            || site["deployed_revision"].is_number() && !site["rules_missing"].flag()
+    };
     let in_use = ready_sites(&page, &policy, |site| {
-        site["approved_revision"].is_number() || site["deployed_revision"].is_number()
+        is_loaded(site) || site["approved_revision"].is_number()
     });
+    let loaded = ready_sites(&page, &policy, is_loaded);
+    let drifted = ready_sites(&page, &policy, |site| {
+        site["status"] == "drifted"
+            && is_loaded(site)
+            && site["deployed_revision"] == site["exportable_revision"]
+    });
+    let may_confirm = page.may("POST", "/policies/{name}/confirm");
+    let statement = |name: &str, choice: Html, button: &str| {
+        page.form(
+            policy::link(&page, &policy, "deploy"),
+            html! {
+                (ui::hidden(name, "true"))
+                div.filters { (choice) (parts::reason().text()) button { (button) } }
+            },
+        )
+    };
+    // An approval from before stamps has none in any format.
+    let is_unstamped = policy["sites"]
+        .items()
+        .iter()
+        .any(|site| site["exportable_revision"].is_number() && site["stamp"].is_null());
+    let formats = export::FORMATS
+        .iter()
+        .filter(|(name, ..)| is_unstamped || export::WITHOUT_STAMP.contains(name));
     let calls = blocked::card(&page, &policy).await?;
     policy::render(
         &page,
@@ -107,23 +137,29 @@ pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
             (calls)
             (ui::card("Confirm that the rules are loaded", html! {
                 p.muted { "Wardmesh then reports traffic that the rules should have stopped. A virtual patch marks its exposures as mitigated if the loaded rules cover each vulnerability that the network can reach." }
-                @if !page.may("POST", "/policies/{name}/confirm") {
+                @if !may_confirm {
                     p { "A network engineer confirms this after loading the rules." }
-                } @else if let Some(choice) = approved {
+                } @else if let Some(choice) = simulated {
                     (page.form(policy::link(&page, &policy, "deploy"), html! {
                         @if let Some(revision) = policy::exportable(&page, &policy) { (ui::hidden("revision", revision)) }
                         div.filters {
                             (choice)
-                            (Field::new("format", "Loaded format").value(page.query("format")).placeholder("Choose a format").required().select(export::FORMATS.map(|(name, label, _)| (name, label))))
-                            (Field::new("networks", "Networks in the export").value(page.query("network")).placeholder("The whole site").text())
+                            (Field::new("networks", "Networks in the export").value(page.query("network")).placeholder("As confirmed before, or all").text())
                             (parts::reason().text())
                         }
-                        (Field::new("loaded", "The equipment's own listing").hint("Such as the output of nft list ruleset. It is checked for the export's stamp, and not stored. Without it, the rules count as never checked.").textarea(4))
+                        (Field::new("loaded", "The equipment's own listing").hint("Such as the output of nft list ruleset. Its stamp tells the format and the mode. It is not stored.").textarea(4))
+                        (Field::new("format", "Or a format without a stamp").placeholder("None").select(formats.map(|(name, label, _)| (*name, *label))))
                         button.primary { "Confirm deployment" }
                     }))
-                } @else { p { "No site has approved this revision yet." } }
+                } @else { p { "Simulate this revision first." } }
             }))
             (sites(&page, &policy))
+            @if let Some(choice) = drifted.filter(|_| may_confirm) {
+                (ui::disclosure("The cause of the drift is fixed", statement("fixed", choice, "Confirm again")))
+            }
+            @if let Some(choice) = loaded.filter(|_| may_confirm) {
+                (ui::disclosure("The rules are gone", statement("record_missing", choice, "Record as gone")))
+            }
             @if let Some(choice) = in_use.filter(|_| page.may("POST", "/policies/{name}/withdraw")) {
                 (ui::disclosure("Withdraw from a site", page.form(policy::link(&page, &policy, "withdraw"), html! {
                     p { "Unload the rules first, with the rollback line at the top of the export. Withdrawing only ends the approval and reopens mitigated exposures." }
@@ -138,8 +174,27 @@ pub(super) async fn confirm(page: Page, Path(name): Path<String>, form: Form) ->
     let mut request = parts::filled(&form, &["site", "reason", "format", "loaded"]);
     request["revision"] = parts::integer(&form, "revision")?.into();
     request["networks"] = json!(parts::words(form.get("networks")));
-    page.send("POST", policy::api(&name).join("confirm"), &request).await?;
+    if ["loaded", "format", "fixed", "record_missing"]
+        .iter()
+        .all(|name| form.optional(name).is_none())
+    {
+        return Err(Failure::invalid(
+            "Paste the equipment's listing, or choose a format without a stamp.",
+        ));
+    }
+    let is_gone = form.optional("record_missing").is_some();
+    if is_gone {
+        request["record_missing"] = true.into();
+    }
+    let policy = page.send("POST", policy::api(&name).join("confirm"), &request).await?;
+    let mut sites = policy["sites"].items().iter().filter(|site| site["site"] == form.get("site"));
     let message = match form.optional("loaded") {
+        _ if is_gone => {
+            "Recorded. No device counts as protected until the rules are confirmed again."
+        }
+        _ if sites.any(|site| site["monitored_revision"].is_number()) => {
+            "These rules only monitor. They protect nothing until you load the blocking ones."
+        }
         Some(_) => "The rules are loaded. Wardmesh now reports traffic that gets past them.",
         None => "Deployment recorded. Wardmesh now reports traffic that gets past the rules.",
     };

@@ -11,6 +11,10 @@ fn enforcement(verdict: &Value) -> Html {
         "in-force" => return html! { "Enforced" small { "Confirmed as loaded" } },
         "bypassed" => "The router does not filter within one subnet",
         "missing" => "The rules were missing at the last check",
+        "monitoring" => "The loaded rules only monitor",
+        "unknown" => {
+            return html! { "Not known" small { "Your own rule decides what the list blocks" } };
+        }
         _ => "This revision is not loaded",
     };
     html! { "Not enforced" small { (reason) } }

@@ -521,7 +521,12 @@ fn later_versions() -> [(u16, Vec<Action>); 6] {
         devices: vec![wardmesh_common::id::DeviceId::default()],
     };
     let version_6 = vec![decide(Intent::RemoveDevices(removal))];
-    let version_7 = vec![decide(learned_homes())];
+    let alone = crate::state::resources::segmentation::SoleApproval {
+        name: "p".into(),
+        site: "a".parse().unwrap(),
+        revision: 2,
+    };
+    let version_7 = vec![decide(learned_homes()), decide(Intent::ApproveAlone(alone))];
     [
         (2, version_2()),
         (3, version_3),

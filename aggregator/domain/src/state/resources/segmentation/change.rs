@@ -78,6 +78,26 @@ pub(in crate::state) const CHANGE: Handler<PolicyChange> = Handler {
     },
 };
 
+/// A clinical engineer's approval of the latest revision that needs no second person.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SoleApproval {
+    pub name: String,
+    pub site: SiteId,
+    pub revision: u64,
+}
+
+record!(SoleApproval { name, site, revision });
+
+pub(in crate::state) const APPROVE_ALONE: Handler<SoleApproval> = Handler {
+    apply: State::approve_alone,
+    audit: Some(|SoleApproval { name, site, revision }| {
+        let detail =
+            format!("approved revision {revision} at {site} alone, without a second approver");
+        ("policy", name.clone(), detail)
+    }),
+    scope: |one| Scope::Sites(vec![one.site.clone()]),
+};
+
 pub(in crate::state) const DRIFT: Handler<Drift> =
     Handler { apply: State::report_drift, audit: None, scope: |_| Scope::Tenant };
 
@@ -133,6 +153,21 @@ impl State {
             }
         }
         Ok(Receipt::Accepted)
+    }
+
+    fn approve_alone(&mut self, call: &mut Call<'_>, approval: &SoleApproval) -> Receipt {
+        let SoleApproval { name, site, revision } = approval.clone();
+        let key = (call.actor.tenant.clone(), name.clone(), site.clone());
+        let step = Step::Approve((site, Approve { revision, is_clinical: true }));
+        let change = PolicyChange { name, expected: Some(revision), step };
+        let receipt = self.change_policy(&call.actor, &change).unwrap_or_else(Receipt::Refused);
+        if matches!(receipt, Receipt::Accepted)
+            && let Some(rollout) = self.tables.rollouts.get_mut(&key)
+            && let Some(approval) = &mut rollout.approval
+        {
+            approval.waive_second_approver();
+        }
+        receipt
     }
 
     fn report_drift(&mut self, call: &mut Call<'_>, drift: &Drift) -> Receipt {

@@ -17,9 +17,8 @@ mod terms;
 #[cfg(test)]
 pub(in crate::state) mod tests;
 
-pub use change::PolicyChange;
-pub use change::Step;
-pub(in crate::state) use change::{CHANGE, DRIFT};
+pub(in crate::state) use change::{APPROVE_ALONE, CHANGE, DRIFT};
+pub use change::{PolicyChange, SoleApproval, Step};
 pub use definition::{Definition, ENTRIES_MAX, Entry, Role, Support};
 pub use enforcement::Enforcement;
 pub(in crate::state) use enforcement::{DESCRIBE, StoredEnforcement};

@@ -36,6 +36,10 @@ record!(Resolution { devices, peers, owners });
 pub const MULTICAST_GROUPS: Prefix =
     Prefix(IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(224, 0, 0, 0)), 4));
 
+/// Marks an approval that one person gave alone. Like the record of IGMP, it changes no rule.
+const APPROVED_ALONE: Peer =
+    Peer::Network(Prefix(IpNet::new_assert(IpAddr::V4(Ipv4Addr::BROADCAST), 32)));
+
 impl Resolution {
     /// Records that the rules allow IGMP. A network needs no entry among the peers, so this one changes no rule.
     pub fn record_igmp(&mut self) {
@@ -98,8 +102,25 @@ impl Approval {
         self.approvers.len() >= 2 && self.approvers.values().any(|is_clinical| *is_clinical)
     }
 
+    /// Whether a clinical engineer has waived the second approver, and nobody has signed since.
+    pub fn is_by_one_person(&self) -> bool {
+        self.simulation.resolution.peers.contains_key(&APPROVED_ALONE)
+            && !self.suffices_for_life_support()
+    }
+
+    pub(super) fn waive_second_approver(&mut self) {
+        self.simulation.resolution.peers.insert(APPROVED_ALONE, Vec::new());
+    }
+
     pub fn is_complete(&self) -> bool {
-        !self.simulation.life_support || self.suffices_for_life_support()
+        !self.simulation.life_support || self.suffices_for_life_support() || self.is_by_one_person()
+    }
+
+    /// The approver that an incomplete approval waits for, in words.
+    pub fn missing_approver(&self) -> Option<&'static str> {
+        let has_clinical = self.approvers.values().any(|is_clinical| *is_clinical);
+        let missing = if has_clinical { "a second person" } else { "a clinical engineer" };
+        (!self.is_complete()).then_some(missing)
     }
 }
 
@@ -192,6 +213,17 @@ impl Rollout {
         self.approval.as_ref().filter(|approval| approval.simulation.revision == revision)
     }
 
+    /// The approval that a further signature would join: that of the latest simulation's revision and addresses.
+    pub fn approval_of_simulation(&self) -> Option<&Approval> {
+        let simulated = &self.simulation.resolution;
+        self.approval_of(self.simulation.revision).filter(|known| {
+            let Resolution { devices, peers, owners } = &known.simulation.resolution;
+            let peers = peers.iter().filter(|(peer, _)| **peer != APPROVED_ALONE);
+            (devices, owners) == (&simulated.devices, &simulated.owners)
+                && peers.eq(&simulated.peers)
+        })
+    }
+
     pub(super) fn approve(
         &mut self,
         approve: &Approve,
@@ -209,9 +241,8 @@ impl Rollout {
                 "the simulation at {site} saw no traffic, so it cannot be approved"
             ));
         }
-        let same = self
-            .approval_of(revision)
-            .filter(|known| known.simulation.resolution == simulation.resolution);
+        let same = self.approval_of_simulation();
+        let was_alone = same.is_some_and(Approval::is_by_one_person);
         let mut approvers = same.map(|known| known.approvers.clone()).unwrap_or_default();
         *approvers.entry(by.to_lowercase()).or_default() |= approve.is_clinical;
         if approvers.len() > APPROVERS_MAX {
@@ -219,7 +250,11 @@ impl Rollout {
                 "revision {revision} already has {APPROVERS_MAX} approvers at {site}"
             ));
         }
-        self.approval = Some(Approval { simulation: simulation.clone(), approvers, at });
+        let mut approval = Approval { simulation: simulation.clone(), approvers, at };
+        if was_alone {
+            approval.waive_second_approver();
+        }
+        self.approval = Some(approval);
         Ok(())
     }
 
