@@ -11,7 +11,7 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
 
-import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
+import { acceptRisks, audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { eventually } from "./servers.js";
 
 const PROGRAM = resolve(`${process.env.WARDMESH_BIN ?? "target/debug"}/wardmesh`);
@@ -142,10 +142,11 @@ scenario("a recovery code signs in once, in the browser or for the command line"
 });
 
 scenario("two people approve a pump policy, and the approval shows who issued whose account", async () => {
-  await eventually(() => ask("policies learn pumps --class infusion-pump --since=-3650d"));
+  await eventually(() => ask("policies learn pumps --class infusion-pump --level services --since=-3650d"));
   await eventually(() => assert.ok(ask("policies simulate pumps --since=-3650d").sites[0].life_support));
-  for (const [page, text] of [[admin, "A second person must approve too"], [engineer, "Blocking rules can now be exported"]]) {
+  for (const [page, text] of [[admin, "It still needs a second person"], [engineer, "Blocking rules can now be exported"]]) {
     await page.goto("/console/policies/pumps/approve");
+    await acceptRisks(page);
     await follow(page, "button", "Approve");
     await shows(page, text);
   }

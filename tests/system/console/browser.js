@@ -86,3 +86,10 @@ export async function audit(page) {
   await page.setViewportSize(DESKTOP);
   return faults.map((fault) => `${page.url()}: ${fault}`);
 }
+
+/** Accepts a short history and leaves each need open, as an approver must say. Returns the number of clicks. */
+export async function acceptRisks(page) {
+  const choices = await page.locator("input[value=short-history], input[required][value=open]").all();
+  for (const choice of choices) await choice.check();
+  return choices.length;
+}

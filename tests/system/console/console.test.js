@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
 
 import { agreement } from "./agreement.js";
-import { audit, follow, launch, newPage, signInWithToken } from "./browser.js";
+import { acceptRisks, audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { connectors } from "./connectors.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
 import { figures } from "./figures.js";
@@ -197,6 +197,7 @@ scenario("an advisory leads to an approved, exported virtual patch", async () =>
   await inspect(page);
   await follow(page, "link", "Next step");
   await page.goto(`${page.url().split("?")[0]}?site=${exposure.sites[0]}`);
+  await acceptRisks(page);
   await follow(page, "button", "Approve");
   await follow(page, "link", "Next step");
   await choose("Mode", "true");

@@ -1,7 +1,7 @@
 // Everyday tasks of an analyst, an engineer, a CISO and an SRE, performed in the demo.
 import assert from "node:assert/strict";
 
-import { DESKTOP, PHONE, follow } from "./browser.js";
+import { DESKTOP, PHONE, acceptRisks, follow } from "./browser.js";
 
 /** Registers the scenarios. `tab` returns the signed-in page. */
 export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
@@ -52,7 +52,7 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
     await demo.api("DELETE", "/policies/monitors");
   });
 
-  task("a newcomer goes from zoned networks to checked rules in ten actions", async (page) => {
+  task("a newcomer goes from zoned networks to checked rules in ten actions beside the approval's questions", async (page) => {
     let actions = 0;
     const act = async (role, name) => {
       actions += 1;
@@ -64,9 +64,10 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
     await act("button", "Learn and simulate");
     await showsAll(page, "Nothing is blocked yet", "so they need two approvers", "May be reached by");
     await inspect(page);
+    assert.ok((await acceptRisks(page)) <= 6);
+    await page.getByLabel("Approve alone").check();
     await act("button", "Approve");
-    const second = await demo.api("POST", "/credentials", { name: "Second approver", role: "clinical-engineer" });
-    await demo.api("POST", "/policies/wards-harbour/approve", {}, { authorization: `Bearer ${second.token}` });
+    await showsAll(page, "without a second approver");
     await act("link", "Next step");
     await act("button", "Generate rules");
     actions += 1;
@@ -75,6 +76,8 @@ export function everydayTasks({ scenario, demo, shows, inspect, tab }) {
     assert.match(rules, /flags interval.*counter drop/s);
     await act("link", "Next step");
     actions += 1;
+    await follow(page, "button", "Confirm deployment", 400);
+    await showsAll(page, "Paste the equipment's listing");
     await page.getByLabel("The equipment's own listing").fill(rules.replaceAll(/^#.*\n/gm, ""));
     await act("button", "Confirm deployment");
     await showsAll(page, "The rules are loaded", "outside; rules checked");

@@ -4,7 +4,7 @@ Usage: check.py COMPAT BINARIES            compare, before and after `cluster up
        check.py COMPAT BINARIES RELEASE    record the exports of a release, with that release's own binaries
 
 No finished unit of work may reopen or change its firmware, no exposure may reopen, and no approved export may change
-a rule. Each release is opened today, and in the minute after it stopped, as in an upgrade of a live cluster.
+a rule, apart from those in `corrected.list`. Each release is opened today, and in the minute after it stopped, as in an upgrade of a live cluster.
 """
 
 import gzip
@@ -29,7 +29,9 @@ from harness.nodes import HTTP, TIMEOUT, Client, Node, run
 
 RECORDED = Path(__file__).resolve().parent
 FORMATS = ("nftables", "suricata", "cisco-acl", "radius-dacl", "ise-dacl", "aerleon", "aerleon-stateful", "edl", "mud")
-COMMENT = re.compile(r"\s*(#|!|remark\b)")
+COMMENT = re.compile(r"\s*(#|!|remark\b|comment: wardmesh-)")
+# A stamp decides on no packet, and the checksum in the name of a Cisco list includes it.
+STAMP = re.compile(r"(?<=wardmesh-[0-9a-f]{16})[-a-z0-9]+|(?<=_in)_[0-9a-f]{8}$|(?<=_out)_[0-9a-f]{8}$", re.MULTILINE)
 
 # The leader reviews all work every three seconds. This covers its recheck of the devices and the next reviews.
 SETTLE_SECONDS = 10
@@ -77,6 +79,8 @@ def rules(node: Node, path: str) -> str:
     except urllib.error.HTTPError as error:
         return f"status-{error.code}"
     text = "\n".join(line for line in lines if line.strip() and not COMMENT.match(line))
+    if any("wardmesh-" in line for line in lines):
+        text = STAMP.sub("", text)
     return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
@@ -90,6 +94,12 @@ def approved_exports(node: Node) -> dict[str, str]:
     queries = [f"{path}enforce=true&format={name}" for path in sorted(paths) for name in FORMATS]
     hashes = {query: rules(node, query) for query in queries}
     return {query: digest for query, digest in hashes.items() if not digest.startswith("status-4")}
+
+
+def corrected(release: str) -> dict[str, str]:
+    """Return the hashes of a release's exports that had a fault, and deliberately have other rules now."""
+    lines = (RECORDED / "corrected.list").read_text().splitlines()
+    return {line.split()[1]: line.split()[2] for line in lines if line.startswith(f"{release} ")}
 
 
 def changed_units(node: Node, answers: dict[str, Any]) -> Iterator[str]:
@@ -119,11 +129,12 @@ def check(compat: Path, build: Path, recorded: Path, is_live: bool) -> list[str]
     name = f"{release.name} {'in its last minute' if is_live else 'today'}"
     answers = json.loads(gzip.decompress((release / "answers.json.gz").read_bytes()))
     exports = dict(line.split() for line in recorded.read_text().splitlines())
+    exports |= corrected(release.name)
     faults: list[str] = []
     with opened(release, build, LAST_MINUTES[release.name] if is_live else None) as node:
         for stage in ("as it opens", "after cluster upgrade"):
             time.sleep(SETTLE_SECONDS)
-            changed = [f"{path} has other rules" for path, was in exports.items() if rules(node, path) != was]
+            changed = [f"{path} is now {now}" for path, was in exports.items() if (now := rules(node, path)) != was]
             changed += [*changed_units(node, answers), *changed_exposures(node, answers, is_live)]
             faults += [f"{name}, {stage}: {fault}" for fault in changed]
             Client(build)(node, "cluster upgrade")

@@ -15,6 +15,7 @@ from contextlib import nullcontext
 from dataclasses import asdict
 from pathlib import Path
 
+import enforcement
 import exposure
 import incident
 import leaks
@@ -26,12 +27,12 @@ import product
 import scorecard
 import sharing
 import software
-from departments import balancers, domain, imaging, infrastructure, office, practice, telephony, ward
+from departments import balancers, domain, imaging, infrastructure, intruder, office, practice, telephony, ward
 from hospital import Hospital, in_parallel
 from inventory import Inventory
 from lab import Testbed, stop
 from machine import Machine
-from truth import BY_NAME, SERVICE, SITES
+from truth import BY_NAME, HOSPITAL, SERVICE, SITES
 
 Step = Callable[[Hospital], None]
 # The stages of a period run in this order, and the steps of a stage at the same time. A new scenario is a new step.
@@ -106,9 +107,12 @@ def run_periods(bed: Testbed, root: Path, settle: int) -> list[str]:
             time.sleep(max(0.0, worked + product.FLOW_REPORT_SECONDS - time.time()))
             faults += overlap.report_packets(bed, worked)
             plans = [levels.learn(bed, level) for level in levels.LEVELS]
+            ward_rules = enforcement.learn_ward(bed)
         if period == PERIODS[-1]:
             faults += exposure.report(inventory, so_far, versions)
             faults += incident.play(hospital, settle)
+            blocks = [name for one in bed.rows("policies") if (name := one["name"]).startswith("block-")]
+            blocking = [levels.export(bed, name, HOSPITAL, "block") for name in blocks]
         hospital.shut_down()
     in_parallel(stop, recorders)
     for plan in plans:
@@ -116,6 +120,11 @@ def run_periods(bed: Testbed, root: Path, settle: int) -> list[str]:
         faults += run_behind(plan, Hospital(bed, root, leases), settle)
     faults += sharing.report_balancers(bed)
     stop(sensor)
+    print("\nStarting a pair of gateways, and a session of the intruder")
+    faults += enforcement.gateways(hospital, ward_rules)
+    for block in blocking:
+        offender, device = (BY_NAME[name].address(PERIODS[-1]) for name in (intruder.NAME, "ct01"))
+        faults += enforcement.session(hospital, block, offender, device)
     print("\nPassing the first period through faulty mirrors")
     return faults + mirrors.report(bed, bed.folder / f"until-period-{PERIODS[0]}.pcap", BY_NAME["ct01"].address())
 

@@ -57,17 +57,23 @@ def selectors(level: str) -> dict[str, Selector]:
     return {policy(level, host.name): Selector(host.site(), f"--class {host.classes[0]}") for host in hosts}
 
 
+def export(bed: Testbed, name: str, site: str, level: str) -> Plan:
+    warnings = bed.approve(name)["warnings"]
+    rules = run(bed.command(f"policies export {name} --site {site} --format nftables --enforce"))
+    # An approved policy raises violations, which the scorecard would count.
+    bed.ask(f"policies withdraw {name} --site {site}")
+    return Plan(level, rules, "\n".join(warnings))
+
+
 def learn(bed: Testbed, level: str) -> Plan:
     """One policy for each site's clinical networks, or one for the class of each covered host."""
-    rules, warnings = [], []
+    plans = []
     for name, (site, flags) in selectors(level).items():
         bed.ask(f"policies learn {name} {flags} --level {level}")
-        warnings += bed.approve(name)["warnings"]
-        rules.append(run(bed.command(f"policies export {name} --site {site} --format nftables --enforce")))
-        # An approved policy raises violations, which the scorecard would count.
-        bed.ask(f"policies withdraw {name} --site {site}")
-    bed.write(f"{level}.nft", "".join(rules))
-    return Plan(level, "".join(rules), "\n".join(warnings))
+        plans.append(export(bed, name, site, level))
+    rules = "".join(plan.rules for plan in plans)
+    bed.write(f"{level}.nft", rules)
+    return Plan(level, rules, "\n".join(plan.warnings for plan in plans))
 
 
 @contextmanager

@@ -6,7 +6,7 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address
 from packets import ACK, RST, SYN, Filter, Packet
 
 END = r"(any|host \S+|[\d.]+ [\d.]+)(?: (?:eq|range) (\d+)(?: (\d+)(?![\d.]))?)?"
-ENTRY = re.compile(rf"(permit|deny) (\w+) {END} {END}(?: (established|match-all \+ack \+syn|echo))?")
+ENTRY = re.compile(rf"(permit|deny) (\w+) {END} {END}(?: (established|match-all [+-]ack \+syn|echo))?")
 
 
 def covers(hosts: str, address: IPv4Address | IPv6Address) -> bool:
@@ -21,6 +21,7 @@ def permits(entries: list[str], packet: Packet) -> bool:
         None: True,
         "established": bool(packet.flags & (ACK | RST)),
         "match-all +ack +syn": packet.flags & (ACK | SYN) == ACK | SYN,
+        "match-all -ack +syn": packet.flags & (ACK | SYN) == SYN,
         "echo": False,
     }
     for entry in entries:

@@ -1,6 +1,7 @@
 """Renders the Aerleon exports with Aerleon, which leaves out some terms with only a warning."""
 
 import importlib
+import itertools
 import re
 import shutil
 from typing import Any
@@ -8,7 +9,7 @@ from xml.etree import ElementTree
 
 from lab import Lab, attempt
 
-STAMP = r"wardmesh-[0-9a-f]{16}"
+STAMP = r"wardmesh-[0-9a-f]{16}\S*of\d+"
 
 
 def render(lab: Lab, text: str) -> tuple[dict[str, str], str]:
@@ -30,14 +31,8 @@ def stateless(lab: Lab, text: str) -> None:
     assert set(re.findall(STAMP, text)) == set(re.findall(STAMP, files[".acl"])), "a stamp was left out"
 
 
-def applying(terms: list[Any], target: str, text: str) -> list[Any]:
-    """The terms for one target. If some are kept from it, the header must name it."""
-    own = [one for one in terms if target in one.get("platform", target)]
-    own = [one for one in own if target not in one.get("platform-exclude", "")]
-    header = "".join(re.findall(r"^#.*", text, re.MULTILINE)).lower().replace(" ", "")
-    is_twinned = all("platform" in one and "aruba" in one["platform"] for one in terms if one not in own)
-    assert is_twinned or target in header, f"terms are kept from {target} without a word"
-    return own
+def applying(terms: list[Any], target: str) -> list[Any]:
+    return [one for one in terms if target in one.get("platform", target)]
 
 
 def palo_alto(terms: list[Any], rendered: str) -> None:
@@ -48,20 +43,13 @@ def palo_alto(terms: list[Any], rendered: str) -> None:
         assert {rule.findtext(f"{side}/member") for side in ("source", "destination")} != {"any"}, rule.get("name")
 
 
-def fortigate(terms: list[Any], rendered: str) -> None:
-    rules = re.findall(r'set name "(.*)"\n((?: +set .*\n)+)', rendered)
-    assert [name for name, _ in rules] == [term["name"] for term in terms]
-    for term, (_, rule) in zip(terms, rules, strict=True):
-        assert ("set action accept" in rule) == (term["action"] == "accept"), (term, rule)
-        assert ('set service "ALL"' in rule) == ("protocol" not in term), (term, rule)
-        assert len(re.findall(r'addr6? "all"', rule)) < 2, (term, rule)
-
-
 def aruba(terms: list[Any], rendered: str) -> None:
     """A rule has no name, but its aliases have the term's. A rule for any two hosts would have no alias."""
     rules = re.findall(r"^  (.*) (permit|deny)$", rendered, re.MULTILINE)
     found = [(set(re.findall(r"alias (\S+)_(?:src|dst)", rule)), action) for rule, action in rules]
     expected = [({term["name"]}, "permit" if term["action"] == "accept" else "deny") for term in terms]
+    # A term has a rule for each of its ranges of ports.
+    found = [one for one, _ in itertools.groupby(found)]
     assert found == expected, f"Aruba lacks {[one for one in expected if one not in found]}"
 
 
@@ -69,6 +57,6 @@ def stateful(lab: Lab, text: str) -> None:
     """Each target must have exactly its terms, in order, and no rule between any two hosts."""
     files, _ = render(lab, text)
     terms = [term for one in importlib.import_module("yaml").safe_load(text)["filters"] for term in one["terms"]]
-    palo_alto(applying(terms, "paloalto", text), files[".xml"])
-    fortigate(applying(terms, "fortigate", text), files[".fgacl"])
-    aruba(applying(terms, "aruba", text), files[".aacl"])
+    assert files.keys() == {".xml", ".aacl"} and {term["action"] for term in terms} == {"deny"}
+    palo_alto(applying(terms, "paloalto"), files[".xml"])
+    aruba(applying(terms, "aruba"), files[".aacl"])

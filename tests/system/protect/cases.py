@@ -36,7 +36,8 @@ class Case:
             lab.ask(f"policies patch {subject}")
         else:
             self.policy = "learned"
-            lab.ask(f"policies learn {self.policy} --class {subject}")
+            level = "" if "--level" in subject else "--level services"
+            lab.ask(f"policies learn {self.policy} --class {subject} {level}")
         blocked = lab.approve(self.policy)["blocked"]
         assert is_advisory(subject) or not blocked, f"the history is blocked: {blocked}"
         self.devices = lab.export(self.policy, "edl").split()
@@ -96,7 +97,7 @@ def finding_names_address(case: Case) -> None:
         return [one for one in found if one["severity"] == "critical" and NEW_CLOUD_ADDRESS in json.dumps(one)]
 
     if case.expect(FORMATS, excused=NEW_CLOUD_ADDRESS):
-        case.lab.ask(f"policies confirm {case.policy} --site local")
+        case.lab.ask(f"policies confirm {case.policy} --site local --format nftables")
         assert not findings()
         time.sleep(2)
         case.ingest("between.pcap", time.time())

@@ -10,6 +10,7 @@ import cases
 import clinical
 import differential
 import examinations
+import existing
 import failover
 import formats
 import modalities
@@ -22,7 +23,7 @@ from lab import Lab
 # These share the node of `clinical.prepare`. The others discard it, so they come last.
 PREPARED = {"clinical": clinical.check, "formats": formats.check, "differential": differential.check}
 SEPARATE = {"cases": cases, "failover": failover, "sentinel": sentinel, "modalities": modalities}
-SEPARATE |= {"ports": ports, "polling": polling, "examinations": examinations, "reach": reach}
+SEPARATE |= {"ports": ports, "polling": polling, "examinations": examinations, "reach": reach, "existing": existing}
 CHECKS = PREPARED | {name: module.check for name, module in SEPARATE.items()}
 
 if os.getpid() != 1 or any(name.startswith(("eth", "en", "wl")) for _, name in socket.if_nameindex()):

@@ -1,7 +1,9 @@
 """From a capture of DCMTK transfers to loaded rules: known traffic passes, and a stranger's does not."""
 
 import json
+import re
 import shlex
+import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -14,6 +16,7 @@ POLICY, PATCH = "scanners", "FICTIONAL-26-001"
 IMAGE = "(0008,0016) UI =CTImageStorage\n(0008,0018) UI [2.25.1]\n(0008,0060) CS [CT]\n"
 # DCMTK has no IPv6, so the endpoint's service on this port stands in.
 FEED = 3613
+TRACKING = "table inet own { chain forward { type filter hook forward priority 0; ct state established accept; }; }"
 
 Flow = tuple[str, str, str, int]
 
@@ -67,7 +70,7 @@ def prepare(lab: Lab) -> None:
     wait_for("the device", lambda: lab.rows("devices", ip=DEVICE[1]))
     device = lab.rows("devices", ip=DEVICE[0])[0]["id"]
     lab.ask(f"devices label {device} --class lab-analyser --vendor Glucolux --model 'DropGas 2' --reason test")
-    learn = f"policies learn {POLICY} --class lab-analyser"
+    learn = f"policies learn {POLICY} --class lab-analyser --level services"
     wait_for("traffic", lambda: succeeds(lab.command(learn)) and len(lab.ask(learn)["definition"]["entries"]) >= 6)
     run(lab.command(f"advisories import {HERE}/../../../cli/demo/advisory.json"))
     lab.ask(f"policies patch {PATCH}")
@@ -101,7 +104,7 @@ def drift_and_block(lab: Lab) -> None:
     """Confirms a patch that is not loaded, then blocks the stranger of the drift finding for a short time."""
     # The last packets of the stranger's earlier connections would be drift too.
     wait_for("closed connections", lambda: not run(f"{lab.device} ss -Hnt sport = :{FEED}"))
-    lab.ask(f"policies confirm {PATCH} --site local")
+    lab.ask(f"policies confirm {PATCH} --site local --format nftables")
     with lab.recording():
         assert stores(lab, lab.stranger, DEVICE[0])
     wait_for("drift", lambda: lab.ask(f"policies get {PATCH}")["sites"][0]["status"] == "drifted")
@@ -117,3 +120,32 @@ def drift_and_block(lab: Lab) -> None:
         wait_for("the block's end", lambda: stores(lab, lab.stranger, DEVICE[0]))
     lab.approve(lab.ask(f"policies block {finding} --peer {STRANGER[0]}")["name"])
     print("drift is found, and a block ends by itself")
+    block_cuts_open_connections(lab, name)
+
+
+def block_cuts_open_connections(lab: Lab, name: str) -> None:
+    """The engine runs before the connections open, as on a router in use. Either end may be the one that sends."""
+    rules = lab.write("inline.rules", "")
+
+    def load_nftables() -> None:
+        run("nft -f -", lab.export(name, "nftables"))
+
+    def load_suricata() -> None:
+        rules.write_text(lab.export(name, "suricata"))
+        engine.send_signal(signal.SIGUSR2)
+        wait_for("the reload", lambda: "reload complete" in max(lab.folder.glob("suricata-*.log")).read_text())
+
+    run("nft -f -", TRACKING)
+    with lab.inline(rules) as engine:
+        for load in (load_nftables, load_suricata):
+            with (
+                open_connection(lab.stranger, DEVICE[0]) as inbound,
+                open_connection(lab.device, STRANGER[0]) as outbound,
+                open_connection(lab.device, PEER[0]) as other,
+            ):
+                load()
+                assert other() and not inbound() and not outbound(), load.__name__
+            for table in re.findall(r"table inet wardmesh\w+", run("nft list tables")):
+                run(f"nft delete {table}")
+    run("nft delete table inet own")
+    print("a block cuts its offender's open connections in nftables and in Suricata")

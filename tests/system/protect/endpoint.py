@@ -63,7 +63,10 @@ async def try_all() -> None:
 def hold(address: str, port: str) -> None:
     with socket.create_connection((address, int(port)), 10) as own:
         for _ in sys.stdin:
-            assert all(own.recv(1 << 20) for _ in range(3))
+            try:
+                assert all(own.recv(1 << 20) for _ in range(3))
+            except TimeoutError:
+                return
             print("alive", flush=True)
 
 

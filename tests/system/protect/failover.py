@@ -71,7 +71,7 @@ def check(lab: Lab) -> None:
         ward.use(ward.primaries, "learning")
     device = lab.rows("devices", ip=MODALITY)[0]["id"]
     lab.ask(f"devices label {device} --class ct-scanner --reason test")
-    lab.ask(f"policies learn {POLICY} --class ct-scanner")
+    lab.ask(f"policies learn {POLICY} --class ct-scanner --level services")
     assert lab.approve(POLICY)["blocked"] == []
     assert all(ward.stranger_connects())
     for engine in (lab.nftables, lab.suricata):

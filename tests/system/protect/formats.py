@@ -32,7 +32,7 @@ def parse_ipv4(entries: list[str]) -> None:
     """The parser skips lines that it does not understand, so each must come back unchanged."""
     text = "\n ".join(["ip access-list extended A", *entries])
     parsed = importlib.import_module("cisco_acl").Acl(text, platform="ios", port_nr=True).items
-    assert [item.line.replace(" gre ", " 47 ").replace(" igmp ", " 2 ") for item in parsed] == entries
+    assert [item.line.replace(" gre ", " 47 ").replace(" igmp ", " 2 ").replace(" esp ", " 50 ").replace(" ahp ", " 51 ") for item in parsed] == entries
 
 
 def cisco(_: Lab, text: str) -> None:
@@ -47,9 +47,9 @@ def cisco_preceding(_: Lab, text: str) -> None:
     bodies = re.findall(r"^! Before your own entries in the ipv4 .*\n((?: .*\n)*)", text, re.MULTILINE)
     assert len(bodies) == 2 and any(bodies) and "access-list" not in text
     for entries in ([line.strip() for line in body.splitlines()] for body in bodies):
-        parse_ipv4(entries)
+        parse_ipv4([entry.replace(" match-all -ack +syn", "") for entry in entries])
         rules = [entry for entry in entries if not entry.startswith("remark ")]
-        assert all(f" host {DEVICE[0]} " in f"{rule} " for rule in rules), rules
+        assert all(rule.startswith("deny ") and f" host {DEVICE[0]} " in f"{rule} " for rule in rules), rules
 
 
 def parse_downloadable(entries: list[str]) -> None:
@@ -105,12 +105,25 @@ CHECKERS = {
     "edl": edl,
     "mud": mud,
 }
+# These go before the site's own rules, so they cannot monitor.
+PRECEDING = ("cisco-acl --precede", "aerleon-stateful")
+
+
+def modes(form: str) -> list[str]:
+    return ["--enforce"] if form in PRECEDING else ["", "--enforce"]
+
+
+def is_inexpressible(lab: Lab, name: str, form: str) -> bool:
+    """Whether entries before the site's own are refused, as for a patch with IPv6 addresses."""
+    return form == "cisco-acl --precede" and "IPv6 list" in attempt(
+        lab.command(f"policies export {name} --site local --format {form} --enforce")
+    ).stderr
 
 
 def combined(lab: Lab) -> None:
     checkers = {**CHECKERS, "nftables": nftables, "suricata": suricata}
     for form in sorted(checkers.keys() - {"aerleon", "edl", "mud"}):
-        for flags in ("", "--enforce"):
+        for flags in modes(form):
             done = attempt(lab.command(f"policies combine --site local --device {DEVICE[0]} --format {form} {flags}"))
             assert not done.returncode and all(name in done.stdout + done.stderr for name in (POLICY, PATCH)), done
             checkers[form](lab, done.stdout)
@@ -124,9 +137,10 @@ def check(lab: Lab) -> None:
     differential.simulated(lab, differential.policy(differential.SEEDS[1]))
     for name in (policy["name"] for policy in lab.ask("policies list")):
         for form, checker in CHECKERS.items():
-            for flags in ("", "--enforce"):
+            limit = f"--network {DEVICE[0]}" if is_inexpressible(lab, name, form) else ""
+            for flags in modes(form):
                 # The random policy exceeds a RADIUS packet.
                 if (name, form) != ("random", "radius-dacl"):
-                    checker(lab, lab.export(name, form, flags))
+                    checker(lab, lab.export(name, form, f"{flags} {limit}"))
         print(f"{name}: the exports pass their checkers")
     feeds.check(lab)

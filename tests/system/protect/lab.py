@@ -87,11 +87,7 @@ class Testbed:
 
     def approve(self, name: str) -> Any:
         result = self.ask(f"policies simulate {name}")
-        self.ask(f"policies approve {name}")
-        if any(site["life_support"] for site in result["sites"]):
-            engineer = self.ask("credentials create --role clinical-engineer --for engineer")
-            (self.data / "engineer-token").write_text(engineer["token"])
-            run(self.command(f"policies approve {name}", "engineer-token"))
+        self.ask(f"policies approve {name} --accept short-history,open-needs,no-second-approver")
         return result
 
 
@@ -176,12 +172,16 @@ class Lab(Testbed):
 
     @contextmanager
     def suricata(self, name: str, flags: str = "--enforce") -> Iterator[None]:
+        with self.inline(self.write("inline.rules", self.export(name, "suricata", flags))):
+            yield
+
+    @contextmanager
+    def inline(self, rules: Path) -> "Iterator[subprocess.Popen[bytes]]":
         """Runs Suricata inline. The queue stays afterwards, so later traffic proves that it fails open."""
-        rules = self.write("inline.rules", self.export(name, "suricata", flags))
         for tool in ("iptables", "ip6tables"):
             run(f"{tool} -F FORWARD")
             run(f"{tool} -I FORWARD -j NFQUEUE --queue-num 0 --queue-bypass")
         files = f"-c {self.write('suricata.yaml', SURICATA)} -S {rules} -l {self.folder}"
-        engine = self.start(f"suricata -q 0 --runmode workers --init-errors-fatal {files}", "engine started")
-        yield
+        engine = self.start(f"suricata -q 0 --runmode workers --init-errors-fatal {files}", "engine started", "suricata-")
+        yield engine
         stop(engine)

@@ -84,6 +84,10 @@ class Hospital:
     def others(self) -> list[Address]:
         return [one for one in self.macs if one not in self.devices + self.unused + self.newcomers]
 
+    def peers(self) -> list[Address]:
+        neighbours = [one + 100 for one in self.others()]
+        return self.others() + neighbours + ELSEWHERE + [one for one in self.devices if one.version == 4]
+
     def capture(self, lab: Lab, days: list[list[Packet]], announced: list[Address], end: float) -> None:
         captured = []
         for day, own in enumerate(days):
@@ -143,7 +147,7 @@ def check_listings(lab: Lab, policy: str) -> None:
 
     def confirm() -> int:
         listing = lab.write("listing.txt", run("nft list ruleset"))
-        return attempt(lab.command(f"policies confirm {policy} --site local --format nftables --loaded {listing}")).returncode
+        return attempt(lab.command(f"policies confirm {policy} --site local --loaded {listing}")).returncode
 
     # iptables leaves its own tables after the checks with Suricata.
     [table] = (line for line in run("nft list tables").splitlines() if "wardmesh" in line)
@@ -155,7 +159,8 @@ def check_listings(lab: Lab, policy: str) -> None:
         assert confirm() == 0
 
 
-def check_hospital(lab: Lab, router: Filter, seed: int) -> None:
+def recorded(lab: Lab, seed: int) -> tuple[Hospital, list[Flow]]:
+    """Starts a node with a random hospital's history. Returns the hospital, and flows to try."""
     hospital = Hospital(random.Random(seed))
     dice, known = hospital.dice, hospital.devices + hospital.others()
     usual = [hospital.flow(hospital.devices, hospital.others() + ELSEWHERE, USED_PORTS) for _ in range(14)]
@@ -167,10 +172,14 @@ def check_hospital(lab: Lab, router: Filter, seed: int) -> None:
         for prefix in (f"10.20.{subnet}.0/24", f"fd20:{subnet}::/64"):
             if dice.random() < 0.7:
                 lab.ask(f"networks set {prefix} --site local --zone {zone}")
-    neighbours = [one + 100 for one in hospital.others()]
-    peers = hospital.others() + neighbours + ELSEWHERE + [one for one in hospital.devices if one.version == 4]
-    flows = usual + [hospital.flow(hospital.devices * 2 + hospital.unused, peers, PORTS) for _ in range(FLOWS)]
-    newcomers = [hospital.flow(hospital.newcomers, peers, PORTS) for _ in range(FLOWS // 4)]
+    devices = hospital.devices * 2 + hospital.unused
+    return hospital, usual + [hospital.flow(devices, hospital.peers(), PORTS) for _ in range(FLOWS)]
+
+
+def check_hospital(lab: Lab, router: Filter, seed: int) -> None:
+    hospital, flows = recorded(lab, seed)
+    known = hospital.devices + hospital.others()
+    newcomers = [hospital.flow(hospital.newcomers, hospital.peers(), PORTS) for _ in range(FLOWS // 4)]
     assert all(hospital.passes(router, flow) for flow in flows + newcomers), "blocked without rules"
     blocked = {}
     for policy, flags in POLICIES.items():

@@ -59,7 +59,7 @@ def measure(lab: Lab, folder: Path) -> Result:
     *earlier, last = (pcap.ending_at(run, time.time() - (len(runs) - at) * pcap.DAY) for at, run in enumerate(runs))
     observe(lab, folder, [frame for run in earlier for frame in run])
     # Without inference, no role takes its hosts from the held-out traffic.
-    definition = {**lab.ask("policies learn subject --model subject")["definition"], "infer": {}}
+    definition = {**lab.ask("policies learn subject --model subject --level services")["definition"], "infer": {}}
     learned = lab.ask("policies simulate subject")["sites"][0]
     observe(lab, folder, last)
     results = [simulate(lab, one) for one in (definition, frozen(definition, learned["bindings"]))]

@@ -150,15 +150,12 @@ class Soak:
         networks = sorted({f"{ip.rpartition('.')[0]}.0/24" for pump in pumps for ip in pump["ips"] if "." in ip})
         self.cli(first, f"policies learn wards --site b --network {','.join(networks[:WARDS])}")
         self.cli(first, "policies simulate wards --site b")
-        answers = (f"--answer={one['id']}=open" for one in first.get("policies/wards/review", site="b")["questions"])
-        self.cli(first, "policies approve wards --site b --reason soak", *answers)
-        engineer = self.cli(first, "credentials create --role clinical-engineer --for engineer")["token"]
-        Client(BUILD, engineer)(first, "policies approve wards --site b --reason soak")
+        self.cli(first, "policies approve wards --site b --accept short-history,open-needs,no-second-approver")
         self.cli(first, "policies confirm wards --site b --format nftables")
 
     def segment(self) -> None:
         self.cli(self.nodes[0], "policies learn analysers --class lab-analyser --level boundary --site a")
-        for verb in ("simulate", "approve", "confirm --format nftables"):
+        for verb in ("simulate", "approve --accept short-history,open-needs", "confirm --format nftables"):
             self.cli(self.nodes[0], f"policies {verb} analysers --site a")
 
     def back_up(self) -> None:

@@ -59,6 +59,18 @@ class Writes:
     def run(self, words: str, *more: str | Path) -> Any:
         return self.cli(self.node, words, *more)
 
+    def deploy(self, name: str) -> None:
+        self.run(f"policies simulate {name} --site a")
+        try:
+            self.run(f"policies approve {name} --site a")
+        except RuntimeError as refusal:
+            # A new node wants the short history accepted, for which the released command has no flag.
+            if "short-history" not in str(refusal):
+                raise
+            approval = json.dumps({"site": "a", "accept": ["short-history", "open-needs"]})
+            self.send("POST", f"/api/v1/policies/{name}/approve", approval, {"content-type": "application/json"}, 200)
+        self.run(f"policies confirm {name} --site a --format nftables")
+
     def file(self, name: str, text: str) -> Path:
         (self.folder / name).write_text(text)
         return self.folder / name
@@ -186,14 +198,13 @@ class Writes:
         self.run(f"devices merge {members} --reason {tag}")
         merged = self.device("a", "ct-1")
         self.run(f"devices label {merged} --model {tag}")
-        self.run(f"policies learn {tag} --model {tag} --site a")
+        self.run(f"policies learn {tag} --model {tag} --site a --level services")
         self.run(f"policies set {tag} --file", self.file("policy.toml", POLICY.format(tag=tag)))
         self.run(f"policies bind {tag} --site a role:pacs 10.90.0.5")
         self.run(f"policies rollback {tag} --to 1")
         self.run(f"policies patch {self.advisory} --site a")
         for name in (tag, self.advisory):
-            for verb in ("simulate", "approve", "confirm"):
-                self.run(f"policies {verb} {name} --site a")
+            self.deploy(name)
         self.run(f"devices split {merged} --reason {tag}")
         until("a report of drift", lambda: self.row("policies", name=tag)["sites"][0]["status"] == "drifted")
         self.run(f"policies withdraw {tag} --site a")

@@ -80,8 +80,7 @@ class WritesV3(Writes):
 
     def groups(self) -> None:
         tag = self.tag
-        for verb in ("simulate", "approve", "confirm --format nftables"):
-            self.run(f"policies {verb} {self.advisory} --site a")
+        self.deploy(self.advisory)
         for name in (tag, self.removed):
             self.run(f"groups create {name} --filter model={tag} --site a")
         self.run(f"groups remove {self.removed}")
