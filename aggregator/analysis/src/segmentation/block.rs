@@ -39,7 +39,12 @@ pub struct Block {
     pub expires: Timestamp,
     /// The finding's block that has not ended, whose offenders stay blocked.
     pub earlier: Option<Draft>,
+    /// Whether a site has approved a revision of that block.
+    pub is_earlier_approved: bool,
 }
+
+const REPLACES: &str = "This replaces the earlier proposal, which nobody has approved: \
+    a medical host and another one cannot share a block.";
 
 /// The role of a block's addresses.
 fn offender_role() -> Peer {
@@ -363,7 +368,15 @@ impl Block {
                 .chain(harmed)
                 .collect(),
         };
-        self.keep_earlier(&mut draft, all).map(|()| draft)
+        let mut joined = draft.clone();
+        match self.keep_earlier(&mut joined, all) {
+            Ok(()) => Ok(joined),
+            Err(cause) if self.is_earlier_approved => Err(cause),
+            Err(_) => {
+                draft.warnings.push(REPLACES.to_owned());
+                Ok(draft)
+            }
+        }
     }
 }
 

@@ -79,7 +79,7 @@ async fn forms_send_the_requests_that_they_describe() {
         ("work-items/7", "unit=7~dev_1&unit=dev_2&mark=done", "PATCH /work-items/7", json!({ "done": ["dev_1", "dev_2"] })),
         ("segmentation", "name=a/b c&class=pacs&vendor=", "POST /policies/a%2Fb%20c/learn", json!({ "class": "pacs" })),
         ("policies/p/approve", "revision=3&site=north", "POST /policies/p/approve", json!({ "revision": 3, "site": "north" })),
-        ("policies/p/deploy", "revision=3&site=north&networks=10.0.0.0/24", "POST /policies/p/confirm", json!({ "revision": 3, "site": "north", "networks": ["10.0.0.0/24"] })),
+        ("policies/p/deploy", "revision=3&site=north&loaded=rules&networks=10.0.0.0/24", "POST /policies/p/confirm", json!({ "revision": 3, "site": "north", "loaded": "rules", "networks": ["10.0.0.0/24"] })),
         ("policies/p/revisions", "revision=1", "POST /policies/p/rollback", json!({ "revision": 1 })),
         ("admin/sites/north/networks", "prefix=10.0.0.0/8&vlan=7&zone=", "POST /networks", json!({ "site": "north", "prefix": "10.0.0.0/8", "vlan": 7, "name": null, "zone": null, "shared": false })),
         ("admin/tokens", "name=n&role=viewer&sites=north", "POST /credentials", json!({ "name": "n", "role": "viewer", "sites": ["north"] })),
@@ -189,13 +189,14 @@ async fn an_approver_sees_the_result_of_the_simulation() {
 }
 
 #[tokio::test]
-async fn the_review_states_what_the_level_allows() {
-    let policy = json!({ "revision": 1, "level": "boundary", "definition": { "default": "deny" } });
-    let shown = FakeApi::new().on("GET /policies/p", policy).get("/console/policies/p").await;
-    shown.assert_has(
-        "the level allows any port but administration with all clinical and server networks",
-    );
-    assert!(!shown.body.contains("all other traffic is denied"));
+async fn the_review_shows_the_reach_table_of_the_level() {
+    let site = json!({ "site": "north" });
+    let policy = json!({ "name": "p", "revision": 1, "level": "boundary", "sites": [site] });
+    let review = json!({ "devices": 3, "groups": [{ "name": MARKUP }] });
+    let api = FakeApi::new().on("GET /policies/p/review", review).on("GET /policies/p", policy);
+    let shown = api.get("/console/policies/p").await;
+    shown.assert_has("class=\"reach");
+    shown.assert_escaped();
 }
 
 #[tokio::test]

@@ -302,6 +302,7 @@ impl View<'_> {
             peer: None,
             expires: self.at(),
             earlier: None,
+            is_earlier_approved: false,
         };
         Some(Incident { block, paths })
     }

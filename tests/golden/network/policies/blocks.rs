@@ -56,8 +56,8 @@ fn a_block_in_an_access_list_also_drops_the_packets_of_open_connections() {
         ward.ok(&request, Value::Null).as_str().unwrap().to_owned()
     };
     for entry in [
-        format!("deny tcp host {PUMP} host {HELPDESK} time-range"),
-        format!("deny tcp host {HELPDESK} host {PUMP} time-range"),
+        format!("deny tcp host {PUMP} host {HELPDESK} range 54 65535 time-range"),
+        format!("deny tcp host {HELPDESK} host {PUMP} match-all -ack +syn time-range"),
     ] {
         assert!(export("&precede=true").contains(&entry), "{}", export("&precede=true"));
     }

@@ -142,7 +142,10 @@ fn an_approval_records_its_answers_and_the_rest_as_open() {
     let approve = |answers: Value| accepting(json!({"site": "a", "answers": answers}));
     ward.refuses("POST policies/p/approve", approve(json!({"coffee": "covered"})), "unknown need");
     ward.refuses("POST policies/p/approve", approve(json!({"alarms": "yes"})), "not-needed");
-    let policy = ward.ok("POST policies/p/approve", approve(json!({"alarms": "not-needed"})));
+    let token = ward.token_for("another", "network-engineer", &[]);
+    let answers = approve(json!({"alarms": "not-needed"}));
+    assert_eq!(ward.request_as(Some(&token), "POST policies/p/approve", &answers).0, 200);
+    let policy = ward.get("policies/p");
     let needs = &policy["sites"][0]["needs"];
     assert_eq!(
         [&needs[0]["need"], &needs[0]["answer"], &needs[1]["answer"]],

@@ -227,7 +227,7 @@ fn a_combination_has_the_policy_and_the_patch_of_a_device() {
     assert!(text().contains("Left out: p, because") && !text().contains("3612"), "{}", text());
     ward.deploy("p");
     for part in [
-        "deny tcp host 10.0.0.10 host 10.0.0.5 range 0 3612",
+        "deny tcp host 10.0.0.10 host 10.0.0.5 range 54 3612",
         "deny tcp host 10.0.0.10 11.0.0.0 0.255.255.255",
         ID,
     ] {

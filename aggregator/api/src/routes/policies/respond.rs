@@ -73,7 +73,10 @@ async fn block(api: Api, Path(id): Path<String>, asked: Asked, Body(new): Body<N
     let name = format!("block-{}", finding.id);
     let latest = api.policy(&asked, &name, None).map_or(0, |one| one.number);
     let earlier = api.view(&asked).running_block(&name);
-    let block = Block { peer: new.peer, expires: block.expires.plus(lifetime), earlier, ..block };
+    let is_earlier_approved =
+        api.view(&asked).rollouts(&name).iter().any(|one| one.approval.is_some());
+    let expires = block.expires.plus(lifetime);
+    let block = Block { peer: new.peer, expires, earlier, is_earlier_approved, ..block };
     let draft = api.draft_block(&asked, &finding, block).await?;
     save(&api, &asked, (&name, Some(latest)), draft, &new.reason).await
 }

@@ -225,6 +225,10 @@ async fn step(node: &Node, model: &mut Model, dice: &mut Dice, number: usize) ->
             let first = ask(node, &actor, "POST", &path, json!({})).await;
             let second = ask(node, &other, "POST", &path, json!({})).await;
             let allowed = [&actor, &other].map(|one| model.role(one) > Some(0));
+            if second.text.contains("issued the token") {
+                assert!(allowed == [true; 2] && !actor.seen_by.is_disjoint(&other.seen_by));
+                return "one person";
+            }
             assert_eq!([first.status == 200, second.status == 200], allowed, "{}", second.text);
             let is_complete = second.json()["sites"][0]["status"] == "approved";
             assert_eq!(is_complete, allowed == [true; 2] && actor.name != other.name);
@@ -270,5 +274,5 @@ async fn no_credential_exceeds_its_holder_or_approves_twice_unseen() {
             }
         }
     }
-    assert_eq!(outcomes.len(), 13, "every outcome occurs: {outcomes:?}");
+    assert_eq!(outcomes.len(), 14, "every outcome occurs: {outcomes:?}");
 }

@@ -619,6 +619,7 @@ fn every_intent_from_version_4_on_has_a_sample_of_its_version() {
         (240, 5),
         (241, 6),
         (242, 7),
+        (243, 7),
     ];
     assert_eq!(sampled, released.into());
     // Zeros are a valid body of each of these intents.
