@@ -36,6 +36,11 @@ const WATCHED_ALWAYS: u8 = u8::MAX;
 const PROGRESS_SEGMENTS_MIN: u16 = 3;
 const PROGRESS_PACKETS_MIN: u64 = 20;
 
+/// The full segments that some bytes need.
+const fn segments(bytes: u32) -> u16 {
+    bytes.div_ceil(SEGMENT_BYTES) as u16
+}
+
 /// The distance between two sequence numbers, modulo 2^32 and in either order.
 pub(crate) fn distance(a: u32, b: u32) -> u32 {
     a.wrapping_sub(b).cast_signed().unsigned_abs()
@@ -50,8 +55,8 @@ pub(crate) fn is_far(distance: u32) -> bool {
 pub(super) struct Sequences {
     /// The next sequence number of each side. Zero before its first segment.
     next: [u32; 2],
-    /// The segments that advanced a sequence number (`seen`), and the estimated segments in
-    /// unfilled gaps (`missing`), since `report` last reset them.
+    /// The data that advanced a sequence number (`seen`), and that in unfilled gaps (`missing`), since
+    /// `report` last reset them. Both count full segments, because receive offload joins frames before capture.
     seen: u16,
     missing: u16,
     is_cut: [bool; 2],
@@ -106,22 +111,26 @@ impl Sequences {
         let next = self.next[side as usize];
         let ahead = segment.sequence.wrapping_sub(next);
         if ahead != 0 && next != 0 {
-            // Do not advance for a reset, which may have any sequence number, or for a segment
-            // behind the expected number. A retransmission fills a gap, but a keep-alive's one
-            // repeated byte does not.
-            if flags.rst || ahead.wrapping_neg() <= HOLE_BYTES_MAX {
-                self.missing = self.missing.saturating_sub(u16::from(length > 1));
+            let behind = ahead.wrapping_neg();
+            if flags.rst {
+                // A reset may have any sequence number.
                 return;
-            }
-            if is_far(ahead) {
+            } else if behind <= HOLE_BYTES_MAX {
+                // A retransmission fills a gap, but a keep-alive's one repeated byte does not.
+                let repeated = if length > 1 { length.min(behind) } else { 0 };
+                self.missing = self.missing.saturating_sub(segments(repeated));
+                // It may be joined with new data.
+                if length <= behind {
+                    return;
+                }
+            } else if is_far(ahead) {
                 self.watch();
             } else if self.seen < u16::MAX {
-                let skipped = ahead.div_ceil(length.max(SEGMENT_BYTES));
-                self.missing = self.missing.saturating_add(skipped as u16);
+                self.missing = self.missing.saturating_add(segments(ahead));
             }
         }
         self.next[side as usize] = segment.sequence.wrapping_add(length);
-        self.seen = self.seen.saturating_add(u16::from(length > 0));
+        self.seen = self.seen.saturating_add(segments(length));
     }
 
     /// Appends the fault counters for an interval with `packets` packets, and starts the next

@@ -62,3 +62,9 @@ fn a_healthy_mirror_has_no_fault_but_missing_mail_and_feeds_are_warnings() {
     assert_eq!(checks, ["learning", "feeds", "sinks"]);
     assert!(faults.iter().all(|one| one["failed"] == false));
 }
+
+#[test]
+fn a_joined_retransmission_fills_all_of_its_bytes() {
+    let cluster = Cluster::of(&events("joined-retransmission"));
+    assert_eq!(messages(&cluster, "mirror"), [""; 0]);
+}

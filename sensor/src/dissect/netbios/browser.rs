@@ -17,10 +17,11 @@ const NAME_BYTES: usize = 16;
 
 /// What a machine is for, by its bits (MS-DTYP section 2.3.12); the others change with elections or
 /// name what nearly every Windows does.
-const ROLES: [(u32, &str); 4] = [
+const ROLES: [(u32, &str); 5] = [
     (0x0000_0004, "sql_server"),
     (0x0000_0018, "domain_controller"),
     (0x0000_0200, "print_server"),
+    (0x0000_0800, "unix"),
     (0x0200_0000, "terminal_server"),
 ];
 
@@ -29,7 +30,7 @@ const ROLES: [(u32, &str); 4] = [
 pub(super) struct Announcement {
     /// The group that a master announces.
     pub(super) group: Option<String>,
-    /// The version of the machine's Windows: `6.1`.
+    /// The version of the machine's Windows, such as `6.1`. Samba sends one too.
     pub(super) version: String,
     pub(super) roles: Vec<String>,
     /// Samba's name and version, with which its default comment begins.
