@@ -103,7 +103,16 @@ fn status_of(world: &World, node: usize, path: &str) -> u16 {
 
 /// The part of an answer that is the same on every node.
 fn content(answer: &Value) -> Value {
-    answer.get("data").or(answer.get("faults")).unwrap_or(answer).clone()
+    let mut content = answer.get("data").or(answer.get("faults")).unwrap_or(answer).clone();
+    // A feed's URL has the address at which the node was asked.
+    let items = match &mut content {
+        Value::Array(items) => items.as_mut_slice(),
+        one => std::slice::from_mut(one),
+    };
+    for item in items.iter_mut().filter_map(Value::as_object_mut) {
+        item.remove("feed_url");
+    }
+    content
 }
 
 #[test]

@@ -95,10 +95,10 @@ def in_ios(own: list[str], text: str, verdicts: dict[Flow, bool]) -> None:
 def in_nftables(lab: Lab, router: Filter, hospital: Hospital, policy: str, verdicts: dict[Flow, bool]) -> int:
     """Returns the number of flows that only the hospital's rules stop."""
     before = {flow: hospital.passes(router, flow) for flow in verdicts}
-    listing = run("nft list ruleset")
+    listing = run("nft --stateless list ruleset")
     with lab.nftables(policy):
         wrong = [flow for flow, is_open in verdicts.items() if hospital.passes(router, flow) != (before[flow] and is_open)]
-    assert not wrong and run("nft list ruleset") == listing, wrong[:5]
+    assert not wrong and run("nft --stateless list ruleset") == listing, wrong[:5]
     return sum(is_open and not before[flow] for flow, is_open in verdicts.items())
 
 
@@ -124,7 +124,8 @@ def check_policy(lab: Lab, router: Filter, hospital: Hospital, own: Firewall, po
 
     routers, _ = aclgen.render(lab, lab.export(policy, "aerleon"))
     for listing, form in ((rendered[".xml"], "aerleon-stateful"), (rendered[".aacl"], "aerleon-stateful"), (routers[".acl"], "aerleon")):
-        assert confirmed(lab, policy, listing) == form and not confirmed(lab, policy, listing[: listing.rindex("deny")])
+        assert confirmed(lab, policy, listing) == form, (policy, listing[-600:])
+        assert not confirmed(lab, policy, listing[: listing.rindex("deny")]), (policy, listing[-600:])
     return in_nftables(lab, router, hospital, policy, verdicts)
 
 

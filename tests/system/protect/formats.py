@@ -137,10 +137,12 @@ def check(lab: Lab) -> None:
     differential.simulated(lab, differential.policy(differential.SEEDS[1]))
     for name in (policy["name"] for policy in lab.ask("policies list")):
         for form, checker in CHECKERS.items():
-            limit = f"--network {DEVICE[0]}" if is_inexpressible(lab, name, form) else ""
+            if is_inexpressible(lab, name, form):
+                assert name in (PATCH, "random"), name
+                continue
             for flags in modes(form):
                 # The random policy exceeds a RADIUS packet.
                 if (name, form) != ("random", "radius-dacl"):
-                    checker(lab, lab.export(name, form, f"{flags} {limit}"))
+                    checker(lab, lab.export(name, form, flags))
         print(f"{name}: the exports pass their checkers")
     feeds.check(lab)

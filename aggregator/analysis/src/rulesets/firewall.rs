@@ -61,6 +61,14 @@ impl Denial {
             }
         }
         all.retain(|one| !one.peers.is_empty());
+        // Aruba has a line for each range. The last rule gets one, so that a paste which broke off lacks a whole rule.
+        if let Some(last) = all.iter_mut().rfind(|one| one.is_common())
+            && last.ports.len() > 1
+        {
+            let ports = last.ports.split_off(last.ports.len() - 1);
+            let end = Self { ports, peers: last.peers.clone(), ..*last };
+            all.push(end);
+        }
         all
     }
 

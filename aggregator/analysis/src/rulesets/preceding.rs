@@ -46,7 +46,7 @@ pub(super) fn denials(
                 if protocol == Protocol::TCP && server.ports.first().is_none_or(|one| one.first > 0)
                 {
                     return Err("an IPv6 list cannot tell these connections from replies without a permit that would override your own entries: \
-                        export the IPv4 networks with --network, or use the format nftables, suricata or aerleon-stateful".to_owned());
+                        use the format nftables, suricata or aerleon-stateful".to_owned());
                 }
                 for source in &server.ports {
                     let packets = Packets::FromPorts(*source);

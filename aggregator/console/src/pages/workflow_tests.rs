@@ -192,7 +192,7 @@ async fn an_approver_sees_the_result_of_the_simulation() {
 async fn the_review_shows_the_reach_table_of_the_level() {
     let site = json!({ "site": "north" });
     let policy = json!({ "name": "p", "revision": 1, "level": "boundary", "sites": [site] });
-    let review = json!({ "devices": 3, "groups": [{ "name": MARKUP }] });
+    let review = json!({ "devices": 3, "groups": [{ "side": "inbound", "title": MARKUP }] });
     let api = FakeApi::new().on("GET /policies/p/review", review).on("GET /policies/p", policy);
     let shown = api.get("/console/policies/p").await;
     shown.assert_has("class=\"reach");
