@@ -5,11 +5,12 @@ use std::io::Write;
 
 use clap::Args;
 use serde_json::Value;
+use wardmesh_common::wording::counted;
 
 use crate::access::{Access, note};
 use crate::api::Query;
 use crate::failure::Failure;
-use crate::output::{Column, Format, Lister};
+use crate::output::{Column, Format, Lister, at};
 use crate::resolve;
 
 /// How much of a list.
@@ -197,6 +198,34 @@ pub(crate) fn print_all(
     Ok(())
 }
 
+/// One period of `without_data` or of a hunt's `unsearched`, such as `north from TIME to TIME`.
+pub(crate) fn missing_period(period: &Value) -> String {
+    let until = at(period, "/until");
+    let span = match period["from"].as_str() {
+        Some(from) => format!("from {from} to {until}"),
+        None => format!("before {until}"),
+    };
+    let part = if period["cause"] == "incomplete" { ", in part" } else { "" };
+    format!("{} {span}{part}", period["site"].as_str().unwrap_or("all sites"))
+}
+
+/// Says on standard error which sites lack data, each with its latest period.
+pub(crate) fn without_data(periods: &Value) {
+    const SITES_MAX: usize = 5;
+    let all = periods.as_array().map_or(&[][..], Vec::as_slice);
+    let sites = Vec::from_iter(all.chunk_by(|one, next| one["site"] == next["site"]));
+    for (latest, earlier) in sites.iter().take(SITES_MAX).filter_map(|own| own.split_last()) {
+        let more = match earlier.len() {
+            0 => String::new(),
+            count => format!(", and in {}", counted(count as u64, "earlier period")),
+        };
+        note(&format!("note: no data at {}{more}", missing_period(latest)));
+    }
+    if let more @ 1.. = sites.len().saturating_sub(SITES_MAX) {
+        note(&format!("note: data is also missing at {}", counted(more as u64, "more site")));
+    }
+}
+
 /// Says on standard error what an answer does not know.
 pub fn caveats(meta: &Value) {
     for period in meta["missing"].as_array().into_iter().flatten() {
@@ -204,6 +233,7 @@ pub fn caveats(meta: &Value) {
             .map(|name| period[name].as_str().unwrap_or("the beginning"));
         note(&format!("note: events from {from} until {until} may be missing: {reason}"));
     }
+    without_data(&meta["without_data"]);
     coverage(&meta["coverage"]);
     let partial: Vec<_> =
         meta["partial_sites"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();

@@ -22,6 +22,8 @@ pub const NO_MIRROR_REMEDY: &str = "check the mirror session on the switch, and 
 pub enum Verdict {
     /// The check passed.
     Good,
+    /// The check cannot tell. That is no warning, because nothing may be wrong.
+    Unknown,
     /// A warning: the component works, but is degraded or may soon fail.
     Doubtful,
     /// A failure: the component cannot do its job.
@@ -32,6 +34,7 @@ impl Verdict {
     const fn mark(self) -> char {
         match self {
             Self::Good => '✓',
+            Self::Unknown => '?',
             Self::Doubtful => '!',
             Self::Bad => '✗',
         }

@@ -182,6 +182,12 @@ impl MintedId {
         Self(u128::from(at.as_millis() & ((1 << 48) - 1)) << 80 | low)
     }
 
+    /// The time of the command that made it, to the millisecond.
+    #[must_use]
+    pub fn time(self) -> Timestamp {
+        Timestamp::EPOCH.plus(std::time::Duration::from_millis((self.0 >> 80) as u64))
+    }
+
     /// The 26 digits without a prefix.
     #[must_use]
     pub fn to_ulid(self) -> String {

@@ -8,6 +8,9 @@ pub const FORECAST_MARK: &str = "Forecast: ";
 /// with a reference to its own form.
 pub const COLUMN_ADVICE: &str = "use --column FIELD=HEADING";
 
+/// How a table is read without one of its fields.
+pub const SKIP_ADVICE: &str = "with --column FIELD=";
+
 /// The end of the warning about unknown statuses in a CMMS inventory. The console replaces it with
 /// the name of its own table.
 pub const STATUS_ADVICE: &str = "with --status TEXT=MEANING";

@@ -43,7 +43,10 @@ impl Hospital {
     pub(crate) fn try_call(&self, method: &str, path: &str, body: Vec<u8>) -> Result<Value, Value> {
         let request = Request::builder().method(method).uri(format!("/api/v1/{path}"));
         let kind = if path.contains("/import") { "text/csv" } else { "application/json" };
-        let request = request.header("host", "localhost").header("content-type", kind);
+        let request = request
+            .header("host", "localhost")
+            .header("content-type", kind)
+            .header("if-match", "*");
         let response = self.api.call(request.body(body).unwrap()).unwrap();
         let answer = match &response.body()[..] {
             [] => Value::Null,

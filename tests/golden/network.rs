@@ -15,6 +15,7 @@ mod field;
 mod fleets;
 mod flows;
 mod fortnight;
+mod gaps;
 mod group;
 mod group_intrusion;
 mod hospital;

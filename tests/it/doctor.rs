@@ -163,17 +163,18 @@ fn distrust(world: &World, site: &Site, address: &str) {
 }
 
 #[test]
-fn each_node_reports_the_encryption_of_its_volume_and_passes() {
+fn each_node_reports_the_encryption_of_its_volume() {
     let world = World::found();
     let server = format!("http://{}", world.mesh.nodes()[0].http_address);
     let arguments = ["doctor", "-o", "json", "--server", &server];
     let expected = Encryption::of(&world.data(0, "")).as_str();
-    wait_until("a passed check for each node", || {
+    let verdict = if expected == Encryption::DmCrypt.as_str() { "good" } else { "unknown" };
+    wait_until("a check for each node", || {
         let output = Command::new(PROGRAM).args(arguments).output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let findings = report["findings"].as_array().unwrap().iter();
         let passed = findings
-            .filter(|one| one["check"] == "encryption" && one["verdict"] == "good")
+            .filter(|one| one["check"] == "encryption" && one["verdict"] == verdict)
             .filter(|one| one["figures"]["state"] == expected);
         passed.count() == NODES
     });

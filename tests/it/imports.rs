@@ -143,3 +143,14 @@ fn a_token_file_may_have_a_byte_order_mark() {
         .unwrap();
     assert!(desk.run("whoami --token-file marked", 0).0.contains("notepad"));
 }
+
+#[test]
+fn a_piped_overview_counts_listed_devices() {
+    let desk = Desk::new();
+    fs::write(desk.path("list.csv"), "Asset Tag,Class\nA1,ventilator\nA2,ventilator\n").unwrap();
+    desk.run("devices import list.csv --site east", 0);
+    wait_until("the figures", || desk.run("overview -o csv", 0).0.contains("Medical devices,2,"));
+    let table = desk.run("overview", 0).0;
+    let row = table.lines().find(|line| line.starts_with("Medical devices")).unwrap();
+    assert_eq!(row.split_whitespace().nth(2), Some("2"), "{table}");
+}

@@ -173,6 +173,6 @@ fn changes_several_devices(ward: &Ward) {
     };
     assert!(set("pump-1 pump-3", "30d", 2).contains("'pump-3' has no exposure"));
     assert_eq!(ward.rows("list exposures --filter *"), exposures);
-    assert!(set("pump-1 pump-2", "2020-01-01T00:00:00Z", 0).contains("--until is in the past"));
+    assert!(set("pump-1 pump-2", "2020-01-01T00:00:00Z", 2).contains("is in the past"));
     assert_eq!(ward.rows("list devices --filter spare --filter no:seen").len(), 1);
 }

@@ -23,8 +23,14 @@ pub fn tables(bytes: &[u8]) -> bool {
     let (choices, knowledge) = (Choices::default(), Knowledge::built_in());
     let site = |_: &str| "a".parse::<SiteId>().map_err(|cause| cause.to_string());
     let mapping = &wardmesh_domain::documents::ListMapping::default();
-    let equipment =
-        cmms::list::Reader { knowledge: &knowledge, sites: &[], site: None, custom: &[], mapping };
+    let equipment = cmms::list::Reader {
+        knowledge: &knowledge,
+        sites: &[],
+        site: None,
+        custom: &[],
+        mapping,
+        has_statuses: false,
+    };
     equipment.read(bytes, &choices).is_ok()
         | networks::list::read(bytes, &choices, site).is_ok()
         | Addresses::read(bytes, &choices, site, Timestamp::EPOCH, 8).is_ok()

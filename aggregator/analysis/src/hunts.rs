@@ -6,13 +6,13 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Spell;
-use wardmesh_domain::state::detection::hunts::{Gap, Search, SearchReport};
+use wardmesh_domain::state::detection::hunts::{CONTACTS, Gap, Search, SearchReport};
 use wardmesh_domain::state::detection::indicator_hits::{IndicatorHit, spanning};
 use wardmesh_domain::state::detection::indicator_terms::Terms;
-use wardmesh_domain::state::{SensorTotals, State};
+use wardmesh_domain::state::{Feature, SensorTotals, State};
 use wardmesh_store::{EventPage, EventRef, StoredEvent};
 
-use super::indicators::{Ioc, Matcher, observables};
+use super::indicators::{Ioc, Matcher, is_only_answered, observables};
 
 /// Hits and devices at which a report is due, so that applying one stays quick.
 const REPORT_SIZE: usize = 2_000;
@@ -22,6 +22,8 @@ pub struct Subject {
     /// The home of its sender, or of its receiver if the sender is outside.
     pub site: SiteId,
     pub device: Option<DeviceId>,
+    /// The cluster can store which devices had contact with an address.
+    keeps_contacts: bool,
 }
 
 impl Subject {
@@ -41,7 +43,8 @@ impl Subject {
         let far = inside
             .filter(|_| home != site)
             .and_then(|ip| state.holder_of(tenant, site, ip, event.observed_at));
-        Self { site: home.clone(), device: far.or(*device).or_else(receiver) }
+        let keeps_contacts = state.has(Feature::DataPeriods);
+        Self { site: home.clone(), device: far.or(*device).or_else(receiver), keeps_contacts }
     }
 }
 
@@ -57,6 +60,8 @@ pub struct Scan {
     /// The results since the last report, apart from the hits.
     report: SearchReport,
     hits: BTreeMap<(Ioc, SiteId), IndicatorHit>,
+    /// For each hit on an address, its devices that did more than get it in a DNS answer.
+    contacts: BTreeMap<(Ioc, SiteId), BTreeSet<DeviceId>>,
     /// The matches of each sensor, so that those of several count once.
     matches: BTreeMap<(Ioc, SiteId), SensorTotals>,
     /// The gravest terms that each of those indicators has met.
@@ -80,6 +85,7 @@ impl Scan {
             search,
             matcher: Matcher::new(list),
             hits: BTreeMap::new(),
+            contacts: BTreeMap::new(),
             matches: BTreeMap::new(),
             terms: BTreeMap::new(),
             size: 0,
@@ -176,7 +182,7 @@ impl Scan {
                 self.terms.insert(ioc.clone(), terms);
             }
             let period = Spell { from: at, to: at, evidence: stored.reference };
-            let Subject { site, device } = subject(stored);
+            let Subject { site, device, keeps_contacts } = subject(stored);
             // A hunt at some sites keeps what their sensors saw of other sites' hosts to itself.
             let own = &self.search.options.sites;
             let is_own = own.is_empty() || own.contains(&site);
@@ -185,6 +191,12 @@ impl Scan {
                 self.matches.entry(key.clone()).or_default().count(stored.sensor, at, [1]);
             let is_counted =
                 self.counted.get(&key).is_some_and(|known| (known.from..=known.to).contains(&at));
+            if let Some(is_answer) =
+                is_only_answered(&key.0, &stored.event).filter(|_| keeps_contacts)
+            {
+                let contacts = self.contacts.entry(key.clone()).or_default();
+                contacts.extend(device.filter(|_| is_own && !is_answer));
+            }
             let hit = self.hits.entry(key).or_insert_with_key(|(ioc, site)| {
                 self.size += 1;
                 IndicatorHit {
@@ -237,10 +249,16 @@ impl Scan {
         let next = SearchReport { hunt, is_live, after: self.position, ..SearchReport::default() };
         self.size = 0;
         let all_terms = std::mem::take(&mut self.terms);
-        let hits = std::mem::take(&mut self.hits).into_iter().map(|((ioc, _), mut hit)| {
-            let terms = all_terms.get(&ioc).filter(|terms| **terms != Terms::default());
+        let mut all_contacts = std::mem::take(&mut self.contacts);
+        let hits = std::mem::take(&mut self.hits).into_iter().flat_map(|(key, mut hit)| {
+            let contacts = all_contacts.remove(&key).map(|devices| IndicatorHit {
+                indicator: format!("{}{CONTACTS}", hit.indicator),
+                devices: Vec::from_iter(devices),
+                ..hit.clone()
+            });
+            let terms = all_terms.get(&key.0).filter(|terms| **terms != Terms::default());
             hit.indicator.extend(terms.map(|terms| format!(" {terms}")));
-            hit
+            [hit].into_iter().chain(contacts)
         });
         SearchReport {
             through: (!is_done).then_some(self.position),

@@ -9,16 +9,13 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
 use wardmesh_domain::state::inventory::source::Source;
 
-use crate::exposures::{Equipment, Rated, Standing};
+use crate::exposures::{Assessed, Equipment, REPORT_DELAY, Rated, Standing};
 use crate::risk::{Remedy, Risk};
 use crate::search::natural_key;
 use crate::summary::display_name;
 
 /// Begins the subject of work on devices that a person has selected. Such work has the origin of a remedy.
 pub const SELECTION_PREFIX: &str = "selection:";
-
-/// A report that was on its way when a person ticked the unit off does not reopen it.
-const REPORT_DELAY: Duration = Duration::from_mins(15);
 
 /// A label or import reopens finished units for this long. The leader reviews them every few seconds, so an older one
 /// cannot be the cause of a changed assessment.
@@ -145,7 +142,7 @@ fn need_of(rated: &Rated<'_>) -> Need {
         (Standing::NotAffected | Standing::Fixed, _) => Need::Cleared,
         (_, Standing::Accepted | Standing::Mitigated) => Need::Deferred(rated.standing),
         (_, Standing::Fixed) => Need::Declared,
-        (Standing::Affected, _) if rated.fixed_version().is_some() => Need::Outdated,
+        (Standing::Affected, _) if rated.is_outdated() => Need::Outdated,
         _ => Need::Needed,
     }
 }
@@ -213,12 +210,12 @@ fn has_new_input(
     device: &Device,
     seen: Option<&Evidence>,
     exposures: &[Rated<'_>],
-    listed_since: Option<Timestamp>,
+    assessed: &Assessed<'_>,
 ) -> bool {
     // Choosing anew among versions that the lists had when the unit was finished adds nothing.
     let is_rechosen = |one: &Evidence| {
         (one.field, one.source) == (Field::Software, Source::INVENTORY)
-            && listed_since.is_some_and(|since| since <= unit.at)
+            && assessed.listed_since.is_some_and(|since| since <= unit.at)
     };
     let reason = unit.reason.trim_end_matches(DOUBTED);
     let version = seen.map_or("", |one| &one.value);
@@ -239,7 +236,9 @@ fn has_new_input(
         .any(|one| one.source.is_given() && one.first_seen > since && !is_rechosen(one));
     let has_new_advisory = exposures.iter().any(|rated| rated.advisory.since.0 > since);
     let has_new_import = context.latest_import.is_some_and(|at| at > since);
-    let has_lost_disposition = reason == DECLARED && !exposures.is_empty();
+    let has_lost_disposition = reason == DECLARED
+        && !exposures.is_empty()
+        && !exposures.iter().any(|one| assessed.is_reopened(one));
     has_new_version || has_new_label || has_new_advisory || has_lost_disposition || has_new_import
 }
 
@@ -311,7 +310,7 @@ pub fn review(
             device,
             seen.as_ref(),
             &exposures.unwrap_or_default(),
-            risk.assessed.listed_since,
+            risk.assessed,
         )
     {
         let doubted = || Unit { reason: format!("{}{DOUBTED}", unit.reason), ..unit.clone() };

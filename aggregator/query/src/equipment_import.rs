@@ -188,7 +188,16 @@ impl Request {
             mapping::amend(&mut mapping, &self.choices, meanings, knowledge)
                 .map_err(|refusal| Error::parameter(refusal.parameter, refusal.cause))?;
         }
+        let lists = state().lists();
+        let published = state().published();
+        let details = Details::of(&published, tenant).map_err(unreadable)?;
+        let has_statuses = lists.entries(tenant, &self.list).any(|entry| {
+            let service =
+                details.get(&self.list, &entry.locator.key).and_then(|one| one.service.as_ref());
+            !entry.asset.listed.is_in_service() || service.is_some_and(|one| one.reason.is_some())
+        });
         let reader = Reader {
+            has_statuses,
             knowledge,
             sites: &sites,
             site: self.site.as_ref(),
@@ -197,14 +206,11 @@ impl Request {
         };
         let Reading { mut lines, mut layout, statuses, descriptions } =
             reader.read(bytes, &self.choices).map_err(|faults| Error::field("", faults))?;
-        let lists = state().lists();
         keys::inherit(lists.entries(tenant, &self.list), &mut lines);
         Known::new(visible_devices(api, principal), lists.items(tenant), |id| state().whole_of(id))
             .assign(&self.list, &mut lines);
-        let published = state().published();
         let dates = Dates::of(&published, tenant).map_err(unreadable)?;
         dates.defer((&lists, tenant), &self.list, &mut lines);
-        let details = Details::of(&published, tenant).map_err(unreadable)?;
         details.date_statuses(&self.list, &mut lines, units.service.next_time(state().at()));
         let versions = Versions::of(&published, tenant).map_err(unreadable)?;
         versions.carry_over(&lists, tenant, &self.list, &mut lines);

@@ -60,6 +60,7 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
         log("listed units", api.relocate_records(&tenant, None).await);
         log("listed firmware", api.correct_firmware(&tenant).await);
     }
+    log("waiting scan results", api.join_waiting_results().await);
     let mut imports = BTreeMap::new();
     for (tenant, number) in items {
         let principal = Principal::system(tenant.clone());

@@ -4,6 +4,7 @@ use super::requester::Requester;
 use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
+use crate::data_gaps::{PeriodWithoutData, in_words};
 use crate::format::time;
 use crate::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
 use crate::view::View;
@@ -61,6 +62,10 @@ pub struct Impact {
     unidentified: Vec<NamedUnit>,
     /// True if under a week of traffic is stored, so that an empty answer does not show that nothing depends on it.
     short_history: bool,
+    /// The periods of the history for which its site lacks data.
+    without_data: Vec<PeriodWithoutData>,
+    /// For a switch, access point or router: the medical devices without a known port, any of which may depend on it.
+    unplaced: usize,
     /// What could not be checked.
     not_checked: Vec<String>,
     /// A warning to show with the answer.
@@ -96,6 +101,9 @@ struct Subject {
     /// A personal computer, which serves none of the hosts that it calls.
     is_personal: bool,
     has_short_history: bool,
+    /// It carries other devices' traffic.
+    is_network: bool,
+    without_data: Vec<PeriodWithoutData>,
 }
 
 impl Subject {
@@ -119,6 +127,8 @@ impl Subject {
         Self {
             is_personal: is_personal && knowledge.class(class).category != Some(Category::Medical),
             has_short_history: false,
+            is_network: device.is_none_or(|device| device.category() == Some(Category::Network)),
+            without_data: Vec::new(),
             device: device.map(|device| device.id),
             name: device.map_or_else(|| name.to_owned(), display_name),
             aliases: own.chain([name.to_owned()]).map(|name| name.to_lowercase()).collect(),
@@ -323,7 +333,13 @@ impl Reach {
                 ),
             ),
         ];
-        gaps.into_iter().filter(|(applies, _)| *applies).map(|(_, gap)| gap).collect()
+        let missing = in_words(&subject.without_data)
+            .map(|periods| format!("traffic {periods}, for which data is missing"));
+        gaps.into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, gap)| gap)
+            .chain(missing)
+            .collect()
     }
 }
 
@@ -360,8 +376,11 @@ pub async fn assess(
         let has_short_history = device.as_deref().is_some_and(|device| {
             !api.backend.rollups().is_some_and(|rollups| has_history(rollups, device, view.at()))
         });
+        let sites = device.as_ref().map(|device| Vec::from_iter(device.present_sites().cloned()));
+        let sites = sites.or_else(|| Some(vec![site.clone()?]));
         Subject {
             has_short_history,
+            without_data: view.without_data(sites.as_deref(), Some(calendar.start(0)), None),
             ..Subject::new(name, device.as_deref(), site, &packs.knowledge)
         }
     };
@@ -423,6 +442,8 @@ pub async fn assess(
             devices,
             unidentified: reach.unidentified_hosts,
             short_history: subject.has_short_history,
+            without_data: subject.without_data,
+            unplaced: if subject.is_network { reach.without_attachment } else { 0 },
             not_checked,
             caution: BEDSIDE,
         })

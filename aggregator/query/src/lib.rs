@@ -67,6 +67,7 @@ pub mod connections;
 pub mod connectors;
 pub mod consent;
 pub mod consistency;
+pub mod data_gaps;
 pub mod denials;
 pub mod derived;
 pub mod device_filter;
@@ -171,6 +172,8 @@ pub struct QueryApi {
     pub known: Arc<known::Known>,
     refusals: Arc<Refusals>,
     guard: Arc<accounts::Guard>,
+    /// The earliest time at which waiting scan results are joined again.
+    next_scan_join: Arc<parking_lot::Mutex<Option<std::time::Instant>>>,
 }
 
 impl QueryApi {
@@ -196,6 +199,7 @@ impl QueryApi {
             known: Arc::default(),
             refusals,
             guard: Arc::default(),
+            next_scan_join: Arc::default(),
         }
     }
 }

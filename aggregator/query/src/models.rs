@@ -69,6 +69,8 @@ pub struct ModelReview {
     seen: u64,
     /// Listed units that no sensor has seen.
     unseen: u64,
+    /// Those of them that may be among the seen ones.
+    listed_twice: u64,
     /// The ID of one unit that a sensor has seen.
     example: Option<String>,
     /// The firmware versions that were assessed; an empty one stands for an unknown version.
@@ -180,6 +182,7 @@ pub async fn review(
         let selection = found.index.select(&filter);
         review.unseen =
             selection.ids().into_iter().filter(|id| unseen::is_stand_in(*id)).count() as u64;
+        review.listed_twice = selection.overlaps(&[]).into_values().sum();
         review.seen = selection.ids().len() as u64 - review.unseen;
         let samples: Vec<DeviceId> =
             selection.samples(&[Attribute::Vendor, Attribute::Firmware, Attribute::Software], 1);
@@ -249,4 +252,38 @@ pub async fn review(
     let mut review = found.await?;
     review.limits.extend(api.view(requester).feed_warnings());
     Ok(review)
+}
+
+/// The models that are proposed for a mistyped one.
+const PROPOSED_MAX: usize = 3;
+
+impl QueryApi {
+    /// If a letter matches no device: that fact, with the inventory's models that resemble the letter's.
+    pub async fn unmatched_letter(
+        &self,
+        requester: &Requester,
+        id: &str,
+        model: String,
+    ) -> Result<Option<String>, Error> {
+        let survey = self.survey(requester).await?;
+        if survey.catalogue.find(id).is_some_and(|(at, _)| survey.versions(at).next().is_some()) {
+            return Ok(None);
+        }
+        let similar = self.look_up(requester, move |index| {
+            let wanted = model.to_lowercase();
+            let filter = Filter { with_unseen: true, ..Filter::default() };
+            let all = index.select(&filter).counts(&[Attribute::Vendor, Attribute::Model]);
+            let mut near = Vec::from_iter(all.into_iter().filter_map(|(key, _)| {
+                let errors = wardmesh_common::text::distance(&key[1].to_lowercase(), &wanted);
+                (errors <= wanted.len().div_ceil(4))
+                    .then(|| (errors, key.join(" ").trim().to_owned()))
+            }));
+            near.sort();
+            Vec::from_iter(near.into_iter().take(PROPOSED_MAX).map(|(_, name)| name))
+        });
+        Ok(Some(match similar.await?.join(", ") {
+            names if names.is_empty() => "It matches no device.".to_owned(),
+            names => format!("It matches no device. Similar models: {names}."),
+        }))
+    }
 }

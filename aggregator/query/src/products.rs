@@ -42,6 +42,8 @@ pub struct ModelProducts {
     versions_untried: usize,
     /// The rejected products.
     rejected: Vec<String>,
+    /// Those of them whose exposures stay, because the model's own name matches them or their family.
+    still_matched: BTreeSet<String>,
     /// The author of the latest decision.
     decided_by: Option<String>,
     /// Its time.
@@ -100,6 +102,7 @@ impl ModelProducts {
         self.vendor = Some(identity.vendor().to_owned()).filter(|vendor| !vendor.is_empty());
         identity.name().clone_into(&mut self.model);
         self.matched.extend(identity.exact_names());
+        self.still_matched.extend(identity.rejected_matches());
         if let Some(link) = identity.link() {
             self.rejected.clone_from(&link.is_not);
             self.decided_by = Some(link.by.clone());

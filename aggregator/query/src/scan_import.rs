@@ -1,14 +1,20 @@
 //! Imports a scanner's report: reads the file, joins its hosts to devices and commits the differences.
 
+use std::collections::BTreeSet;
 use std::io::Read;
+use std::time::Instant;
 
 use serde::Serialize;
 use wardmesh_analysis::cmms::matching::Known;
 use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::scans::{self, Inventory, Plan, Report};
-use wardmesh_common::id::SiteId;
+use wardmesh_analysis::scans::{self, Inventory, Plan, Report, Scanner, WAITING_DAYS};
+use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::{Kind, WaitingHosts};
+use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::resources::documents::Batch;
+use wardmesh_domain::state::sensing::sites::Site;
 
 use super::equipment_import::commit;
 use super::requester::Requester;
@@ -16,11 +22,16 @@ use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::aside;
 use crate::backend::Consistency;
+use crate::consistency::WAIT_DEFAULT;
 use crate::long_reads::visible_devices;
+use crate::propose::decided;
 use crate::{Error, ErrorKind, QueryApi};
 
 /// Hosts without a device that the remarks name.
 const UNMATCHED_MAX: usize = 100;
+
+/// A search for the devices of waiting results reads every device, so it pauses this many times as long as it took.
+const PAUSE_FACTOR: u32 = 30;
 
 /// Result of the import of a scanner's report.
 #[derive(Debug, Serialize, ToSchema)]
@@ -31,7 +42,7 @@ pub struct ImportedScan {
     scanner: &'static str,
     /// Number of devices that the report's hosts were joined to.
     pub matched: usize,
-    /// Number of hosts without a device. Their results are not stored.
+    /// Number of hosts without a device. Their results wait for it, unless a remark says that they were left out.
     pub unmatched: usize,
     /// Number of results on the matched devices, one for each device and check.
     results: usize,
@@ -96,25 +107,24 @@ impl Request {
         units: &Units,
         report: Report,
     ) -> Result<(ImportedScan, Vec<Intent>), Error> {
-        let state = || api.view_of(principal);
-        let mut sites: Vec<_> = state().sites().map(|site| site.id.clone()).collect();
-        sites.retain(|id| self.site.as_ref().is_none_or(|site| site == id));
-        let now = state().at();
-        let known = Known::new(visible_devices(api, principal), std::iter::empty(), |id| id);
-        let holder = |site: &SiteId, ip, at| state().scanned_at(site, ip, at);
-        let published = state().published();
-        let macs = |id| state().device(id).map(|one| one.macs().collect()).unwrap_or_default();
-        let inventory =
-            Inventory { sites: &sites, known: &known, units, holder: &holder, macs: &macs };
-        let plan = Plan::new(&report, &inventory, (&published, &principal.tenant), self.replaces);
+        let now = api.view_of(principal).at();
+        let published = api.view_of(principal).published();
+        let plan = with_inventory(api, principal, units, self.site.as_ref(), |inventory| {
+            let stored = (&published, &principal.tenant);
+            Plan::new(&report, inventory, stored, self.site.as_ref(), self.replaces, now)
+        });
         let plan = plan.map_err(|cause| Error::new(ErrorKind::Refused, cause))?;
-        let unmatched = plan
-            .unmatched
-            .iter()
-            .take(UNMATCHED_MAX)
-            .map(|(host, why)| format!("left out {host}: {why}"));
-        let more = plan.unmatched.len().saturating_sub(UNMATCHED_MAX);
-        let more = (more > 0).then(|| format!("left out {more} more hosts"));
+        let mut hosts = Vec::from_iter(&plan.unmatched);
+        hosts.sort_by_key(|(_, why)| why.waits());
+        let unmatched = hosts.iter().take(UNMATCHED_MAX).map(|(host, why)| match why.waits() {
+            true => format!("{host} waits up to {WAITING_DAYS} days for its device: {why}"),
+            false => format!("left out {host}: {why}"),
+        });
+        let rest = hosts.get(UNMATCHED_MAX..).unwrap_or_default();
+        let more = (!rest.is_empty()).then(|| {
+            let waiting = rest.iter().filter(|(_, why)| why.waits()).count();
+            format!("{waiting} more hosts wait, and {} more were left out", rest.len() - waiting)
+        });
         let view = ImportedScan {
             dry_run: self.dry_run,
             scanner: report.scanner.as_str(),
@@ -130,5 +140,67 @@ impl Request {
         };
         let batches = plan.batches(report.scanner, now).into_iter().filter(|_| !self.dry_run);
         Ok((view, batches.map(|changes| principal.write_documents(changes)).collect()))
+    }
+}
+
+/// Calls `read` with the devices of one site, or of all.
+fn with_inventory<T>(
+    api: &QueryApi,
+    principal: &Principal,
+    units: &Units,
+    site: Option<&SiteId>,
+    read: impl FnOnce(&Inventory<'_>) -> T,
+) -> T {
+    let state = || api.view_of(principal);
+    let mut sites: Vec<_> = state().sites().map(|site| site.id.clone()).collect();
+    sites.retain(|id| site.is_none_or(|site| site == id));
+    let known = Known::new(visible_devices(api, principal), std::iter::empty(), |id| id);
+    let holder = |site: &SiteId, ip, at| state().scanned_at(site, ip, at);
+    let macs = |id| state().device(id).map(|one| one.macs().collect()).unwrap_or_default();
+    read(&Inventory { sites: &sites, known: &known, units, holder: &holder, macs: &macs })
+}
+
+impl QueryApi {
+    /// Gives waiting results to the devices that have appeared.
+    pub(crate) async fn join_waiting_results(&self) -> Result<(), Error> {
+        let started = Instant::now();
+        if self.next_scan_join.lock().is_some_and(|next| started < next) {
+            return Ok(());
+        }
+        let tenants = {
+            let state = self.backend.state();
+            let mut all: BTreeSet<_> =
+                crate::inserted(Site::all(&state).map(|site| site.tenant.clone()));
+            all.retain(|tenant| state.documents(tenant, WaitingHosts::NAME).next().is_some());
+            all
+        };
+        for tenant in tenants {
+            self.join_waiting_results_of(tenant).await?;
+        }
+        *self.next_scan_join.lock() = Some(Instant::now() + started.elapsed() * PAUSE_FACTOR);
+        Ok(())
+    }
+
+    async fn join_waiting_results_of(&self, tenant: TenantId) -> Result<(), Error> {
+        let principal = Principal::system(tenant.clone());
+        let units = self.units(&Requester::new(principal.clone())).await?;
+        let api = self.clone();
+        let plans = aside(move || {
+            let now = api.view_of(&principal).at();
+            let published = api.view_of(&principal).published();
+            with_inventory(&api, &principal, &units, None, |inventory| {
+                let stored = (&published, &principal.tenant);
+                Scanner::ALL.map(|scanner| scans::late_joins(inventory, stored, scanner, now))
+            })
+        });
+        for plan in plans.await? {
+            for changes in plan.map_err(|cause| Error::new(ErrorKind::Refused, cause))? {
+                let batch = Intent::WriteDocuments(Batch { scope: None, changes, entry: None });
+                let (receipt, index) = self.record(batch.into_action(tenant.clone())).await?;
+                decided(receipt, "scanner's results", &tenant)?;
+                self.applied_here(index, WAIT_DEFAULT).await?;
+            }
+        }
+        Ok(())
     }
 }

@@ -19,9 +19,11 @@ use wardmesh_store::rollups::Query;
 use super::aside;
 use crate::backend::Consistency;
 use crate::consistency::WAIT_DEFAULT;
+use crate::data_gaps::PeriodWithoutData;
 use crate::parameters::moment_of;
 use crate::propose::{decided, reason};
 use crate::requester::Requester;
+use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi};
 
 /// The sites and the period to read. Only [`QueryApi::extent`] makes one, so the caller may see all of it.
@@ -39,6 +41,11 @@ impl Extent {
     /// Also reads the other hosts' recent traffic and the caller's other sites, which show the care networks.
     pub fn surveyed(self) -> Self {
         Self { is_surveyed: true, ..self }
+    }
+
+    /// The periods for which one of its sites lacks data.
+    pub fn without_data(&self, view: &View<'_>) -> Vec<PeriodWithoutData> {
+        view.without_data(Some(&self.sites), self.since, self.until)
     }
 
     /// `since TIME until TIME`; `None` for all history.

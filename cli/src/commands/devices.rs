@@ -202,7 +202,7 @@ enum Verb {
         after_help = "Example:\n  wardmesh devices remove --site north --subnet 10.99.0.0/16"
     )]
     Remove(remove::Remove),
-    /// Delete an equipment list; devices keep their labels
+    /// Delete an equipment list with the values that it gave its devices
     #[command(after_help = "Example:\n  wardmesh devices remove-list site:east")]
     RemoveList {
         /// Select the list by name, as shown by `devices lists`

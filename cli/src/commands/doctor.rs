@@ -39,7 +39,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
     let mut has_doubt = false;
     let healthy = doctor::report(format, out, |say| {
         look(&args.access, &mut |finding| {
-            has_doubt |= finding.verdict != Verdict::Good;
+            has_doubt |= matches!(finding.verdict, Verdict::Doubtful | Verdict::Bad);
             say(finding);
         });
         Ok(())

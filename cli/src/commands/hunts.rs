@@ -31,13 +31,23 @@ const HITS: &[Column] = &[
     Column { heading: "INDICATOR", cell: |hit| at(hit, "/indicator") },
     Column { heading: "SITE", cell: |hit| at(hit, "/site") },
     Column { heading: "EVENTS", cell: |hit| at(hit, "/count") },
-    Column {
-        heading: "DEVICES",
-        cell: |hit| abridged(&hit["device_names"], hit["devices"].as_array().map_or(0, Vec::len)),
-    },
+    Column { heading: "DEVICES", cell: devices_of },
     Column { heading: "LAST SEEN", cell: |hit| at(hit, "/last_seen") },
     Column { heading: "EVIDENCE", cell: |hit| at(hit, "/evidence") },
 ];
+
+/// The devices that contacted an indicator, apart from those that only got it in a DNS answer.
+fn devices_of(hit: &Value) -> String {
+    let count = |member: &str| hit[member].as_array().map_or(0, Vec::len);
+    let names = &hit["device_names"];
+    match (count("devices"), count("dns_answer_only")) {
+        (all, 0) => abridged(names, all),
+        (all, answered) if all == answered => format!("{} (DNS answer only)", abridged(names, all)),
+        (all, answered) => {
+            format!("{} ({answered} more by DNS answer only)", abridged(names, all - answered))
+        }
+    }
+}
 
 /// Items of a list that a table cell shows.
 const SHOWN_MAX: usize = 8;
@@ -109,12 +119,9 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
 }
 
 fn show(mut hunt: Value, out: &mut dyn Write) -> std::io::Result<()> {
-    let gaps =
-        hunt["unsearched"].as_array().into_iter().flatten().map(|gap| match gap["from"].as_str() {
-            Some(from) => format!("{from} to {}", at(gap, "/until")),
-            None => format!("before {}", at(gap, "/until")),
-        });
-    hunt["unsearched"] = gaps.collect();
+    let gaps = hunt["unsearched"].take();
+    let gaps = gaps.as_array().map_or(&[][..], Vec::as_slice);
+    hunt["unsearched"] = gaps.iter().map(list::missing_period).collect();
     hunt["indicators"] = json!(indicators(&hunt));
     let hits = hunt["hits"].take();
     if let Some(members) = hunt.as_object_mut() {
@@ -134,6 +141,15 @@ fn show(mut hunt: Value, out: &mut dyn Write) -> std::io::Result<()> {
         }
         None if hunt["incomplete"] == true => {
             writeln!(out, "No hits in the events that were read.")
+        }
+        None if !gaps.is_empty() => {
+            let mut sites =
+                Vec::from_iter(gaps.iter().map(|gap| gap["site"].as_str().unwrap_or("all sites")));
+            sites.sort_unstable();
+            sites.dedup();
+            let periods = wardmesh_common::wording::counted(gaps.len() as u64, "period");
+            let sites = abridged(&json!(sites), sites.len());
+            writeln!(out, "No hits, but {periods} could not be searched, at {sites}.")
         }
         None => writeln!(out, "No hits in the searched period."),
     }

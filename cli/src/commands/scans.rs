@@ -14,6 +14,7 @@ const LIST: &[Column] = &[
     Column { heading: "OLDEST", cell: |one| at(one, "/oldest") },
     Column { heading: "LATEST", cell: |one| at(one, "/latest") },
     Column { heading: "IMPORTED", cell: |one| at(one, "/imported_at") },
+    Column { heading: "WAITING", cell: |one| at(one, "/waiting") },
 ];
 
 #[derive(clap::Args, Debug)]
@@ -32,7 +33,7 @@ enum Verb {
     /// Import a CSV or XML report of Nessus, Tenable, Qualys or Greenbone
     #[command(after_help = "Example:\n  wardmesh scans import --site north weekly.nessus\n\n\
         A result joins the device that held its address at the scan's time.\n\
-        A stored result that the report lacks is closed if the scan logged in, and deleted with --replace.")]
+        A stored result that the report lacks is closed if the scan logged in and the export is whole, and deleted with --replace.")]
     Import(Import),
     /// Count the stored results of each scanner
     #[command(after_help = "Example:\n  wardmesh scans list")]
@@ -98,7 +99,7 @@ impl Import {
                 Err(Failure::Partial(format!("{refused} results were refused: see the remarks")))
             }
             (0, 1.., _) => Err(Failure::Partial(
-                "no host of the report is a known device, so nothing was stored".to_owned(),
+                "no host of the report is a known device yet: see the remarks".to_owned(),
             )),
             _ => Ok(()),
         }

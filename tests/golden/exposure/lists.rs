@@ -90,12 +90,12 @@ fn a_list_remembers_its_headings_until_it_is_deleted() {
     assert_eq!(import(&hospital, "", POLISH)["unchanged"], 3);
     assert!(attempt("list=other", POLISH).is_err());
 
-    let renamed = import(&hospital, "dry_run=true", POLISH.replace(",Stan\n", ",Stan obecny\n"));
+    let renamed = POLISH.replace(",Stan\n", ",Stan obecny\n");
+    let refusal = hospital.try_call("POST", "devices/import", renamed.into()).unwrap_err();
     assert!(
-        renamed["remarks"].to_string().contains("the column 'Stan' for lifecycle is missing"),
-        "{renamed}"
+        text(&refusal["detail"]).contains("the column 'Stan' for lifecycle is missing"),
+        "{refusal}"
     );
-    assert_eq!(import(&hospital, "dry_run=true", format!("{HEAD}A-1,,Zelora,P1,\n"))["added"], 1);
 
     hospital.call("DELETE", "devices/lists/default", Vec::new());
     assert!(attempt("", POLISH).is_err());
@@ -177,4 +177,43 @@ fn a_short_serial_number_of_another_product_is_another_unit() {
     let answer =
         import(&hospital, "", format!("{HEAD}B-1,1001,Zelora,E3,\nB-2,1002,Example,M8,\n"));
     assert_eq!([&answer["added"], &answer["removed"]], [2, 2]);
+}
+
+#[test]
+fn a_missing_status_column_stops_the_import() {
+    for (heading, choice) in
+        [("Status", ""), ("Zustand des Geräts", "&column=lifecycle%3DZustand+des+Ger%C3%A4ts")]
+    {
+        let hospital = Hospital::new(None);
+        let list = |heading: &str| {
+            format!("Asset tag,Model,{heading}\nA1,Pump,Active\nA2,Pump,Disposed\n")
+        };
+        let import = |options: &str, heading| {
+            hospital.try_call(
+                "POST",
+                &format!("devices/import?list=a{options}"),
+                list(heading).into(),
+            )
+        };
+        import(choice, heading).unwrap();
+        let refusal = import("", "Other").unwrap_err().to_string();
+        assert!(
+            refusal.contains("for lifecycle is missing") && refusal.contains("Other"),
+            "{refusal}"
+        );
+        assert_eq!(import("&column=lifecycle%3DOther", "Other").unwrap()["unchanged"], 2);
+    }
+}
+
+#[test]
+fn seen_and_listed_units_of_a_model_count_once() {
+    let hospital = systems();
+    let label = json!({"vendor": "Acme", "model": "Cadence 200", "class": "infusion-pump"});
+    for ip in ["10.30.0.4", "10.30.0.5"] {
+        hospital.write("PATCH", &format!("devices/{}", hospital.device(ip)), &label);
+    }
+    hospital
+        .list_equipment("Asset tag,Manufacturer,Model\nA,Acme,Cadence 200\nB,Acme,Cadence 200\n");
+    let counts = hospital.rows("devices/counts?by=model&model=Cadence+200&seen=any");
+    assert_eq!([&counts[0]["count"], &counts[0]["listed_twice"]], [4, 2], "{counts:?}");
 }

@@ -179,6 +179,8 @@ fn a_heuristic_match_alone_is_not_checked() {
     assert_eq!(status(&hospital, "U"), "partly_checked similar_product");
     answer(&hospital, &question(&hospital, "Ventis Pro 810").unwrap(), &["none"]);
     assert_eq!(hospital.states("CVE-2099-0001"), ["U likely"], "a rejection removes no match");
+    let products = hospital.get("models/products?model=Ventis+Pro+810");
+    assert_eq!(products["still_matched"], json!(["example:ventis"]), "{products}");
     assert_eq!(status(&hospital, "U"), "partly_checked similar_product");
 }
 

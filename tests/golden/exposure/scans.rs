@@ -1,5 +1,7 @@
 //! Scanners' reports: the join to devices, the weight of a result, and real exports.
 
+use wardmesh_domain::state::testkit::Dice;
+
 use super::*;
 
 const HEAD: &str = "IP,Tracking Method,QID,Title,Vuln Status,Type,Severity,Last Detected,CVE ID\n";
@@ -25,7 +27,7 @@ fn a_result_is_stored_once_and_a_host_without_a_device_is_named() {
     assert!(hospital.rows("scans").is_empty());
     let answer = hospital.scan("", &rows);
     assert_eq!([&answer["matched"], &answer["unmatched"]], [1, 1], "{answer}");
-    assert!(answer["remarks"].to_string().contains("left out 10.99.0.1"), "{answer}");
+    assert!(answer["remarks"].to_string().contains("10.99.0.1 waits"), "{answer}");
     assert_eq!(hospital.states("CVE-2099-0001"), ["10.30.0.4 affected"]);
     assert_eq!(hospital.scan("", &rows)["unchanged"], 1);
 
@@ -192,5 +194,50 @@ fn each_real_export_is_read_or_refused_by_name() {
                 assert!(hosts == 0 && is_named, "{file}: {problem}");
             }
         }
+    }
+}
+
+/// A Nessus report that logged in, with the results whose severities an export's filter passes.
+fn filtered(minute: u32, is_exported: impl Fn(u64) -> bool) -> String {
+    let flaw = |severity| {
+        format!(
+            r#"<ReportItem severity="{severity}" pluginID="{severity}" pluginName="A"><cve>CVE-2099-000{severity}</cve><plugin_type>local</plugin_type></ReportItem>"#
+        )
+    };
+    let information =
+        r#"<ReportItem severity="0" pluginID="19506" pluginName="Scan Information"/>"#;
+    let items = (0..5).filter(|severity| is_exported(*severity));
+    let items: String =
+        items.map(|one| if one == 0 { information.to_owned() } else { flaw(one) }).collect();
+    nessus(minute, true, false, "").replace(information, &items)
+}
+
+#[test]
+fn an_export_without_some_severities_fixes_nothing() {
+    let hospital = systems();
+    hospital.call("POST", "scans/import", filtered(0, |_| true).into());
+    let mut dice = Dice::new(109);
+    for minute in 1..12 {
+        let lowest = 1 + dice.roll(4);
+        let report = filtered(minute, |severity| severity >= lowest);
+        let answer = hospital.call("POST", "scans/import", report.into());
+        assert!(answer["remarks"].to_string().contains("stay open"), "{answer}");
+        for severity in 1..5 {
+            let states = hospital.states(&format!("CVE-2099-000{severity}"));
+            assert_eq!(states, ["10.30.0.4 affected"], "{severity} after an export from {lowest}");
+        }
+    }
+    hospital.call("POST", "scans/import", filtered(12, |severity| severity != 3).into());
+    assert_eq!(hospital.states("CVE-2099-0003"), ["10.30.0.4 fixed"]);
+}
+
+#[test]
+fn a_hosts_properties_reveal_a_filter_that_kept_the_scan_information() {
+    for tag in ["patch-summary-total-cves", "cpe", "traceroute-hop-0"] {
+        let hospital = systems();
+        hospital.call("POST", "scans/import", nessus(0, true, true, "").into());
+        let later = nessus(5, true, false, &format!("<tag name=\"{tag}\">1</tag>"));
+        hospital.call("POST", "scans/import", later.into());
+        assert_eq!(hospital.states("CVE-2099-0001"), ["10.30.0.4 affected"], "{tag}");
     }
 }

@@ -117,3 +117,28 @@ fn undescribed_units_are_listed_by_id_behind_their_gateway() {
         assert_eq!(inventory.all("unit_id", id).len(), 1, "{inventory}");
     }
 }
+
+#[test]
+fn a_listed_serial_number_matches_the_unit_and_not_the_engine_that_relayed_it() {
+    let monitor = |n: u8| {
+        let eui = format!("001B21FFFE0000{n:02X}");
+        let serial =
+            format!("OBX|4|ST|531972^MDC_ID_PROD_SPEC_SERIAL^MDC|1.0.0.3|WM10{n}||||||R\r");
+        (
+            format!("M^{eui}^EUI-64"),
+            unit(MONITOR, "Wardlight", &format!("M^^{eui}^EUI-64"), "") + &serial,
+        )
+    };
+    let events = Vec::from_iter([21, 22].into_iter().flat_map(|n| {
+        let (application, segments) = monitor(n);
+        [(format!("10.0.0.{n}"), ENGINE), (ENGINE.to_owned(), "10.0.0.11")].into_iter().flat_map(
+            move |(from, to)| {
+                Traffic::local(&from, to).oru_from(&application, PCD_01, &segments).events()
+            },
+        )
+    }));
+    let cluster = Cluster::of(&events);
+    let answer = cluster.upload("devices/import", "Asset tag,Serial\nT21,WM1021\nT22,WM1022\n");
+    assert_eq!(answer["matched"], 2, "{answer}");
+    assert_eq!(cluster.inventory().one("ips", "10.0.0.22")["asset_tag"], "T22");
+}

@@ -22,6 +22,18 @@ fn analyze(name: &str) -> Cluster {
     Cluster::of(&events(name))
 }
 
+/// Ingests a capture as a live sensor sends it, where a signal overtakes no earlier events.
+fn live(name: &str) -> Cluster {
+    let mut cluster = Cluster::new();
+    let sensor = cluster.add_sensor("a");
+    let is_signal = |event: &Event| event.kind == EventKind::Signal;
+    for run in events(name).chunk_by(|one, next| is_signal(one) == is_signal(next)) {
+        cluster.ingest(sensor, run);
+    }
+    cluster.offline.settle();
+    cluster
+}
+
 /// The classes of 10.31.1.20 to 10.31.8.20 in `routed-link`.
 const ROUTED: [&str; 8] = [
     "ct-scanner",
@@ -197,4 +209,38 @@ fn the_name_of_a_phones_owner_is_not_kept() {
     let phone = cluster.detail(cluster.inventory().one("ips", "10.99.0.57"));
     let kept = format!("{phone} {events:?}").to_ascii_lowercase();
     assert!(kept.contains("iphone") && !kept.contains("canary"), "{kept}");
+}
+
+#[test]
+fn a_samba_host_is_no_windows() {
+    let inventory = analyze("samba-hosts").inventory();
+    assert!(inventory.0.len() > 3, "{inventory}");
+    assert!(
+        inventory.0.iter().all(|row| !row["os"].to_string().contains("Windows")),
+        "{inventory}"
+    );
+}
+
+#[test]
+fn standby_routers_refresh_their_caches() {
+    let cluster = live("standby-routers");
+    assert_eq!(cluster.alarms(), [""; 0]);
+    ["10.60.4.2", "10.60.4.3"].iter().for_each(|ip| cluster.inventory().assert_class(ip, "router"));
+}
+
+#[test]
+fn an_address_that_is_handed_over_is_no_conflict() {
+    assert_eq!(live("controller-announces").alarms(), [""; 0]);
+}
+
+#[test]
+fn a_laptop_that_sends_for_its_second_interface_is_no_router() {
+    let inventory = analyze("two-interfaces").inventory();
+    assert_eq!(inventory.one("class", "router"), inventory.one("ips", "10.61.0.1"));
+    assert_eq!(inventory.one("ips", "10.61.0.112"), inventory.one("ips", "10.61.0.110"));
+}
+
+#[test]
+fn a_router_takes_back_the_address_from_which_it_answered_dhcp() {
+    analyze("relay-before-arp").inventory().assert_class("10.62.0.254", "router");
 }

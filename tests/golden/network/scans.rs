@@ -39,3 +39,22 @@ fn a_result_for_a_nat_does_not_join_the_unit_behind_it() {
         assert_eq!(rows.len(), 1 + joined, "{kind}");
     }
 }
+
+#[test]
+fn a_result_waits_for_a_host_that_is_not_known_yet() {
+    let known = Traffic::local(CLIENT, "10.0.0.10").own_report(9, "Model 7").events();
+    let mut cluster = Cluster::of(&known);
+    let at = known[0].observed_at.plus(Duration::from_mins(1)).to_rfc3339_millis();
+    let report = format!("Plugin ID,Risk,Host,Name\n1,High,{CLIENT},A\n2,High,10.0.0.11,B\n");
+    assert_eq!(cluster.upload(&format!("scans/import?at={at}"), &report)["unmatched"], 1);
+    cluster.follow_up();
+    assert_eq!(cluster.list("scans")[0]["waiting"], 1);
+    assert_eq!(cluster.list("exposures").len(), 1);
+
+    cluster
+        .replay("a", &Traffic::local("10.0.0.11", "10.0.0.10").own_report(11, "Model 8").events());
+    cluster.offline.settle();
+    cluster.follow_up();
+    assert_eq!(cluster.list("exposures?advisory=NESSUS-2")[0]["ip"], "10.0.0.11");
+    assert_eq!(cluster.list("scans")[0]["waiting"], 0);
+}

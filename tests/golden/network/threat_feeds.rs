@@ -1,7 +1,10 @@
 //! The pages of a TAXII collection, and the findings of its indicators.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use wardmesh_analysis::hunts::{Scan, Subject, end_of};
+use wardmesh_cli::simulate::End;
 use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -12,7 +15,7 @@ use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_store::{EventPage, StoredEvent};
 
-use super::cluster::Cluster;
+use super::cluster::{Cluster, NOW};
 use super::stand_in::{StandIn, reply};
 use super::traffic::Traffic;
 
@@ -150,10 +153,8 @@ impl Cluster {
             event: event.clone(),
         });
         let page = EventPage { events: stored.collect(), next: None, history_from: 0 };
-        Scan::read(&mut scans, &page, (through, state.at()), |one| Subject {
-            site: one.site.clone(),
-            device: one.device,
-        });
+        let subject = |one: &StoredEvent| Subject::of(&state, &tenant, one);
+        Scan::read(&mut scans, &page, (through, state.at()), subject);
         drop(state);
         self.offline.apply(Intent::ReportSearch(scans[0].take_report(false)).into_action(tenant));
     }
@@ -296,4 +297,26 @@ fn the_preview_of_a_discovery_url_offers_its_readable_collections() {
     );
     cluster.sync_connectors();
     assert!(cluster.list("connectors")[0]["error"].to_string().contains("1 readable collection"));
+}
+
+#[test]
+fn a_device_that_only_got_an_address_in_a_dns_answer_is_told_apart() {
+    const QUESTION: &[u8] = b"\x01a\x07example\0\0\x01\0\x01";
+    let query = [b"\0\x01\x01\0\0\x01\0\0\0\0\0\0", QUESTION].concat();
+    let record = b"\xc0\x0c\0\x01\0\x01\0\0\0\x3c\0\x04\xc6\x33\x64\x32";
+    let answer = [b"\0\x01\x81\x80\0\x01\0\x01\0\0\0\0", QUESTION, record].concat();
+    let asks = |ip| Traffic::local(ip, "10.20.1.99").exchange(53, &query, &answer);
+    let calls = asks("10.20.1.2").routed(End::Server, "198.51.100.50").tcp(8_443, b"x", b"y");
+    let events = [asks("10.20.1.1").events(), calls.events()].concat();
+    let mut cluster = Cluster::of(&events);
+    let options =
+        Options { watch_until: Some(NOW.plus(Duration::from_hours(1))), ..Options::default() };
+    let new = NewSearch { options, list: "198.51.100.50".to_owned() };
+    cluster.offline.apply(Intent::StartSearch(new).into_action(TenantId::default_tenant()));
+    cluster.watch(&events);
+    let hunt = cluster.get(&format!("hunts/{}", cluster.list("hunts")[0]["id"]));
+    let id = |ip: &str| cluster.inventory().one("ips", ip)["id"].clone();
+    let [hit] = &hunt["hits"].as_array().unwrap()[..] else { panic!("{hunt}") };
+    assert!(hit["devices"].as_array().unwrap().contains(&id("10.20.1.2")), "{hit}");
+    assert_eq!(hit["dns_answer_only"], json!([id("10.20.1.1")]));
 }

@@ -18,10 +18,12 @@ use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;
 use crate::inspected::capture;
 
+mod decided;
 pub(super) mod desk;
 mod in_effect;
 mod lists;
 mod mail;
+mod sources;
 mod tickets;
 
 /// A Monday, 00:00 UTC.

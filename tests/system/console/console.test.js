@@ -8,6 +8,7 @@ import { agreement } from "./agreement.js";
 import { acceptRisks, audit, follow, launch, newPage, signInWithToken } from "./browser.js";
 import { connectors } from "./connectors.js";
 import { ROUTES, crawl, screens } from "./crawl.js";
+import { evidence } from "./evidence.js";
 import { figures } from "./figures.js";
 import { fleets } from "./fleets.js";
 import { listLooks, listTasks } from "./lists.js";
@@ -101,6 +102,7 @@ scenario("single sign-on returns to the requested page", async () => {
 });
 
 agreement({ scenario, demo, tab: () => page });
+evidence({ scenario, demo, shows, inspect, tab: () => page });
 figures({ scenario, demo, shows, faults, tab: () => page });
 listLooks({ scenario, shows, tab: () => page });
 fleets({ scenario, demo, shows, inspect, tab: () => page });

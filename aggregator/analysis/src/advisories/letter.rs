@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
 use wardmesh_domain::state::vulnerabilities::publications::{
-    Details, ProductDetails, Publication, Remediation, Score,
+    Details, ProductDetails, ProductStatus, Publication, Remediation, Score,
 };
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
@@ -14,6 +14,7 @@ use super::Rating;
 /// Begins the ID of every letter. A letter is no sign that a feed is current.
 pub const PREFIX: &str = "LETTER-";
 
+#[derive(Clone)]
 pub struct Letter {
     /// Its firmware is the affected versions; empty for all.
     pub model: Model,
@@ -25,12 +26,22 @@ pub struct Letter {
 }
 
 impl Letter {
-    /// The same for the same product, versions, title and CVEs, so that recording a letter twice stores it once.
-    pub fn id(&self) -> String {
+    /// The IDs that it may take, in order. It takes the first that is free, or whose letter says the same.
+    pub fn ids(&self) -> impl Iterator<Item = String> + use<> {
         let Model { vendor, name, firmware } = &self.model;
         let subject = [vendor, name, firmware, &self.title, &self.cves.concat()]
-            .map(|text| text.to_lowercase());
-        format!("{PREFIX}{:.8}", HEXUPPER.encode(&Sha256::digest(subject.join("\n"))))
+            .map(|text| text.to_lowercase())
+            .join("\n");
+        (0..).map(move |earlier| {
+            let digest = Sha256::digest(format!("{subject}{}", "\n".repeat(earlier)));
+            format!("{PREFIX}{:.8}", HEXUPPER.encode(&digest))
+        })
+    }
+
+    /// Whether a stored letter says the same.
+    pub fn is_repeat_of(&self, stored: &Publication) -> bool {
+        let released_at = stored.details.released_at.unwrap_or(Timestamp::EPOCH);
+        self.clone().into_publication(stored.notice.id.clone(), released_at) == *stored
     }
 
     pub fn into_publication(self, id: String, now: Timestamp) -> Publication {
@@ -62,9 +73,26 @@ impl Letter {
             }],
             ..Details::default()
         };
-        let title =
-            if title.is_empty() { format!("{vendor}'s letter about {name}") } else { title };
+        let title = if title.is_empty() { self::title(&vendor, &name) } else { title };
         let products = vec![AdvisedProduct { vendor, name, versions: firmware, understood: true }];
         Publication { notice: Notice { id, title, cves, products }, details }
     }
+}
+
+/// The title of a letter that was given none.
+pub fn title(vendor: &str, model: &str) -> String {
+    format!("{vendor}'s letter about {model}")
+}
+
+/// A stored letter that matches no device any more. It keeps its words, so that a correction can restore it.
+pub fn withdrawn(
+    Publication { mut notice, mut details }: Publication,
+    now: Timestamp,
+) -> Publication {
+    let unstated = |one| ProductDetails { status: ProductStatus::Unstated, ..one };
+    details
+        .unaffected
+        .extend(notice.products.drain(..).zip(details.products.drain(..).map(unstated)));
+    details.released_at = Some(now);
+    Publication { notice, details }
 }

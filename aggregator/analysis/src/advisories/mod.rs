@@ -18,6 +18,7 @@ pub(crate) mod name;
 pub mod range;
 mod rating;
 pub mod records;
+pub(crate) mod remedies;
 pub(crate) mod resemblance;
 pub(crate) mod scheme;
 #[cfg(test)]

@@ -9,8 +9,18 @@ use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
 use crate::files::plain;
 use crate::summary::built_in;
 
+/// What an interface engine names in HL7 describes the senders, which have their own rows.
+pub(crate) fn is_own(device: &Device, known: &Evidence) -> bool {
+    !(device.is_hl7_relay() && known.source.as_str().starts_with("hl7."))
+}
+
 pub(super) fn evidence(device: &Device, field: Field) -> impl Iterator<Item = &Evidence> {
-    device.evidence_and_answers().filter(move |known| known.field == field)
+    let relayed = device.value(Field::Class).and_then(|class| built_in().relays(class));
+    let is_relayed = move |known: &Evidence| {
+        relayed.into_iter().flatten().any(|prefix| known.source.as_str().starts_with(prefix))
+    };
+    let all = device.evidence_and_answers().filter(move |known| known.field == field);
+    all.filter(move |known| is_own(device, known) && !is_relayed(known))
 }
 
 /// The values that a device reported itself.

@@ -93,6 +93,8 @@ pub struct Reader<'a> {
     pub site: Option<&'a SiteId>,
     pub custom: &'a [CustomField],
     pub mapping: &'a ListMapping,
+    /// Whether the stored list has statuses that keep equipment out of service.
+    pub has_statuses: bool,
 }
 
 /// The content of a file.
@@ -119,6 +121,15 @@ impl Reader<'_> {
         let custom = self.custom.iter().map(|field| field.name.as_str());
         let names = Vec::from_iter(std::iter::once("tags").chain(custom));
         let (sheet, columns) = columns::open(bytes, choices, &self.mapping.columns, &names)?;
+        let status = Column::Label(Field::Lifecycle);
+        let is_skipped = self.mapping.columns.iter().any(|(field, _)| field == status.name())
+            || columns::is_chosen(&columns::with_aliases(choices), status.name());
+        if self.has_statuses
+            && !is_skipped
+            && columns.iter().all(|(column, _)| ![status, Column::Enabled].contains(column))
+        {
+            return Err(sheet.lacks("with the statuses", status.name()));
+        }
         let sheet = sheet.at_most(ASSETS_MAX)?;
         let sites = self.sites_by_name();
         let has_class = sheet.has(&["class"]);

@@ -177,8 +177,12 @@ impl Known {
         let reports = |device: &&Device| {
             observed(device, Field::Serial).any(|one| one.eq_ignore_ascii_case(&listed.serial))
         };
-        let by_serial: Vec<_> =
+        let mut by_serial: Vec<_> =
             self.get(&Key::Serial(loose(&listed.serial))).filter(reports).collect();
+        // A gateway repeats the numbers of its devices.
+        if by_serial.iter().any(|device| !device.speaks_for_several()) {
+            by_serial.retain(|device| !device.speaks_for_several());
+        }
         let mut macs = listed
             .mac
             .iter()

@@ -92,7 +92,7 @@ impl<'a, K: PerEntry> Supplement<'a, K> {
         Ok(Self { documents, by_list })
     }
 
-    pub(super) fn get(&self, list: &str, key: &str) -> Option<&K::Value> {
+    pub fn get(&self, list: &str, key: &str) -> Option<&K::Value> {
         self.by_list.get(list)?.get(key)
     }
 

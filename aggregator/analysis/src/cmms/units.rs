@@ -18,7 +18,7 @@ use wardmesh_domain::documents::{
 };
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::cmms::{ListEntry, Lists};
-use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
 use wardmesh_domain::state::{State, Stored};
@@ -130,6 +130,11 @@ impl ListedUnit {
         &self.entries.iter().find(|entry| entry.id == self.id).unwrap_or(&self.entries[0]).row
     }
 
+    /// Whether its latest entry retires it.
+    pub fn is_listed_as_retired(&self) -> bool {
+        self.entries[0].listed().value(Field::Lifecycle) == Some(Lifecycle::Retired.as_str())
+    }
+
     /// False if it is retired, only planned, or at a retired site.
     pub fn is_counted(&self) -> bool {
         let is_labelled = self.label(Field::Lifecycle).is_some();
@@ -161,7 +166,7 @@ impl ListedUnit {
         model_key(vendor.unwrap_or_default(), model.unwrap_or_default())
     }
 
-    /// The latest row. Earlier rows fill its empty cells, but do not retire it. Labels override them all.
+    /// The latest row. Earlier rows fill its empty cells, but do not retire it. Labels override them all, but do not keep it from being retired.
     pub fn unseen(&self) -> Unseen {
         let latest = &self.entries[0].row;
         let mut listed = latest.asset.listed.clone();
@@ -182,6 +187,8 @@ impl ListedUnit {
         }
         let version = self.firmware.clone().map(|version| (Field::Software, version));
         let labels = self.entered.iter().flat_map(|entered| entered.value.labels.clone());
+        let labels =
+            labels.filter(|(field, _)| *field != Field::Lifecycle || !self.is_listed_as_retired());
         for (field, value) in version.into_iter().chain(labels) {
             listed.said.retain(|(own, _)| *own != field);
             listed.said.push((field, value));
@@ -194,6 +201,7 @@ impl ListedUnit {
             key: latest.locator.key.clone(),
             site: self.site.clone(),
             is_at_retired_site: self.is_at_retired_site,
+            listed_at: Some(latest.asset.listed_at),
             listed,
             entered: self.entered.clone(),
         }

@@ -185,7 +185,7 @@ impl Advised {
         ids.filter(|id| !id.is_empty())
     }
 
-    /// Whether NVD or the CVE List has rejected it, or every record of it is withdrawn.
+    /// Whether NVD or the CVE List has rejected it, or every record of it is withdrawn, or it is a withdrawn letter.
     pub fn is_withdrawn(&self) -> bool {
         let mut own = self.rows.iter().map(|row| &row.record);
         let latest = own
@@ -193,7 +193,8 @@ impl Advised {
             .filter(|one| one.origin != Origin::Osv && one.id == self.notice.id)
             .max_by_key(|one| one.modified);
         self.notice.products.is_empty()
-            && !self.rows.is_empty()
+            && (!self.rows.is_empty()
+                || self.notice.id.starts_with(crate::advisories::letter::PREFIX))
             && (latest.is_some_and(|one| one.is_withdrawn) || own.all(|one| one.is_withdrawn))
     }
 

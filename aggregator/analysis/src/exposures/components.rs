@@ -110,6 +110,7 @@ pub(super) fn evaluate(catalogue: &Catalogue, described: &Described) -> Vec<Verd
                 .doubt(limit, &format!("the SBOM names another supplier, {}", component.supplier));
             // A hospital cannot update a component by itself.
             verdict.fixed_version = None;
+            verdict.is_bounded = false;
             if described.is_certain {
                 vex::apply(
                     sbom,

@@ -20,6 +20,7 @@ use crate::advisories::name::{Lexicon, brands};
 use crate::advisories::scheme::Scheme;
 use crate::advisories::version::{Relation, Version};
 use crate::advisories::words::{fold, has_digit};
+use crate::cmms::likeness::is_own;
 
 /// A product that a device has or is.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -93,11 +94,6 @@ fn is_device_version(source: Source) -> bool {
     let key = source.as_str();
     (key.contains("firmware") || key.contains("software"))
         && !["ldap.", "ntp.", "ssh."].iter().any(|service| key.starts_with(service))
-}
-
-/// The products that an interface engine names in HL7 are those of the senders, which have their own rows.
-fn is_own(device: &Device, known: &Evidence) -> bool {
-    !(device.is_hl7_relay() && known.source.as_str().starts_with("hl7."))
 }
 
 /// A device's models and DICOM toolkits.

@@ -1,6 +1,7 @@
 //! Combines the matches of a device's products with its dispositions and criticality.
 
 use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
@@ -12,7 +13,7 @@ use wardmesh_domain::documents::ModelSupport;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::inventory::unseen::site_or_placeholder;
-use wardmesh_domain::state::vulnerabilities::device_dispositions::{Treatment, Treatments};
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatment, Treatments};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
 use wardmesh_domain::state::vulnerabilities::recalls::Recall;
 
@@ -25,8 +26,8 @@ use super::reach::{Offered, Reach};
 use super::scanned::Target as ScanTarget;
 use super::software::device;
 use super::{
-    Advised, Catalogue, Exposure, ListedVersions, Match, Priority, Software, Standing, Term,
-    Unseen, Urgency, flaws, priority,
+    Advised, Catalogue, Exposure, ListedVersions, Match, Priority, Sightings, Software, Standing,
+    Term, Unseen, Urgency, flaws, priority,
 };
 
 /// A retired device stays in the rankings for this time after it was last seen.
@@ -66,6 +67,8 @@ pub struct Assessed<'a> {
     pub(super) assessment: Arc<Assessment>,
     /// The disposition of each advisory that has one, and its target unless that is the device.
     pub(super) treated: BTreeMap<u32, (&'a Treatment, Option<&'a Target>)>,
+    /// The advisories whose recorded fix later evidence contradicts.
+    reopened: Vec<u32>,
     pub(super) offered: Offered,
     /// It is retired and not seen, so it has no exposures.
     pub is_retired: bool,
@@ -96,6 +99,11 @@ impl<'a> Rated<'a> {
         all.first().filter(|_| self.hit.is_exploited)
     }
 
+    /// Whether a later version is outside the affected ones, so that its version shows when it is mended.
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.fixed_version().is_some() || self.hit.as_stated().is_some_and(|one| one.is_bounded)
+    }
+
     /// The version that removes it. For a CVE record, that is the one which removes all of its software's.
     pub(crate) fn fixed_version(&self) -> Option<&'a String> {
         self.part.fix_of(self.hit)
@@ -123,6 +131,8 @@ pub(crate) struct Placement {
     /// The scans of the device and its parts, at its sites.
     pub(crate) scanned: Vec<ScanTarget>,
     pub(crate) versions: Option<ListedVersions>,
+    /// `None` leaves it to the matcher to read them, if it needs them.
+    pub(crate) sightings: Option<Sightings>,
     pub(crate) is_retired: bool,
 }
 
@@ -166,6 +176,7 @@ impl<'a> Equipment<'a> {
             sites: self.sites(),
             scanned: Vec::new(),
             versions: None,
+            sightings: None,
             is_retired,
         }
     }
@@ -247,11 +258,14 @@ impl<'a> Matcher<'a> {
         &self,
         tenant: &TenantId,
         equipment: Equipment<'d>,
-        &Placement { unit, ref aliases, ref sites, ref scanned, ref versions, is_retired }: &Placement,
+        placement: &Placement,
     ) -> Assessed<'d>
     where
         'a: 'd,
     {
+        let &Placement {
+            unit, ref aliases, ref sites, ref scanned, ref versions, is_retired, ..
+        } = placement;
         let catalogue = self.catalogue;
         let offered = match equipment {
             Equipment::Seen(device) => Offered::of(device),
@@ -278,15 +292,34 @@ impl<'a> Matcher<'a> {
                 && row.site.as_ref().is_none_or(|site| sites.contains(site))
         };
         let mut treated = BTreeMap::new();
+        let mut reopened = Vec::new();
         if assessment.has_hits() {
             let shared = self.shared_for(&assessment);
             let shared = shared.iter().flat_map(|rows| rows.iter()).filter(|(_, row)| covers(row));
-            treated.extend(shared.map(|(at, row)| (*at, (&row.treatment, Some(&row.target)))));
+            let mut all =
+                Vec::from_iter(shared.map(|(at, row)| (*at, (&row.treatment, Some(&row.target)))));
             let mut own = unit.map(|id| self.treatments.of_device(tenant, id)).unwrap_or_default();
             own.sort_by_key(|one| software_of(one).is_none());
             for one in own {
-                treated
-                    .extend(self.covered(one, &assessment).into_iter().map(|at| (at, (one, None))));
+                all.extend(self.covered(one, &assessment).into_iter().map(|at| (at, (one, None))));
+            }
+            let sightings = LazyCell::new(|| {
+                placement.sightings.clone().unwrap_or_else(|| Sightings::of(equipment))
+            });
+            for (at, (treatment, target)) in all {
+                let is_contradicted = treatment.treat.remedy == Some(Remedy::Fixed)
+                    && self.is_contradicted(
+                        &assessment,
+                        at,
+                        (treatment, target),
+                        &sightings,
+                        scanned,
+                    );
+                if is_contradicted {
+                    reopened.push(at);
+                } else {
+                    treated.insert(at, (treatment, target));
+                }
             }
             flaws::share(&assessment.links, &mut treated);
         }
@@ -295,10 +328,35 @@ impl<'a> Matcher<'a> {
             equipment,
             assessment,
             treated,
+            reopened,
             offered,
             is_retired,
             listed_since: None,
         }
+    }
+
+    /// Whether evidence that came after a recorded fix says that the equipment has the flaw.
+    fn is_contradicted(
+        &self,
+        assessment: &Assessment,
+        advisory: u32,
+        (fix, target): (&Treatment, Option<&Target>),
+        sightings: &Sightings,
+        scanned: &[ScanTarget],
+    ) -> bool {
+        let Some((part, hit)) = assessment.find(advisory) else { return false };
+        let part = &assessment.parts[part];
+        let hit = &part.hits[hit];
+        let advised = &self.catalogue.advisories[advisory as usize];
+        let is_new = matches!(target, Some(Target::Model(_))) && sightings.appeared_after(fix.at);
+        let reports_again = || {
+            let version = &part.matched(advised, hit).version;
+            version.as_ref().is_some_and(|version| sightings.reported_after(version, fix.at))
+        };
+        hit.standing.is_open()
+            && (is_new
+                || hit.standing == Standing::Affected && reports_again()
+                || self.catalogue.scans.has_confirmed_since(scanned, &advised.notice.id, fix.at))
     }
 
     /// The position of the advisory with an ID.
@@ -442,6 +500,11 @@ impl Assessed<'_> {
             leading.extend(all.map(|positions| self.rate(positions)));
         }
         leading
+    }
+
+    /// Whether an exposure is open although a fix was recorded, because later evidence contradicts that.
+    pub fn is_reopened(&self, exposure: &Rated<'_>) -> bool {
+        exposure.treatment.is_none() && self.reopened.contains(&exposure.hit.advisory)
     }
 
     /// Whether the row of an advisory already stands for an exposure's flaw. Tables leave such a row out.

@@ -244,6 +244,7 @@ impl Part {
             access: hit.access,
             remedy: advised.remedy(usize::MAX).or(remedy).filter(|_| hit.standing.is_open()),
             fixed_version: fixed_version.filter(|_| self.fixed_version.is_some()),
+            is_bounded: false,
         })
     }
 }

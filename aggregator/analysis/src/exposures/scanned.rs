@@ -168,10 +168,24 @@ impl Scans {
         targets.iter().filter_map(|target| self.findings.get(target)).flatten().copied().collect()
     }
 
+    /// Whether a scanner confirmed a flaw on a day after a time.
+    pub(super) fn has_confirmed_since(
+        &self,
+        targets: &[Target],
+        flaw: &str,
+        at: Timestamp,
+    ) -> bool {
+        let findings = targets.iter().filter_map(|target| self.findings.get(target)).flatten();
+        let mut later =
+            findings.filter(|(_, one)| one.is_confirmed && !one.is_fixed && one.at > at);
+        later.any(|(check, _)| self.checks[*check as usize].flaws().iter().any(|id| id == flaw))
+    }
+
     /// Adds an advisory for each flaw that has none. Keeps the order by ID.
     pub(super) fn add_advisories(&self, advisories: &mut Vec<Advised>) {
         let mut missing = BTreeMap::<_, Vec<&Check>>::new();
-        for check in &self.checks {
+        // A check without a site has results only on hosts that are no known device.
+        for check in self.checks.iter().filter(|check| !check.sites.is_empty()) {
             let is_new =
                 |id: &String| advisories.binary_search_by(|one| one.notice.id.cmp(id)).is_err();
             check
@@ -221,6 +235,7 @@ impl Scans {
                 access: own.map_or_else(access, |score| advised.access(score)),
                 remedy: Some(remedy.clone()).filter(|text| !text.is_empty() && standing.is_open()),
                 fixed_version: None,
+                is_bounded: false,
             })
         });
         let hits = hits.collect();

@@ -38,6 +38,8 @@ pub struct Match {
     pub(crate) access: Access,
     pub remedy: Option<String>,
     pub fixed_version: Option<String>,
+    /// Each matching range of an advisory ends before a known version.
+    pub(super) is_bounded: bool,
 }
 
 /// An SBOM that describes, or may describe, one of a device's models.
@@ -197,6 +199,7 @@ impl Match {
         let alike = verdicts
             .iter()
             .filter(|one| one.standing == worst.standing && one.software == worst.software);
+        let is_bounded = alike.clone().all(|one| one.is_bounded || one.fixed_version.is_some());
         let fixes: Option<Vec<_>> =
             alike.map(|one| Version::read(one.fixed_version.as_ref()?)).collect();
         let fix = fixes.into_iter().flatten().reduce(|a, b| if precedes(&a, &b) { b } else { a });
@@ -216,6 +219,7 @@ impl Match {
                 .map_or_else(|| Access::default().through(own.service), |(_, access)| access),
             remedy,
             fixed_version: fix.map(|version| version.written),
+            is_bounded,
         }
     }
 }

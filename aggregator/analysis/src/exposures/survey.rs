@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_domain::state::inventory::devices::Device;
-use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatments};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 pub use self::cohorts::{Cohort, SharedExposure};
@@ -161,6 +161,24 @@ impl Survey {
             |sites: u32| site.is_none_or(|site| self.site_sets[sites as usize].contains(site));
         let places = groups.flat_map(|group| &group.places);
         places.filter(|(sites, _)| is_there(*sites)).map(|(_, count)| *count as usize).sum()
+    }
+
+    /// The number of a model's devices whose own disposition of a subject differs from one for the model.
+    pub fn count_overruled(
+        &self,
+        treatments: &Treatments,
+        tenant: &TenantId,
+        subject: &str,
+        (model, site): (&Model, Option<&SiteId>),
+        remedy: Remedy,
+    ) -> usize {
+        let since = self.catalogue.find(subject).map(|(_, one)| one.since).unwrap_or_default();
+        let members = self.groups_of(model).flat_map(|group| &group.members);
+        let there = members.filter(|one| {
+            site.is_none_or(|site| self.site_sets[one.sites as usize].contains(site))
+        });
+        let own = there.filter_map(|one| treatments.of(tenant, one.id, (subject, since)));
+        own.filter(|one| one.treat.remedy != Some(remedy)).count()
     }
 
     /// The number of units that the SBOM at a position describes.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::{DeviceId, MintedId, SiteId};
+use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::UnitLabels;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::evidence::Field;
@@ -22,6 +23,8 @@ pub struct Unseen {
     pub key: String,
     pub site: Option<SiteId>,
     pub is_at_retired_site: bool,
+    /// When its latest entry last changed.
+    pub listed_at: Option<Timestamp>,
     /// With the labels in `entered`.
     pub listed: Listed,
     pub entered: Option<Arc<Entered>>,

@@ -14,6 +14,7 @@ use super::{Advised, Standing};
 use crate::advisories::entry::Entry;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::range::{Membership, NOT_UNDERSTOOD, Range};
+use crate::advisories::remedies;
 use crate::advisories::version::{Relation, Version};
 use crate::recalls::abridged;
 
@@ -45,6 +46,8 @@ pub(super) struct Verdict {
     pub(super) reason: String,
     pub(super) vulnerabilities: Vec<u32>,
     pub(super) fixed_version: Option<String>,
+    /// The affected versions end before a known one, which need not exist.
+    pub(super) is_bounded: bool,
     /// The device hosts the affected product, whose version is not known.
     pub(super) is_host: bool,
 }
@@ -75,6 +78,7 @@ impl<'a> Pairing<'a> {
             reason: reason.into(),
             vulnerabilities: self.product().1.vulnerabilities.clone(),
             fixed_version: None,
+            is_bounded: false,
             is_host: false,
         }
     }
@@ -182,9 +186,12 @@ impl<'a> Pairing<'a> {
                 .filter(|_| range.is_all())
                 .or(verdict.version.as_ref())
                 .map(String::as_str);
-            verdict.fixed_version = self
-                .next_fix(version)
-                .or_else(|| range.first_unaffected(version).map(str::to_owned));
+            let bound = range.first_unaffected(version);
+            let remedies = self.advised.remediations(self.position.1);
+            verdict.is_bounded = bound.is_some();
+            verdict.fixed_version = self.next_fix(version).or_else(|| {
+                bound.filter(|bound| remedies::offer(&remedies, bound)).map(str::to_owned)
+            });
         } else if let Some(sentence) = self.remaining_flaws(verdict.version.as_deref()) {
             let named =
                 |at: &u32| self.advised.cve(*at).is_some_and(|cve| sentence.contains(cve.as_str()));

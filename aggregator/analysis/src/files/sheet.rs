@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use wardmesh_common::wording::SHEET_ADVICE;
+use wardmesh_common::wording::{COLUMN_ADVICE, SHEET_ADVICE, SKIP_ADVICE};
 
 use super::Notation;
 use super::encoding::decode;
@@ -104,7 +104,7 @@ impl Sheet {
         Self::open_remembering(bytes, fields, required, choices, &[])
     }
 
-    /// Like [`Self::open`], with the columns that were chosen for other fields of an earlier file. This one may lack them.
+    /// Like [`Self::open`], with the columns that were chosen for other fields of an earlier file. This one must have them too.
     pub(crate) fn open_remembering(
         bytes: &[u8],
         fields: &[Headings<'_>],
@@ -119,8 +119,7 @@ impl Sheet {
             let header = Header::find(&text, delimiters, fields, required, choices, remembered)?;
             let mut sheet = Self::new(text, header);
             sheet.chosen.extend(choices.columns.iter().map(|(field, _)| plain(field)));
-            sheet.recall(remembered);
-            Ok(sheet)
+            sheet.recall(remembered).map(|()| sheet)
         };
         let unpacked = sole_member(bytes)?;
         let bytes = unpacked.as_deref().unwrap_or(bytes);
@@ -148,20 +147,33 @@ impl Sheet {
         }
     }
 
-    /// Applies the remembered columns that the header has, and remarks on all.
-    fn recall(&mut self, remembered: &[(String, String)]) {
+    /// The refusal of a file that lacks a column which earlier ones had. Reading on would remove its values.
+    pub(crate) fn lacks(&self, column: &str, field: &str) -> Faults {
+        let found = Vec::from_iter(self.header.headings.iter().map(|one| one.text.as_str()));
+        Faults::at(
+            self.header.line,
+            format!(
+                "the column {column} for {field} is missing: {COLUMN_ADVICE}, or leave the field out {SKIP_ADVICE} (found: {:.1000})",
+                found.join(", ")
+            ),
+        )
+    }
+
+    /// Applies the remembered columns, and remarks on them.
+    fn recall(&mut self, remembered: &[(String, String)]) -> Result<(), Faults> {
         let mut applied = Vec::new();
         for (field, heading) in remembered {
             if heading.is_empty() || self.header.position(heading).is_some() {
                 self.chosen.push(plain(field));
                 applied.push(format!("{field}={heading}"));
             } else {
-                self.remarks.push(format!("the column '{heading:.80}' for {field} is missing"));
+                return Err(self.lacks(&format!("'{heading:.80}'"), field));
             }
         }
         if !applied.is_empty() {
             self.remarks.push(format!("columns as chosen earlier: {}", applied.join(", ")));
         }
+        Ok(())
     }
 
     /// The one worksheet that has the required columns.

@@ -23,6 +23,14 @@ pub fn observables(event: &Event) -> BTreeSet<Indicator> {
     all
 }
 
+/// Whether a matching event has a listed address only in a DNS answer. `None` for an indicator that is no address.
+pub(crate) fn is_only_answered(ioc: &Ioc, event: &Event) -> Option<bool> {
+    let is_address = matches!(ioc, Ioc::Network(_) | Ioc::Single(Indicator::Address(_)));
+    let mut answers = event.values("dns.answer").iter().filter_map(|text| text.parse().ok());
+    let mut ends = [event.device.ip, event.peer.and_then(|peer| peer.ip)].into_iter().flatten();
+    is_address.then(|| answers.any(|ip| ioc.holds(ip)) && !ends.any(|ip| ioc.holds(ip)))
+}
+
 /// A visit from outside that moves this much is more than a scan.
 const VISIT_BYTES_MIN: u64 = 100_000;
 

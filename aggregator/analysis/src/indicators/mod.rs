@@ -28,8 +28,8 @@ mod tests;
 mod text;
 
 pub use entry::Ioc;
-pub(crate) use matcher::Matcher;
 pub use matcher::observables;
+pub(crate) use matcher::{Matcher, is_only_answered};
 
 /// Remarks of each kind that are kept, and the characters of an entry that one quotes.
 const REMARKS_MAX: usize = 1_000;

@@ -1,18 +1,20 @@
 //! Risk profiles. Devices that agree in everything that the score reads share one, so a feed update scores it once.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatment};
 use wardmesh_domain::state::vulnerabilities::dispositions::Target;
 
 use super::concerns::{Cause, Concern};
 use super::{OpenFinding, Risk, Scorer};
 use crate::exposures::{
-    Assessed, Equipment, ListedVersions, Matcher, Placement, ScannedDevices, Traits, Unseen,
+    Assessed, Equipment, ListedVersions, Matcher, Placement, ScannedDevices, Sightings, Traits,
+    Unseen,
 };
 
 /// The units and sites that a tenant's dispositions and scans name. No other ID or site can change a score.
@@ -21,17 +23,27 @@ pub struct Named {
     pub units: BTreeSet<DeviceId>,
     pub sites: BTreeSet<SiteId>,
     pub scanned: ScannedDevices,
+    /// The times at which fixes were recorded for models.
+    pub model_fixes: BTreeSet<Timestamp>,
+    /// The same for single devices.
+    pub own_fixes: BTreeMap<DeviceId, BTreeSet<Timestamp>>,
 }
 
 impl Named {
     pub fn of(state: &State, tenant: &TenantId) -> Self {
         let (treatments, scanned) = (state.treatments(), ScannedDevices::of(state, tenant));
         let mut named =
-            Self { units: treatments.devices(tenant).collect(), sites: BTreeSet::new(), scanned };
+            Self { units: treatments.devices(tenant).collect(), scanned, ..Self::default() };
+        let fixed_at =
+            |one: &Treatment| (one.treat.remedy == Some(Remedy::Fixed)).then_some(one.at);
+        for id in &named.units {
+            let own = treatments.of_device(tenant, *id).into_iter().filter_map(fixed_at);
+            own.for_each(|at| _ = named.own_fixes.entry(*id).or_default().insert(at));
+        }
         for row in treatments.shared().filter(|row| row.treatment.tenant == *tenant) {
             named.sites.extend(row.site.clone());
             match &row.target {
-                Target::Model(_) => {}
+                Target::Model(_) => named.model_fixes.extend(fixed_at(&row.treatment)),
                 Target::Entry(id) => named.units.extend([id]),
                 Target::Patch((_, devices)) => named.units.extend(devices),
             }
@@ -71,6 +83,10 @@ impl ProfileKey {
             .targets(equipment.id())
             .filter(|(_, site)| equipment.scan_sites().contains(site));
         placement.scanned = scans.cloned().collect();
+        placement.sightings = Some(match named.own_fixes.get(&equipment.id()) {
+            Some(own) => Sightings::among(equipment, &(own | &named.model_fixes)),
+            None => Sightings::among(equipment, &named.model_fixes),
+        });
         placement.unit.take_if(|id| !named.units.contains(id));
         placement.aliases.retain(|id| named.units.contains(id));
         placement.sites.retain(|site| named.sites.contains(site));

@@ -2,10 +2,14 @@
 
 use std::sync::Arc;
 
+use data_encoding::HEXLOWER;
+use sha2::{Digest, Sha256};
 use wardmesh_common::wording::counted;
 
 use super::concerns::{Cause, Concern};
 use crate::exposures::{self, Assessed, Guidance, Outlook, Rated, Standing, Urgency};
+
+const HASH_DIGITS: usize = 8;
 
 /// An action. Devices with equal remedies are one row of `risks --by action`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -217,8 +221,28 @@ impl Remedy {
         })
     }
 
+    /// The key with the version, if there is one. It may name further remedies of the product.
+    pub(crate) fn versioned_key(&self) -> String {
+        self.version.iter().fold(self.key(), |key, version| format!("{key}@{version}"))
+    }
+
+    /// The key that names no other remedy. It ends in `#` and a hash of the instruction.
+    pub(crate) fn exact_key(&self) -> String {
+        let hash = HEXLOWER.encode(&Sha256::digest(self.instruction(None)));
+        format!("{}#{hash:.HASH_DIGITS$}", self.versioned_key())
+    }
+
+    /// A key without the hash of an exact one.
+    pub fn inexact(key: &str) -> &str {
+        let is_hash =
+            |end: &str| end.len() == HASH_DIGITS && HEXLOWER.decode(end.as_bytes()).is_ok();
+        key.rsplit_once('#').filter(|(_, end)| is_hash(end)).map_or(key, |(start, _)| start)
+    }
+
     pub fn is_named(&self, key: &str) -> bool {
-        key.contains(&self.subject) && self.names().any(|name| name == key)
+        key.contains(&self.subject)
+            && (self.names().any(|name| name == key)
+                || key.contains('#') && key == self.exact_key())
     }
 
     /// An instruction for one device, or for a group such as `212 infusion-pump devices`.

@@ -28,14 +28,38 @@ pub struct Inventory<'a> {
 }
 
 /// A listed unit may have no site.
-type Place = (Option<SiteId>, DeviceId);
+pub(super) type Place = (Option<SiteId>, DeviceId);
 
 #[derive(Default)]
 pub(super) struct Joined<'a> {
     /// A device has one scan for each of its addresses and times.
     pub(super) scans: BTreeMap<Place, Vec<(Timestamp, &'a Scan)>>,
+    /// The scans of hosts that are no known device. These hosts have only their own MAC addresses.
+    pub(super) unknown: Vec<(Host, &'a Scan)>,
     /// Each host without a device, and the reason.
-    pub(super) unmatched: BTreeMap<String, &'static str>,
+    pub(super) unmatched: BTreeMap<String, Unmatched>,
+}
+
+/// Why a host has no device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Unmatched {
+    #[error("no device held its address then, or has its name")]
+    Unknown,
+    #[error("the device with its address or name has another MAC address")]
+    OtherMac,
+    #[error("several devices fit it; choose the site with --site")]
+    Ambiguous,
+    #[error(
+        "it is no known device, and the room for waiting results is full; import the report again later"
+    )]
+    NoRoom,
+}
+
+impl Unmatched {
+    /// Whether the host's results are kept until its device appears.
+    pub const fn waits(self) -> bool {
+        matches!(self, Self::Unknown | Self::OtherMac)
+    }
 }
 
 impl Inventory<'_> {
@@ -48,12 +72,12 @@ impl Inventory<'_> {
     }
 
     /// `macs` are the host's own addresses, if the report has them.
-    fn find(
+    pub(super) fn find(
         &self,
         host: &Host,
         macs: &[MacAddress],
         listed: &Candidates<'_>,
-    ) -> Result<Place, &'static str> {
+    ) -> Result<Place, Unmatched> {
         let holders = self
             .sites
             .iter()
@@ -78,13 +102,11 @@ impl Inventory<'_> {
             listed.matching(host, macs).iter().map(|unit| (unit.site.clone(), unit.id)).collect();
         let found =
             [holders, by_mac, by_name, unseen].into_iter().find(|places| !places.is_empty());
-        let places = found.ok_or(match was_held {
-            true => "the device with its address or name has another MAC address",
-            false => "no device held its address then, or has its name",
-        })?;
+        let places =
+            found.ok_or(if was_held { Unmatched::OtherMac } else { Unmatched::Unknown })?;
         match places.iter().all(|place| place.1 == places[0].1) {
             true => Ok(places[0].clone()),
-            false => Err("several devices fit it; choose the site with --site"),
+            false => Err(Unmatched::Ambiguous),
         }
     }
 
@@ -103,7 +125,12 @@ impl Inventory<'_> {
                 Vec::from_iter(host.macs.iter().copied().filter(|mac| owners[mac].len() == 1));
             match self.find(host, &own, &listed) {
                 Ok(place) => joined.scans.entry(place).or_default().push((host.at, scan)),
-                Err(why) => _ = joined.unmatched.insert(host.label(), why),
+                Err(why) => {
+                    joined.unmatched.insert(host.label(), why);
+                    if why.waits() {
+                        joined.unknown.push((Host { macs: own, ..host.clone() }, scan));
+                    }
+                }
             }
         }
         joined

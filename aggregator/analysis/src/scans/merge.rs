@@ -1,4 +1,4 @@
-//! Adds a report's scans of one device to its stored results. A scan ends only the results that it could have found again.
+//! Adds a report's scans of one device to its stored results. A scan ends only the results that it could have found again, and only in a whole export.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,7 +30,7 @@ pub(super) fn merged(
     let latest = |is_wanted: &dyn Fn(&Scan) -> bool| {
         scans.iter().filter(|(_, scan)| is_wanted(scan)).map(|(at, _)| *at).max()
     };
-    let logged_in_at = latest(&|scan| scan.has_logged_in == Some(true));
+    let logged_in_at = latest(&|scan| scan.has_logged_in == Some(true) && scan.is_whole);
 
     let mut host = stored.clone();
     host.results.retain(|check, result| {

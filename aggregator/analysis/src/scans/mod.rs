@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! file ─► format ─► table or xml ─► entries ─► report ─► join ─► merge ─► plan ─► documents
+//!                                                          └─► waiting, until the host's device appears
 //! ```
 //!
 //! A file is read as a stream. A scanner's output about a host may name people, so none of it is kept.
@@ -21,12 +22,14 @@ mod report;
 mod table;
 #[cfg(test)]
 mod tests;
+mod waiting;
 mod xml;
 
 pub use format::{Format, Scanner};
-pub use join::Inventory;
-pub use plan::{Plan, relocation, removal};
+pub use join::{Inventory, Unmatched};
+pub use plan::{Plan, late_joins, relocation, removal};
 pub use report::Report;
+pub use waiting::WAITING_DAYS;
 
 /// Reads an export. `undated` is the time of the results that have none.
 pub fn read(file: impl Read, undated: Timestamp) -> Result<Report, Faults> {

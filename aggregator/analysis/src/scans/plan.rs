@@ -4,14 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::documents::{Kind, ScanCheck, ScanHost, ScanImport, Unreadable, decode, find};
+use wardmesh_domain::documents::{
+    Kind, ScanCheck, ScanHost, ScanImport, Unreadable, WaitingHosts, decode, find,
+};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::unseen::site_or_placeholder;
 use wardmesh_domain::state::resources::documents::{ABSENT, CHANGES_MAX, Change, Document};
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
 
+use super::listed::Candidates;
 use super::report::{add_cves, keep_latest};
-use super::{Inventory, Report, Scanner, merge};
+use super::{Inventory, Report, Scanner, Unmatched, merge, waiting};
 
 /// The bodies of one batch, well below the size of a log entry.
 const BATCH_BYTES: usize = 1 << 20;
@@ -25,7 +28,7 @@ pub struct Plan {
     /// The report's results on these devices, one for each check.
     pub results: usize,
     /// Each host without a device, and the reason.
-    pub unmatched: BTreeMap<String, &'static str>,
+    pub unmatched: BTreeMap<String, Unmatched>,
     changes: Vec<Change>,
 }
 
@@ -49,22 +52,33 @@ fn host_key(scanner: &str, site: Option<&SiteId>, device: DeviceId) -> String {
     site_or_placeholder(site).map(|site| ScanHost::key(scanner, &site, device)).unwrap_or_default()
 }
 
+fn revision(row: Option<&&Document>) -> u64 {
+    row.map_or(ABSENT, |row| row.revision)
+}
+
+fn store_waiting(key: &str, hosts: &WaitingHosts) -> Change {
+    match hosts.hosts.is_empty() {
+        true => Change::delete::<WaitingHosts>(key),
+        false => Change::put(key, Vec::new(), hosts),
+    }
+}
+
 impl Plan {
-    /// `merge::merged` decides the fate of the stored results that the report lacks.
+    /// `merge::merged` decides the fate of the stored results that the report lacks. `site` is the one that was scanned, if that is known.
     pub fn new(
         report: &Report,
         inventory: &Inventory<'_>,
         (published, tenant): (&Published, &TenantId),
+        site: Option<&SiteId>,
         replaces: bool,
+        now: Timestamp,
     ) -> Result<Self, String> {
         let (joined, scanner) = (inventory.join(report), report.scanner);
         let mut plan = Self { unmatched: joined.unmatched, ..Self::default() };
         let checks = stored::<ScanCheck>(published, tenant, scanner);
-        let scans = joined.scans.values().flatten();
-        for id in BTreeSet::from_iter(scans.flat_map(|(_, scan)| scan.results.keys())) {
+        for (id, check) in &report.checks {
             let key = format!("{}/{id}", scanner.as_str());
-            let (old, mut new) =
-                (value::<ScanCheck>(checks.get(&*key))?, report.checks[id].clone());
+            let (old, mut new) = (value::<ScanCheck>(checks.get(&*key))?, check.clone());
             // A filtered export may have only some of a check's CVEs.
             add_cves(&mut new, old.iter().flat_map(|old| old.cves.clone()))?;
             plan.changes
@@ -87,7 +101,22 @@ impl Plan {
                 false => Change::put(&key, Vec::from_iter(site), &new),
             };
             *(if row.is_some() { &mut plan.updated } else { &mut plan.added }) += 1;
-            plan.changes.push(change.expecting(row.map_or(ABSENT, |row| row.revision)));
+            plan.changes.push(change.expecting(revision(row)));
+        }
+        let mut shards = BTreeMap::<_, Vec<_>>::new();
+        for (host, scan) in joined.unknown {
+            shards.entry(waiting::key(scanner, site, &host)).or_default().push((host, scan));
+        }
+        let documents = stored::<WaitingHosts>(published, tenant, scanner);
+        for (key, scans) in shards {
+            let row = documents.get(&*key);
+            let old = value::<WaitingHosts>(row)?.unwrap_or_default();
+            let mut new = old.clone();
+            let refused = waiting::add(&mut new, scans, report, replaces, now);
+            plan.unmatched.extend(refused.into_iter().map(|host| (host, Unmatched::NoRoom)));
+            if new != old {
+                plan.changes.push(store_waiting(&key, &new).expecting(revision(row)));
+            }
         }
         Ok(plan)
     }
@@ -96,6 +125,47 @@ impl Plan {
     pub fn batches(self, scanner: Scanner, now: Timestamp) -> Vec<Vec<Change>> {
         batches(self.changes, scanner, now)
     }
+}
+
+/// The batches that give the waiting results of a scanner to the devices that have appeared.
+pub fn late_joins(
+    inventory: &Inventory<'_>,
+    (published, tenant): (&Published, &TenantId),
+    scanner: Scanner,
+    now: Timestamp,
+) -> Result<Vec<Vec<Change>>, String> {
+    let hosts = stored::<ScanHost>(published, tenant, scanner);
+    let mut candidates = BTreeMap::new();
+    let mut joined = BTreeMap::<_, (Option<SiteId>, ScanHost)>::new();
+    let mut emptied = Vec::new();
+    for (key, row) in stored::<WaitingHosts>(published, tenant, scanner) {
+        let site = waiting::site_of(key);
+        let sites = if site.is_some() { site.as_slice() } else { inventory.sites };
+        let listed = candidates
+            .entry(site.clone())
+            .or_insert_with(|| Candidates::of(inventory.units, sites));
+        let mut left = value::<WaitingHosts>(Some(&row))?.unwrap_or_default();
+        let count = left.hosts.len();
+        let known = waiting::take_known(&mut left, &Inventory { sites, ..*inventory }, listed, now);
+        if !known.is_empty() || left.hosts.len() < count {
+            emptied.push(store_waiting(key, &left).expecting(row.revision));
+        }
+        for ((site, device), at, scan) in known {
+            let key = host_key(scanner.as_str(), site.as_ref(), device);
+            let old = match joined.remove(&key) {
+                Some((_, host)) => host,
+                None => value::<ScanHost>(hosts.get(&*key))?.unwrap_or_default(),
+            };
+            joined.insert(key, (site, merge::merged(&old, &[(at, &scan)], None, false)));
+        }
+    }
+    let joined = joined.into_iter().map(|(key, (site, host))| {
+        Change::put(&key, Vec::from_iter(site), &host).expecting(revision(hosts.get(&*key)))
+    });
+    let imports = stored::<ScanImport>(published, tenant, scanner);
+    let import = value::<ScanImport>(imports.get(scanner.as_str()))?.unwrap_or_default();
+    // The results stop waiting last, so an interruption loses none.
+    Ok(batches(joined.chain(emptied).collect(), scanner, import.at))
 }
 
 /// The batch that adds a [`ScanHost`]'s results to those of another site or device, and deletes it. Empty if it is there already.
@@ -139,7 +209,10 @@ pub fn removal(
     let checks = stored::<ScanCheck>(published, tenant, scanner)
         .into_keys()
         .map(Change::delete::<ScanCheck>);
-    batches(hosts.chain(checks).collect(), scanner, now)
+    let waiting = stored::<WaitingHosts>(published, tenant, scanner)
+        .into_keys()
+        .map(Change::delete::<WaitingHosts>);
+    batches(waiting.chain(hosts).chain(checks).collect(), scanner, now)
 }
 
 /// Each batch also rewrites the scanner's [`ScanImport`], by which readers notice the change.

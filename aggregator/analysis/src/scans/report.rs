@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use wardmesh_common::advisory;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
+use wardmesh_common::wording::counted;
 use wardmesh_domain::documents::{ScanCheck, ScanResult};
 
 use super::Scanner;
@@ -54,6 +55,8 @@ pub(super) struct Entry<'a> {
     pub(super) state: &'a str,
     /// Whether the scanner logged in to the host, if the file says.
     pub(super) has_logged_in: Option<bool>,
+    /// With this result, the file has shown that no filter left out any of the host's.
+    pub(super) is_whole: bool,
     /// The kind of check, or the quality of its detection.
     pub(super) kind: &'a str,
     /// The check's family, or the way in which the host is tracked.
@@ -85,6 +88,8 @@ pub(super) struct Scan {
     /// The checks whose results the report calls false positives or gone.
     pub(super) withdrawn: BTreeSet<String>,
     pub(super) has_logged_in: Option<bool>,
+    /// The export has all of the scan's results, so a missing one was not found.
+    pub(super) is_whole: bool,
 }
 
 #[derive(Debug)]
@@ -254,6 +259,7 @@ impl Report {
             Scan::default()
         });
         scan.has_logged_in = scan.has_logged_in.or(entry.has_logged_in);
+        scan.is_whole |= entry.is_whole;
         scan
     }
 
@@ -304,6 +310,13 @@ impl Report {
     pub(super) fn finish(mut self) -> Self {
         let more = self.refused.saturating_sub(REFUSALS_MAX);
         self.remarks.extend((more > 0).then(|| format!("{more} more results were refused")));
+        let is_filtered = |scan: &&Scan| scan.has_logged_in == Some(true) && !scan.is_whole;
+        if let filtered @ 1.. = self.hosts.values().filter(is_filtered).count() {
+            self.remarks.push(format!(
+                "the export lacks some results of {}, so their earlier results stay open",
+                counted(filtered as u64, "host")
+            ));
+        }
         self.remarks.extend(self.has_undated.then(|| {
             format!(
                 "results without a time count as of {}; --at gives the scan's time",

@@ -129,6 +129,7 @@ impl Columns {
             output: cell(self.output),
             // A table may be filtered, so a login that it reports closes nothing.
             has_logged_in: cell(self.plugin_output).contains(LOGIN_FAILED).then_some(false),
+            is_whole: false,
             name,
             mac,
             time,

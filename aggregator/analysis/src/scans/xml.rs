@@ -59,6 +59,7 @@ fn nessus(xml: &mut Elements<'_>, report: &mut Report) -> Result<(), String> {
             "Report/ReportHost" => {
                 host = NessusHost {
                     address: start.attribute("name").to_owned(),
+                    awaited: vec![SCAN_INFORMATION],
                     ..NessusHost::default()
                 };
             }
@@ -70,6 +71,13 @@ fn nessus(xml: &mut Elements<'_>, report: &mut Report) -> Result<(), String> {
     Ok(())
 }
 
+/// "Nessus Scan Information", which every scan reports for every host.
+const SCAN_INFORMATION: &str = "19506";
+
+/// Properties of a host, each with the plugin that finds it. A filter removes the plugin's result and leaves the property.
+const FOUND_BY: [(&str, &str); 3] =
+    [("traceroute-hop-0", "10287"), ("cpe", "45590"), ("cpe-0", "45590")];
+
 #[derive(Default)]
 struct NessusHost {
     address: String,
@@ -77,15 +85,22 @@ struct NessusHost {
     mac: String,
     time: String,
     has_logged_in: Option<bool>,
+    /// The plugins whose results a whole export has, and that have not come yet.
+    awaited: Vec<&'static str>,
+    /// The properties count CVEs, and no result has had one yet.
+    awaits_cve: bool,
 }
 
 impl NessusHost {
     fn read(&mut self, properties: &Element) {
-        let tag = |name| {
+        let tag = |name: &str| {
             let found = properties.children("tag").find(|one| one.attribute("name") == name);
             found.map_or("", Element::own_text)
         };
+        let implied = FOUND_BY.into_iter().filter(|(name, _)| !tag(name).is_empty());
         *self = Self {
+            awaited: implied.map(|(_, plugin)| plugin).chain([SCAN_INFORMATION]).collect(),
+            awaits_cve: tag("patch-summary-total-cves").parse().is_ok_and(|count: u32| count > 0),
             address: first([tag("host-ip"), &self.address]).to_owned(),
             name: first(["host-fqdn", "hostname", "netbios-name"].map(tag)).to_owned(),
             mac: tag("mac-address").to_owned(),
@@ -94,7 +109,10 @@ impl NessusHost {
         };
     }
 
-    fn take(&self, item: &Element, report: &mut Report) -> Result<(), String> {
+    fn take(&mut self, item: &Element, report: &mut Report) -> Result<(), String> {
+        let cves = joined(item, "cve");
+        self.awaited.retain(|plugin| *plugin != item.attribute("pluginID"));
+        self.awaits_cve &= cves.is_empty();
         let kind = item.text("plugin_type");
         let is_local = kind == "combined" && self.has_logged_in == Some(true);
         let entry = Entry {
@@ -103,9 +121,10 @@ impl NessusHost {
             mac: &self.mac,
             time: &self.time,
             has_logged_in: self.has_logged_in,
+            is_whole: self.awaited.is_empty() && !self.awaits_cve,
             check: item.attribute("pluginID"),
             title: item.attribute("pluginName"),
-            cves: &joined(item, "cve"),
+            cves: &cves,
             severity: if item.text("compliance") == "true" {
                 "info"
             } else {

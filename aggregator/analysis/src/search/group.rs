@@ -33,6 +33,8 @@ impl Tally {
 /// The devices that need one remedy.
 #[derive(Debug, Default)]
 pub struct Action<'a> {
+    /// Selects exactly these devices of the selection, in the filter `remedy`.
+    pub key: String,
     pub tally: Tally,
     /// The sum of the devices' reductions, in tenths of a point.
     pub reduction: u64,
@@ -177,6 +179,14 @@ impl<'a> Selection<'a> {
                 action.examples.extend(&examples);
                 keep_first(&mut action.examples);
             }
+        }
+        let mut named = BTreeMap::<_, u32>::new();
+        for name in actions.keys().flat_map(|remedy| remedy.names()) {
+            *named.entry(name).or_default() += 1;
+        }
+        for (remedy, action) in &mut actions {
+            let key = remedy.versioned_key();
+            action.key = if named.get(&key) > Some(&1) { remedy.exact_key() } else { key };
         }
         let mut actions: Vec<_> = actions.into_iter().collect();
         actions.sort_by_key(|(_, action)| Reverse(action.reduction));

@@ -92,6 +92,26 @@ impl Search<'_> {
 }
 
 impl<'a> Selection<'a> {
+    /// The overlap within each group of [`Self::counts`] that has listed units.
+    pub fn overlaps(&self, by: &[Attribute]) -> BTreeMap<Vec<&'a str>, u64> {
+        let index = self.index;
+        let key = |slot: Slot| {
+            Vec::from_iter(
+                by.iter().map(|one| one.shown(index.cell(slot, *one)).next().unwrap_or_default()),
+            )
+        };
+        let listed = self.slots.iter().filter(|slot| index.entry(**slot).is_stand_in);
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        listed.for_each(|slot| groups.entry(key(*slot)).or_default().push(*slot));
+        if groups.is_empty() {
+            return BTreeMap::new();
+        }
+        for &slot in self.slots.iter().filter(|slot| !index.entry(**slot).is_stand_in) {
+            groups.get_mut(&key(slot)).into_iter().for_each(|own| own.push(slot));
+        }
+        groups.into_iter().map(|(key, slots)| (key, index.overlap_among(&slots))).collect()
+    }
+
     /// The overlap of these devices with some listed units.
     pub fn overlap(&self, listed: &Self) -> Overlap<'a> {
         if listed.slots.is_empty() {

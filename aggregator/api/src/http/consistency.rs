@@ -125,6 +125,7 @@ impl Fresh {
             until: None,
             history_from: None,
             missing: Vec::new(),
+            without_data: Vec::new(),
             coverage: None,
             not_recorded: None,
         }

@@ -20,6 +20,7 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::http::openapi::{IntoParams, ToSchema};
+use crate::query::data_gaps::PeriodWithoutData;
 use crate::query::device_filter;
 use crate::query::history::MissingPeriod;
 use crate::query::parameters::Parameters;
@@ -90,6 +91,10 @@ pub(crate) struct Meta {
     /// Periods from which this page may lack events. Event lists only; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) missing: Vec<MissingPeriod>,
+    /// The periods of the time range for which a site lacks data. Lists of traffic and events only; absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(crate) without_data: Vec<PeriodWithoutData>,
     /// The devices that were checked, and those that could not be. Lists of exposures, risks and
     /// recalls only.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -9,8 +9,10 @@ use crate::http::openapi::IntoParams;
 use crate::http::page::{Meta, Paging, Taken};
 use crate::http::problem::Problem;
 use crate::query::Error;
+use crate::query::data_gaps::PeriodWithoutData;
 use crate::query::format::time_of;
 use crate::query::traffic::rebuilding;
+use crate::query::view::View;
 
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -24,8 +26,13 @@ pub(crate) struct SpanParameters {
     until: Option<String>,
 }
 
-/// Names the span that was searched. A list from incomplete rollups would look complete, so it is refused.
-pub(crate) fn searched(meta: Meta, query: &Query, scanned: &Scanned) -> Result<Meta, Error> {
+/// Names the span that was searched, and its periods without data. A list from incomplete rollups would look complete, so it is refused.
+pub(crate) fn searched(
+    view: &View<'_>,
+    meta: Meta,
+    query: &Query,
+    scanned: &Scanned,
+) -> Result<Meta, Error> {
     if scanned.is_rebuilding {
         return Err(rebuilding());
     }
@@ -34,7 +41,16 @@ pub(crate) fn searched(meta: Meta, query: &Query, scanned: &Scanned) -> Result<M
         query.since.or_else(|| hours().min()),
         query.until.or_else(|| Some(hours().max()?.plus(HOUR))),
     );
-    Ok(Meta { since: time_of(since), until: time_of(until), ..meta })
+    let without_data = without_data(view, query);
+    Ok(Meta { since: time_of(since), until: time_of(until), without_data, ..meta })
+}
+
+/// The periods without data of a query's sites, or else of its devices' sites.
+pub(crate) fn without_data(view: &View<'_>, query: &Query) -> Vec<PeriodWithoutData> {
+    let devices = query.devices.iter().flatten().filter_map(|id| view.device(*id));
+    let own = Vec::from_iter(devices.flat_map(|one| Vec::from_iter(one.present_sites().cloned())));
+    let sites = query.sites.as_deref().or((!own.is_empty()).then_some(&own));
+    view.without_data(sites, query.since, query.until)
 }
 
 /// Takes a page of `(rank, unique key, item)`, the highest rank first.

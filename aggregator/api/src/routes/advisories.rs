@@ -50,7 +50,7 @@ struct AdvisoryDetail {
     row: AdvisoryRow,
     /// The impact in the publisher's words.
     summary: Option<String>,
-    /// Whether the CVE was rejected, or all its records were withdrawn.
+    /// Whether the CVE was rejected, or all its records or the letter were withdrawn.
     withdrawn: bool,
     /// The vulnerabilities, known exploited ones first and then by severity.
     vulnerabilities: Vec<AdvisoryVulnerability>,

@@ -47,6 +47,11 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let mut meta = fresh.meta(&state);
     (meta.since, meta.until) = (since.map(time), until.map(time));
     meta.history_from = Some(history_from);
+    if since.is_some() {
+        let site: Option<SiteId> = parameters.read("site")?;
+        meta.without_data =
+            state.without_data(site.as_ref().map(std::slice::from_ref), since, until);
+    }
     meta.missing = found.missing.into_iter().map(Into::into).collect();
     let page = paging.page(next.map(key), since, until);
     let mut rows = Rows::default();

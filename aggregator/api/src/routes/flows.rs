@@ -12,6 +12,7 @@ use self::view::{FlowView, Hosts};
 use super::events::{key, read_key};
 use crate::http::choices::{Buckets, FlowOrders};
 use crate::http::page::Paging;
+use crate::http::traffic::without_data;
 use crate::query::traffic::ArchivedFlows;
 use crate::routes::prelude::*;
 
@@ -113,6 +114,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         .map_or_else(|| api.has_complete_rollups(), |cursor| read_key(&cursor.key).is_none());
     let mut meta = fresh.meta(&api.view(&asked));
     (meta.since, meta.until) = (time_of(query.since), time_of(query.until));
+    meta.without_data = without_data(&api.view(&asked), &query);
     let (totals, next) = if has_rollups {
         let (totals, last) = page(
             from_rollups(&api, &asked, query.clone(), by_size, paging.after(read_position)?)

@@ -193,6 +193,7 @@ fn answer(api: Api, request: ListRequest, listing: Listing) -> BoxFuture<'static
             query.terms.iter().flat_map(|term| term.named(Type::Device)).flat_map(str::parse),
         );
         let listed = api.list(&asked, query).await?;
+        meta.without_data = listed.without_data;
         let mut list =
             List { data: listed.rows, page: paging.page(listed.last, Some(now), None), meta };
         let wrap =

@@ -92,7 +92,8 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
             format!("more than {TOTALS_MAX} sessions and attempts match; choose a shorter span"),
         ));
     }
-    let meta = searched(fresh.meta(&api.view(&asked)), &query, &scanned)?;
+    let meta = fresh.meta(&api.view(&asked));
+    let meta = searched(&api.view(&asked), meta, &query, &scanned)?;
     let approvals: Vec<_> = api.view(&asked).vendor_approvals().cloned().collect();
     let reviewed = sessions.finish().filter_map(|session| {
         let ((verdict, vendor), row) = (session.review(&approvals), &session.row);

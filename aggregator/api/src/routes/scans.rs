@@ -1,7 +1,7 @@
 //! `/scans`: the results of vulnerability scanners.
 
 use wardmesh_analysis::scans::{self, Scanner};
-use wardmesh_domain::documents::{ScanHost, ScanImport};
+use wardmesh_domain::documents::{ScanHost, ScanImport, WaitingHosts};
 
 use crate::http::stream::LongFile;
 use crate::query::equipment_import::commit;
@@ -23,6 +23,8 @@ struct ScannerResults {
     devices: usize,
     /// Number of results, one for each device and check.
     results: usize,
+    /// Number of hosts whose results wait for their devices.
+    waiting: usize,
     /// Time of the oldest result.
     oldest: Option<String>,
     /// Time of the latest result.
@@ -49,10 +51,18 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                     times.extend(host.value.results.values().map(|one| one.at));
                 }
             }
-            all.extend((devices > 0).then(|| ScannerResults {
+            let mut waiting = 0;
+            for shard in state.documents::<WaitingHosts>() {
+                let shard = shard?;
+                if shard.row.key.split('/').next() == Some(&import.row.key) {
+                    waiting += shard.value.hosts.len();
+                }
+            }
+            all.extend((devices + waiting > 0).then(|| ScannerResults {
                 scanner: import.row.key.clone(),
                 devices,
                 results: times.len(),
+                waiting,
                 oldest: time_of(times.iter().copied().min()),
                 latest: time_of(times.iter().copied().max()),
                 imported_at: time(import.value.at),
@@ -68,7 +78,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Import a scanner's report
 ///
 /// Accepts the CSV and XML reports of Nessus, Tenable, Qualys and Greenbone. A result joins the device
-/// that held its address at the scan's time. Returns 409 before apply version 4.
+/// that held its address at the scan's time, or waits until that device appears. Returns 409 before apply version 4.
 #[describe(tag = "advisories", operation_id = "import_scan",
     request_body(content = String, content_type = "text/csv", description = "The report, at most 2 GiB. A workbook or zip archive has at most 50 MiB."),
     params(("dry_run" = Option<bool>, Query, description = "Report the result without changing anything."),

@@ -186,9 +186,11 @@ async fn a_lookup_raises_nothing_and_a_repeated_hunt_reopens_nothing() {
     let found = hunt(&client, body).await;
     assert_eq!((&found["met"], &found["hits"][0]["kind"]), (&json!(6), &json!("network")));
     assert_eq!(
-        found["unsearched"],
-        json!([{"from": "2026-01-04T08:00:00.000Z", "until": "2026-01-05T08:00:01.000Z"}])
+        found["unsearched"][0],
+        json!({"site": null, "cause": null, "from": "2026-01-04T08:00:00.000Z", "until": "2026-01-05T08:00:01.000Z"})
     );
+    let outages = found["unsearched"].as_array().unwrap()[1..].iter();
+    assert_eq!(Vec::from_iter(outages.map(|one| &one["site"])), ["north", "south", "west"]);
     assert!(list(&client, "findings?status=open").await.is_empty());
 
     let body = json!({"indicators": ["198.51.100.0/24"]});

@@ -74,7 +74,7 @@ fn disk(free: f64, total: f64) -> Finding {
     finding.measured("free_mib", free.round())
 }
 
-/// Always passes, also under `--strict`: a volume may be encrypted where the node cannot see it.
+/// Never fails, also under `--strict`: a volume may be encrypted where the node cannot see it.
 fn encryption(metrics: &str) -> Finding {
     // Nodes before 0.6.0 lack the metric.
     let label = samples(metrics, "wardmesh_disk_encryption")
@@ -89,6 +89,7 @@ fn encryption(metrics: &str) -> Finding {
     };
     let mut finding = Finding::good("encryption", says).measured("state", state.as_str());
     if state != Encryption::DmCrypt {
+        finding.verdict = wardmesh_common::doctor::Verdict::Unknown;
         finding.fix = "see docs/administer/single-server.md#encrypt-the-data-folder".to_owned();
     }
     finding
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn every_state_of_encryption_passes() {
+    fn only_found_encryption_gets_a_tick() {
         for (state, expected) in [
             (Encryption::DmCrypt.as_str(), "the data folder is on an encrypted volume"),
             (Encryption::NotFound.as_str(), "cannot tell: dm-crypt does not cover"),
@@ -152,7 +153,8 @@ mod tests {
         ] {
             let metrics = format!("wardmesh_disk_encryption{{state=\"{state}\"}} 1\n");
             let line = encryption(&metrics).to_string();
-            assert!(line.starts_with(&format!("✓ encryption: {expected}")), "{line}");
+            let mark = if state == Encryption::DmCrypt.as_str() { '✓' } else { '?' };
+            assert!(line.starts_with(&format!("{mark} encryption: {expected}")), "{line}");
         }
     }
 
@@ -171,7 +173,7 @@ mod tests {
         judge("agg-1", &metrics, &mut |finding| lines.push(finding.to_string()));
         let expected = [
             "! disk agg-1: 1024 of 102400 MiB are free; free space",
-            "✓ encryption agg-1: cannot tell whether",
+            "? encryption agg-1: cannot tell whether",
             "! access agg-1: requests from its host",
             "✓ certificate agg-1 ingest: expires in 90 days",
             "✗ certificate agg-1 raft: it has expired; renew it",

@@ -15,7 +15,7 @@ pub(super) fn link(page: &Page, ip: &str) -> Html {
     html! { @if ip.parse::<IpAddr>().is_ok() { a href=(period::keep(page, Link::console("/addresses").join(ip))) { (ip) } } @else { (ip) } }
 }
 
-/// The devices that have the address now, or had it in the period's traffic or at either end of a chosen period.
+/// The devices that had the address in the period's traffic or at its end, or at the start of a chosen period.
 async fn holders(
     page: &Page,
     ip: &str,
@@ -28,9 +28,9 @@ async fn holders(
     );
     // An earlier inventory has no index, so it is read only for a period that the visitor chose.
     let is_chosen = period::NAMES.iter().any(|name| !page.query(name).is_empty());
-    let mut times =
-        vec!["", period.value("until"), if is_chosen { period.value("since") } else { "" }];
-    times.dedup();
+    let until = period.value("until");
+    let mut times = vec![until];
+    times.extend(is_chosen.then(|| period.value("since")));
     for at in times {
         holders
             .extend_from_slice(page.take(list.clone().with("at", at), HOLDERS_MAX).await?.items());
@@ -48,8 +48,28 @@ async fn holders(
         }
     }
     let mut seen = std::collections::BTreeSet::new();
-    holders.retain(|device| seen.insert(device["id"].plain()));
+    let end = ui::timestamp(&until.into());
+    let came_later =
+        |device: &Value| end.is_some() && ui::timestamp(&held(device, ip)["first_seen"]) > end;
+    holders.retain(|device| seen.insert(device["id"].plain()) && !came_later(device));
     Ok(holders)
+}
+
+/// A device's record of an address.
+fn held<'a>(device: &'a Value, ip: &str) -> &'a Value {
+    device["addresses"].items().iter().find(|one| one["ip"] == ip).unwrap_or(&Value::Null)
+}
+
+/// The terms for the findings in which the address took part during the period.
+fn finding_filter(ip: &str, period: &Link, pairs: &Value) -> String {
+    let mut terms = vec![super::lists::term("ip", ip)];
+    if let Some(since) = pairs["meta"]["since"].as_str() {
+        terms.push(format!("active:>={since}"));
+    }
+    if !period.value("until").is_empty() {
+        terms.push(format!("began:<={}", period.value("until")));
+    }
+    terms.join(" ")
 }
 
 async fn show(page: Page, Path(ip): Path<String>) -> Reply {
@@ -62,15 +82,13 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
         Link::api("/flows/pairs").with("site", page.site()).with("peer", &ip),
         "-30d",
     );
-    let found =
-        page.take(findings::brief_source().with("site", page.site()).with("q", &ip), 10).await?;
-    // This may start a scan in the background, which would slow the search down.
     let pairs = page.list(source.clone().with("max_age", "5m")).await?;
     let holders = holders(&page, &ip, &source, &pairs).await?;
-    let held = |device: &Value| {
-        device["addresses"].items().iter().find(|one| one["ip"] == ip).cloned().unwrap_or_default()
-    };
-    let mut rows: Vec<_> = holders.iter().map(|device| (device, held(device))).collect();
+    let filter = finding_filter(&ip, &source, &pairs);
+    let found = page
+        .take(findings::brief_source().with("site", page.site()).with("filter", &filter), 10)
+        .await?;
+    let mut rows: Vec<_> = holders.iter().map(|device| (device, held(device, &ip))).collect();
     rows.sort_by_cached_key(|(_, held)| std::cmp::Reverse(ui::timestamp(&held["last_seen"])));
     let table = Table::new("Holders")
         .columns(&["Device", "Site", "MAC address", "From", "Until"])
@@ -90,7 +108,7 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
         (page.filters(&period::NAMES, period::fields(&page, "Last 30 days")))
         (ui::card("Holders", table))
         @if !found.items().is_empty() {
-            (ui::card_with("Findings", html! { a href=(page.link("/findings").with("q", &ip)) { "Show all" } }, findings::brief(&page, "Findings", "", &found)))
+            (ui::card_with("Findings", html! { a href=(page.link("/findings").with("filter", &filter)) { "Show all" } }, findings::brief(&page, "Findings", "", &found)))
         }
         (ui::card("Connections", segmentation::hosts::table(&page, connections, &pairs)))
     })

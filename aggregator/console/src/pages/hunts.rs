@@ -95,7 +95,7 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
         });
     let (listed, count) = (hunt["indicators"].items(), hunt["indicator_count"].number());
     page.render(heading, html! {
-        (gaps(&hunt))
+        (gaps(&page, &hunt))
         div.split {
             (hits(&page, &hunt))
             (ui::card("Search", html! {
@@ -116,19 +116,13 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
 }
 
 /// Every reason why the hits may be incomplete.
-fn gaps(hunt: &Value) -> Html {
+fn gaps(page: &Page, hunt: &Value) -> Html {
     let reasons = html! {
         @if hunt["state"] == "running" { li data-reload { "The search is still running. This page updates when it ends." } }
         @if hunt["state"] == "lost" { li { "The search was interrupted, because its node stopped. " @if hunt["feed"].is_null() { "Start the hunt again." } @else { "The feed's next sync repeats it." } } }
         @if hunt["incomplete"].flag() { li { "ClickHouse was unavailable or lacked events. Start the hunt again when it has recovered." } }
         @if hunt["truncated"].flag() { li { "There are more hits than a hunt can list. Hunt for fewer indicators or sites." } }
-        @for period in hunt["unsearched"].items() {
-            li {
-                "No events were available "
-                @if period["from"].is_string() { "between " (ui::time(&period["from"])) " and " } @else { "before " }
-                (ui::time(&period["until"])) "."
-            }
-        }
+        @if !hunt["unsearched"].items().is_empty() { li { (ui::without_data(page, &hunt["unsearched"])) } }
     };
     html! { @if let Some(reasons) = ui::non_empty(reasons) { (ui::notice(Tone::Medium, "The hits may be incomplete", html! { ul { (reasons) } })) } }
 }
@@ -150,7 +144,14 @@ fn hits(page: &Page, hunt: &Value) -> Html {
                 @for name in hit["device_names"].items() {
                     a href=(Link::console("/devices").with("site", hit["site"].text()).with("q", name.text())) { (name.text()) } " "
                 }
-                small { @if hit["more_devices"].flag() { "Over " } (ui::plural(hit["devices"].items().len() as u64, "device")) }
+                @let count = hit["devices"].items().len() as u64;
+                @let answered = hit["dns_answer_only"].items().len() as u64;
+                @if answered == 0 || answered < count {
+                    small { @if hit["more_devices"].flag() { "Over " } (ui::plural(count - answered, "device")) }
+                }
+                @if answered > 0 {
+                    small { (ui::plural(answered, if answered < count { "further device" } else { "device" })) " only got it in a DNS answer" }
+                }
             }
             td { (ui::ago(page, &hit["last_seen"])) small { "first " (ui::ago(page, &hit["first_seen"])) } }
             td.num { (ui::number(hit["count"].number())) }

@@ -45,7 +45,7 @@ pub(super) fn table(page: &Page, table: Table, counts: &[Value]) -> Html {
         @let one = &row["values"];
         td.name { a href=(link(page, one)) { (one["model"].text()) } }
         td { (ui::or_dash(one["vendor"].text())) }
-        td.num { a href=(devices(page, one).with("vendor", one["vendor"].or("unknown")).with("q", page.query("q"))) { (ui::number(row["count"].number())) } }
+        td.num { a href=(devices(page, one).with("vendor", one["vendor"].or("unknown")).with("q", page.query("q"))) { (ui::number(row["count"].number().saturating_sub(row["listed_twice"].number()))) } }
         td.num { (row["max_risk"].number()) }
     })
 }
@@ -110,7 +110,8 @@ fn units(page: &Page, review: &Value) -> Html {
             }
         }))
         @if let count @ 1.. = review["unseen"].number() {
-            p { "Equipment lists have " a href=(devices(page, &json!({ "vendor": page.query("vendor"), "model": review["model"] })).with("seen", false)) { (ui::plural(count, "further device")) } " that no sensor has seen." }
+            p { "Equipment lists have " a href=(devices(page, &json!({ "vendor": page.query("vendor"), "model": review["model"] })).with("seen", false)) { (ui::plural(count, "device")) } " that no seen device has joined."
+                @if let twice @ 1.. = review["listed_twice"].number() { " Of these, " (ui::number(twice)) " may be the devices above, and count once." } }
         }
     }
 }

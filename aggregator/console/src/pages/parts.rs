@@ -142,6 +142,7 @@ pub(super) fn remedy_devices(page: &Page, remedy: &Value) -> Link {
 
 /// The key of a remedy in words.
 pub(super) fn remedy_name(key: &str) -> String {
+    let key = key.rsplit_once('#').map_or(key, |(start, _)| start);
     match key.split_once(':') {
         Some(("investigate", rule)) => format!("Investigate “{}”", ui::rule_name(rule)),
         _ => ui::sentence(&key.replace([':', '_'], " ").replace('@', " to ")),

@@ -22,6 +22,7 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route("/console/vulnerabilities", get(first))
         .route("/console/vulnerabilities/letters", get(letters::form).post(letters::record))
+        .route("/console/vulnerabilities/letters/{id}/withdraw", post(letters::withdraw))
         .route("/console/vulnerabilities/library", get(library))
         .route("/console/vulnerabilities/{id}", get(advisory::show))
         .route("/console/vulnerabilities/{id}/devices", post(decisions::for_devices))

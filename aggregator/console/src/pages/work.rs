@@ -31,6 +31,7 @@ pub(super) fn routes() -> Router {
         .route("/console/work-items/units", post(units::mark))
         .route("/console/work-items/new", get(item::choose))
         .route("/console/work-items/acceptances", get(acceptances))
+        .route("/console/work-items/acceptances/{id}/end", post(end_acceptance))
         .route("/console/work-items/deadlines", get(deadlines::show).post(deadlines::save))
         .route("/console/work-items/changes", get(super::activity::list))
         .route("/console/work-items/changes/{id}/undo", post(super::activity::undo))
@@ -160,6 +161,11 @@ async fn all(page: Page) -> Reply {
     )
 }
 
+async fn end_acceptance(page: Page, Path(id): Path<String>, _: Form) -> Reply {
+    page.send("DELETE", Link::api("/acceptances").join(id), &Value::Null).await?;
+    page.done(page.back(), "Decision ended.")
+}
+
 async fn acceptances(page: Page) -> Reply {
     let source = page.forward(Link::api("/acceptances"), &["site", "within"]);
     let rows = page.list(source.clone()).await?;
@@ -173,7 +179,13 @@ async fn acceptances(page: Page) -> Reply {
             td { (parts::decided_about(&page, row["advisory"].text())) }
             td { (ui::device_link(row)) small { @if row["scope"] == "model" { "Whole model · " } (parts::scope(&page, &row["sites"])) } }
             td { (ui::label(row["state"].text())) small { (row["by"].text()) " · " (ui::ago(&page, &row["at"])) } }
-            td.anywhere { (row["reason"].text()) }
+            td.anywhere {
+                (row["reason"].text())
+                @if !row["expired"].flag() && page.may("DELETE", "/acceptances/{id}") {
+                    @let end = Link::console("/work-items/acceptances").join(row["id"].text()).join("end");
+                    (parts::action(&page, end, "End now", &format!("End this decision? The exposures of {} are then open again.", row["name"].text())))
+                }
+            }
         });
     let spans =
         [("30d", "Within 30 days"), ("92d", "Within three months"), ("366d", "Within a year")];

@@ -65,3 +65,26 @@ pub(crate) fn cve_counts(group: &Value) -> String {
         exploited => format!("{all}, {} known exploited", ui::number(exploited)),
     }
 }
+
+/// One period of `without_data` or of a hunt's `unsearched`, as a sentence.
+pub(crate) fn missing_period(page: &Page, period: &Value) -> Html {
+    html! {
+        @if period["cause"] == "incomplete" { "Some data is missing " } @else { "No data " }
+        @if let Some(site) = period["site"].as_str() { "at " (page.site_title(site)) " " }
+        @if period["from"].is_string() { "between " (ui::time(&period["from"])) " and " } @else { "before " }
+        (ui::time(&period["until"])) "."
+    }
+}
+
+/// The periods about which an answer says nothing. Empty if there are none.
+pub(crate) fn without_data(page: &Page, periods: &Value) -> Html {
+    let all = periods.items();
+    html! { @match all {
+        [] => {},
+        [only] => p { small { (missing_period(page, only)) } },
+        _ => details {
+            summary { "Data is missing for " (ui::plural(all.len() as u64, "period")) }
+            ul { @for period in all { li { (missing_period(page, period)) } } }
+        },
+    } }
+}

@@ -12,6 +12,7 @@ pub(crate) struct Table {
     empty: Option<Html>,
     export: Option<Html>,
     pager: Option<Html>,
+    without_data: Html,
 }
 
 impl Table {
@@ -46,14 +47,14 @@ impl Table {
         Self { export: Some(export), ..self }
     }
 
-    /// Adds paging links for an answer of [`Page::list`].
+    /// Adds paging links for an answer of [`Page::list`], and its periods without data.
     pub(crate) fn paged(self, page: &Page, list: &Value) -> Self {
         let (is_later, next) = (!page.query("cursor").is_empty(), list["page"]["next"].as_str());
         let pager = (is_later || next.is_some()).then(|| html! {
             @if is_later { a.button.small href=(page.here()) { "First page" } }
             @if let Some(next) = next { a.button.small rel="next" href=(page.here().with("cursor", next)) { "Next page" } }
         });
-        Self { pager, ..self }
+        Self { pager, without_data: ui::without_data(page, &list["meta"]["without_data"]), ..self }
     }
 
     /// Renders the table. `cells` returns the `td` elements of one row.
@@ -84,6 +85,7 @@ impl Table {
                     div.table-foot { div.row { (export.unwrap_or_default()) } div.row { (self.pager.unwrap_or_default()) } }
                 }
             }
+            (self.without_data)
         }
     }
 }

@@ -72,7 +72,8 @@ impl Knowledge {
         self.layers().flat_map(|layer| layer.classes.keys()).map(String::as_str)
     }
 
-    pub(super) fn relays(&self, name: &str) -> Option<&[String]> {
+    /// The prefixes of the attributes that a host of a class only passes on.
+    pub fn relays(&self, name: &str) -> Option<&[String]> {
         self.definitions(name).find_map(|class| class.relays.as_deref())
     }
 

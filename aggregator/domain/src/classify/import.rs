@@ -20,7 +20,7 @@ const PATTERNS_MAX: usize = 4_096;
 const COMPILED_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Keys that the classifier supplies itself.
-const SYNTHETIC: [&str; 12] = [
+const SYNTHETIC: [&str; 13] = [
     "any.banner",
     "any.hostname",
     "device.model",
@@ -29,6 +29,7 @@ const SYNTHETIC: [&str; 12] = [
     "dns.only_domain",
     "link.forwards",
     "link.local_mac",
+    "link.many_subnets",
     "link.oui_vendor",
     "link.virtual_router",
     "service.serves",

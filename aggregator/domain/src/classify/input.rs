@@ -24,6 +24,8 @@ pub struct Input<'a> {
     pub local_mac: bool,
     /// Its MAC address is that of an HSRP, VRRP or GLBP group.
     pub virtual_router: bool,
+    /// It has addresses in many subnets, as a router has.
+    pub many_subnets: bool,
     /// It routes other hosts' packets.
     pub forwards: bool,
     /// A gateway reports it, so the `hl7.equipment_*` facts describe this device.
@@ -115,6 +117,7 @@ impl<'a> Input<'a> {
         for (key, is_set) in [
             ("link.forwards", self.forwards),
             ("link.local_mac", self.local_mac),
+            ("link.many_subnets", self.many_subnets),
             ("link.virtual_router", self.virtual_router),
         ] {
             facts.extend(is_set.then_some(Fact { key, value: "yes" }));

@@ -10,6 +10,7 @@ mod answer;
 pub mod catalogue;
 mod claim;
 mod classes;
+mod compatibility;
 mod decide;
 mod dicom;
 mod enterprises;
@@ -54,6 +55,7 @@ pub fn classify(knowledge: &Knowledge, input: &Input<'_>) -> Classification {
     let deferred = knowledge.apply(&facts, &mut claims);
     claims.extend(version1::stored_claims(input));
     let relays = intermediaries::drop_relayed(knowledge, &mut facts, &mut claims);
+    compatibility::drop_contradicted(&mut claims);
     knowledge.normalise_vendors(&mut claims);
 
     // Second pass: rules that read the vendor, model and operating system found so far.

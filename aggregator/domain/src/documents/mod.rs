@@ -57,7 +57,7 @@ pub use people::{
 };
 pub use products::{FeedProduct, ProductLink, ProductList};
 pub use required_actions::{RequiredAction, RequiredActions};
-pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult};
+pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult, WaitingHost, WaitingHosts};
 pub use service::ServiceStatement;
 pub use setup::SkippedSteps;
 pub use support::ModelSupport;

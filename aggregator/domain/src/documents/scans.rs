@@ -1,8 +1,10 @@
 //! The imported results of vulnerability scanners.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
 use super::Kind;
@@ -60,7 +62,7 @@ record!(ScanResult { at, is_confirmed, is_fixed });
 pub struct ScanHost {
     /// By the ID of the check.
     pub results: BTreeMap<String, ScanResult>,
-    /// The time of the latest scan that logged in and ran the scanner's usual checks.
+    /// The time of the latest scan that logged in, ran the scanner's usual checks and was exported whole.
     pub logged_in_at: Option<Timestamp>,
 }
 
@@ -99,5 +101,36 @@ impl ScanHost {
 
 impl Kind for ScanHost {
     const NAME: &str = "scan-host";
+    const VERSION: u16 = 1;
+}
+
+/// A scanned host that is no known device.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct WaitingHost {
+    /// Its address at the time of its results.
+    pub ip: Option<IpAddr>,
+    /// Its host name, in lower case, or empty.
+    pub name: String,
+    /// The MAC addresses that no other host of its report had.
+    pub macs: Vec<MacAddress>,
+    /// The day of the latest import that had it.
+    pub imported_on: Timestamp,
+    /// Its results.
+    pub scan: ScanHost,
+}
+
+record!(WaitingHost { ip, name, macs, imported_on, scan });
+
+/// Some of the hosts whose results wait for their devices, under the key `SCANNER/SITE/SHARD`. The site is empty if any may have been scanned.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct WaitingHosts {
+    /// Sorted by address, name and MAC addresses.
+    pub hosts: Vec<WaitingHost>,
+}
+
+record!(WaitingHosts { hosts });
+
+impl Kind for WaitingHosts {
+    const NAME: &str = "scan-waiting";
     const VERSION: u16 = 1;
 }

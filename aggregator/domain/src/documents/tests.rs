@@ -428,6 +428,7 @@ fn kinds_keep_their_encoding() {
         ),
         Change::put("sample", Vec::new(), &RuleMonitoring { revision: 2, format: text("a") }),
         Change::put("sample", Vec::new(), &CorrectedExport { revision: 2 }),
+        Change::put("sample", Vec::new(), &waiting_hosts(at)),
     ]
     .map(|change| {
         let content = change.content.unwrap();
@@ -436,6 +437,17 @@ fn kinds_keep_their_encoding() {
     let samples: Vec<_> = samples.iter().map(|(name, body)| (&**name, &**body)).collect();
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../golden/documents.hex");
     wardmesh_common::golden::check(&path, &samples);
+}
+
+fn waiting_hosts(at: Timestamp) -> WaitingHosts {
+    let host = WaitingHost {
+        ip: "10.0.0.1".parse().ok(),
+        name: "a".to_owned(),
+        macs: vec!["02:00:00:00:00:01".parse().unwrap()],
+        imported_on: at,
+        scan: ScanHost::default(),
+    };
+    WaitingHosts { hosts: vec![host] }
 }
 
 fn unit_labels() -> UnitLabels {

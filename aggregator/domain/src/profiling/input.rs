@@ -84,6 +84,7 @@ pub(super) fn run(
         oui_vendor,
         local_mac: oui_vendor.is_none() && matches!(device.identity, Identity::LocalMac { .. }),
         virtual_router: device.macs().any(|mac| mac.is_reused() && !mac.is_local()),
+        many_subnets: device.is_in_many_subnets(),
         forwards: device.router || sharing == Some(Sharing::Units) && device.resident().is_none(),
         equipment: device.is_reported(),
         stored: &stored,

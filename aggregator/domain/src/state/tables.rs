@@ -277,4 +277,5 @@ tables! {
     homes: super::inventory::homes::Home, "homes of networks", since 7;
     divisions: super::inventory::homes::Division, "divided traffic", since 7;
     copies: super::inventory::copies::FoldedCopy, "folded copies", since 7;
+    site_periods: super::sensing::periods::SitePeriods, "periods with data", since 7;
 }

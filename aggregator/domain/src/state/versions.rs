@@ -53,6 +53,12 @@ pub enum Feature {
     FieldsInEffect,
     /// Networks have homes, and what several sensors see counts once by their totals, without a window.
     OneNetwork,
+    /// A list's values leave with their entries, and a list retires a device that a person approved earlier.
+    ValuesFollowLists,
+    /// Each site's periods with data are kept, and a hunt tells a DNS answer from a contact.
+    DataPeriods,
+    /// Redundant routers, handovers of addresses and hosts with two interfaces are recognised.
+    RedundantHosts,
 }
 
 impl Feature {
@@ -77,7 +83,10 @@ impl Feature {
             | Self::BroadcastsAreNoSight
             | Self::MirrorFaults
             | Self::FieldsInEffect => 6,
-            Self::OneNetwork => 7,
+            Self::OneNetwork
+            | Self::ValuesFollowLists
+            | Self::DataPeriods
+            | Self::RedundantHosts => 7,
         }
     }
 }

@@ -408,7 +408,14 @@ impl Writer {
         let old = std::mem::replace(&mut self.named, Named::of(state, &self.tenant));
         let mut units = &old.units ^ &self.named.units;
         units.extend(old.scanned.differences(&self.named.scanned));
+        let has_other_fixes =
+            |id: &&DeviceId| old.own_fixes.get(id) != self.named.own_fixes.get(id);
+        units.extend(self.named.units.iter().filter(has_other_fixes));
         changed.extend(&units);
+        if old.model_fixes != self.named.model_fixes {
+            changed.extend(state.devices(&self.tenant, None).map(|device| device.id));
+            return true;
+        }
         let sites = Vec::from_iter(&old.sites ^ &self.named.sites);
         if !sites.is_empty() {
             changed.extend(inventory.index.read().devices_at(&sites).map(|(id, _)| id));

@@ -8,8 +8,10 @@ use serde_json::json;
 use wardmesh_analysis::lists::{Group, Path, Row, Source, Term, Type, Value};
 use wardmesh_analysis::search::Search;
 
+use super::recorded::Recorded;
 use super::suggestions::ListSuggestion;
 use super::{ListQuery, Want};
+use crate::data_gaps::PeriodWithoutData;
 use crate::format::time;
 use crate::{Error, ToSchema};
 
@@ -24,12 +26,18 @@ pub struct Listed {
     pub last: Option<Vec<u8>>,
     /// Sorted. Only [`Want::Keys`] fills it.
     pub keys: Vec<u128>,
+    /// For a list that rests on traffic.
+    pub without_data: Vec<PeriodWithoutData>,
 }
 
 impl Listed {
     pub(super) fn limited_by(mut self, limits: Vec<String>) -> Self {
         self.summary.limits = limits;
         self
+    }
+
+    pub(super) fn resting_on(self, recorded: Recorded) -> Self {
+        Self { without_data: recorded.without_data, ..self.limited_by(recorded.limits) }
     }
 }
 

@@ -466,8 +466,9 @@ pub(super) async fn job(
         // The update of the index does not renew these sums.
         requester.oldest.include(Stamp { is_updating: false, ..stamp });
     }
-    let recorded = super::recorded::extent(api, requester, query).await?;
+    let recorded =
+        super::recorded::extent(api, requester, query, extent.since, extent.until).await?;
     Ok(Box::new(move |query, devices| {
-        Ok(query.answer_from(&summed.connections, devices)?.limited_by(recorded))
+        Ok(query.answer_from(&summed.connections, devices)?.resting_on(recorded))
     }))
 }

@@ -42,6 +42,7 @@ wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
     "ticket" "Ticket" Text => Cell::from_iter(row.view.tickets(Subject::Finding(row.finding.id)).into_iter().filter_map(|one| one.number));
     "count" "Times seen" Number => row.finding.count;
     "technique" "ATT&CK technique" Host => Cell::from_iter(row.view.finding_facts(row.finding).techniques);
+    "ip" "Address" Address => Cell::from_iter(row.addresses());
     "port" "Port" Number => Cell::from_iter(row.view.finding_traffic(row.finding).ports);
     "began" "Began" Time => began(row.finding);
     "raised" "Raised" Time => row.finding.raised_at;
@@ -79,6 +80,20 @@ impl Shown<'_> {
     fn status(&self) -> Cell<'_> {
         let status = self.view.status_of(self.finding);
         Cell::from(status.as_str()).also(is_pending(status).then_some("pending"))
+    }
+
+    /// The addresses that its hosts used. A host for which it has none counts with all of its own.
+    fn addresses(&self) -> BTreeSet<String> {
+        let traffic = self.view.finding_traffic(self.finding);
+        let ends =
+            || [traffic.source, traffic.peer].into_iter().flatten().filter(|end| end.ip.is_some());
+        let is_end = |id: &DeviceId| ends().any(|end| end.device == Some(*id));
+        let others = self.finding.devices.iter().filter(|id| !is_end(id));
+        let devices = others.filter_map(|id| self.view.device(*id));
+        let held = devices.flat_map(|device| Vec::from_iter(device.ips.iter().map(|one| one.ip)));
+        let reached = self.view.finding_facts(self.finding).medical_reached;
+        let used = ends().filter_map(|end| end.ip).chain(held).map(|ip| ip.to_string());
+        crate::inserted(used.chain(reached.into_iter().filter_map(|host| host.ip)))
     }
 
     fn handling(&self) -> Option<&Handling> {

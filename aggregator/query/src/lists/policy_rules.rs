@@ -113,10 +113,10 @@ pub(super) async fn job(
         }));
     }
     let recorded = match query.uses("last_used") && !rules.is_empty() {
-        true => super::recorded::extent(api, requester, query).await?,
-        false => Vec::new(),
+        true => super::recorded::extent(api, requester, query, None, None).await?,
+        false => super::recorded::Recorded::default(),
     };
     // A policy belongs to every site, so the site picker only chooses the traffic.
     let everywhere = ListQuery { site: None, ..query.clone() };
-    Ok(Box::new(move |_, _| Ok(everywhere.answer_from(&rules, None)?.limited_by(recorded))))
+    Ok(Box::new(move |_, _| Ok(everywhere.answer_from(&rules, None)?.resting_on(recorded))))
 }

@@ -1,20 +1,30 @@
-//! States how far back the traffic behind a list goes, so that "none" is not read as "never".
+//! States how far back the traffic behind a list goes and where it has gaps, so that "none" is not read as "never".
 
 use std::collections::BTreeMap;
 
 use wardmesh_analysis::local_time::local;
+use wardmesh_common::time::Timestamp;
 use wardmesh_store::rollups::Query;
 
 use super::ListQuery;
+use crate::data_gaps::{PeriodWithoutData, in_words};
 use crate::requester::Requester;
 use crate::{Error, QueryApi};
 
-/// One sentence for each day on which some sites' records begin.
+#[derive(Default)]
+pub(super) struct Recorded {
+    /// One sentence for each day on which some sites' records begin, and one about their gaps.
+    pub(super) limits: Vec<String>,
+    pub(super) without_data: Vec<PeriodWithoutData>,
+}
+
 pub(super) async fn extent(
     api: &QueryApi,
     requester: &Requester,
     query: &ListQuery,
-) -> Result<Vec<String>, Error> {
+    since: Option<Timestamp>,
+    until: Option<Timestamp>,
+) -> Result<Recorded, Error> {
     let mut no_rows = Query::all(requester.principal.tenant.clone());
     no_rows.changed_after = u64::MAX;
     let ((), scanned) = api.fold_traffic(&requester.principal, no_rows, (), |(), _, _| {}).await?;
@@ -36,5 +46,8 @@ pub(super) async fn extent(
             None => format!("No traffic is recorded{at}."),
         }
     });
-    Ok(sentences.collect())
+    let without_data =
+        view.without_data(query.site.as_ref().map(std::slice::from_ref), since, until);
+    let gaps = in_words(&without_data).map(|periods| format!("Data is missing {periods}."));
+    Ok(Recorded { limits: sentences.chain(gaps).collect(), without_data })
 }

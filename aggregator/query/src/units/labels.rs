@@ -1,6 +1,7 @@
 //! A listed unit's labels, notes, tags and fields. A document holds them until the unit joins a device.
 
 use wardmesh_analysis::cmms::service;
+use wardmesh_analysis::cmms::units::ListedUnit;
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{Kind, UnitLabels};
@@ -9,7 +10,7 @@ use wardmesh_domain::state::inventory::annotations::{
     AnnotationChange, DeviceNote, NOTES_MAX, TAGS_MAX,
 };
 use wardmesh_domain::state::inventory::devices::Device;
-use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::receipt::Receipt;
@@ -38,6 +39,16 @@ impl QueryApi {
             let cause =
                 "identifies a device that no sensor has seen: change it in its equipment list";
             return Err(Error::field(&format!("/{field}"), cause));
+        }
+        let revives = |(field, value): &(Field, String)| {
+            *field == Field::Lifecycle && !value.is_empty() && value != Lifecycle::Retired.as_str()
+        };
+        if label.values.iter().any(revives)
+            && self.units(asked).await?.get(unit.id).is_some_and(ListedUnit::is_listed_as_retired)
+        {
+            let cause =
+                format!("the list '{}' retires this device: change its status there", unit.list);
+            return Err(Error::field("/lifecycle", cause));
         }
         let mut entered = entered(unit);
         entered.label(&label.values);

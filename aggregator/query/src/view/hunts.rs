@@ -12,6 +12,7 @@ use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_store::StoredEvent;
 
 use super::View;
+use crate::data_gaps::PeriodWithoutData;
 
 impl View<'_> {
     /// Newest first.
@@ -39,6 +40,20 @@ impl View<'_> {
     /// The device that received an event's traffic.
     pub(crate) fn subject_of(&self, stored: &StoredEvent) -> Subject {
         Subject::of(&self.state, self.tenant(), stored)
+    }
+
+    /// The periods for which a hunt's sites lacked data, apart from those that the hunt's own gaps cover.
+    pub fn data_gaps_of(&self, hunt: &Search) -> Vec<PeriodWithoutData> {
+        let mut gaps = self.state.data_gaps_of(hunt);
+        gaps.retain(|gap| {
+            self.principal.sees(&gap.site)
+                && !hunt.gaps.iter().any(|own| own.from <= gap.from && gap.until <= own.until)
+        });
+        gaps.into_iter().map(Into::into).collect()
+    }
+
+    pub fn answered_only(&self, hunt: &Search, hit: &IndicatorHit) -> Vec<DeviceId> {
+        self.state.answered_only(hunt, hit)
     }
 
     /// The device that held an address of a site at a time.

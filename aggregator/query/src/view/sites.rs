@@ -10,8 +10,22 @@ use wardmesh_domain::state::sensing::retirement::SiteEnd;
 use wardmesh_domain::state::sensing::sites::Site;
 
 use super::View;
+use crate::data_gaps::PeriodWithoutData;
 
 impl View<'_> {
+    /// The periods between two times for which some of the caller's sites, or all, lack data.
+    pub fn without_data(
+        &self,
+        sites: Option<&[SiteId]>,
+        since: Option<Timestamp>,
+        until: Option<Timestamp>,
+    ) -> Vec<PeriodWithoutData> {
+        let own = self.sites().map(|site| &site.id);
+        let own = own.filter(|id| sites.is_none_or(|sites| sites.contains(id)));
+        let gaps = self.state.data_gaps(self.tenant(), own, since, until.unwrap_or(self.at()));
+        gaps.into_iter().map(Into::into).collect()
+    }
+
     pub fn contacts(&self, site: &Site) -> &[Contact] {
         self.state.contacts(&site.tenant, &site.id)
     }

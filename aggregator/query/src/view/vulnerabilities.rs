@@ -2,14 +2,18 @@
 
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
-use wardmesh_domain::state::vulnerabilities::publications::Details;
+use wardmesh_domain::state::vulnerabilities::publications::{Details, Publication};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
 use super::View;
 
 impl View<'_> {
-    pub fn advisory_details(&self, id: &str) -> Option<&Details> {
-        self.state.advisory_details(self.tenant(), id)
+    /// A stored advisory with its details.
+    pub fn publication(&self, id: &str) -> Option<Publication> {
+        Some(Publication {
+            notice: self.state.advisory(self.tenant(), id)?.notice.clone(),
+            details: self.state.advisory_details(self.tenant(), id)?.clone(),
+        })
     }
 
     /// The ID under which a document is stored, and the stored revision if that is newer.

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use data_encoding::HEXLOWER;
+use sha2::{Digest, Sha256};
 use wardmesh_analysis::exposures::Unseen;
 use wardmesh_analysis::lists::Type;
 use wardmesh_analysis::risk::Remedy;
@@ -17,9 +19,10 @@ use wardmesh_domain::state::detection::sinks::Sink;
 use wardmesh_domain::state::detection::undo::Undoable;
 use wardmesh_domain::state::detection::views::{Listing, SavedView, Settings};
 use wardmesh_domain::state::detection::work::{Origin, Unit, WorkItem};
+use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::credentials::Role;
-use wardmesh_domain::state::vulnerabilities::device_dispositions::{self, Treatment};
-use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
+use wardmesh_domain::state::vulnerabilities::device_dispositions::{self, Treat, Treatment};
+use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Disposition, Target};
 
 use super::View;
 use crate::Error;
@@ -32,11 +35,37 @@ const EXPIRED_SHOWN: Duration = Duration::from_hours(30 * 24);
 /// A decision to accept or mitigate an exposure.
 pub struct Acceptance<'a> {
     pub treatment: &'a Treatment,
+    /// `None` for a device's own.
+    shared: Option<&'a Disposition>,
     /// `device`, `model` or `listed`.
     pub scope: &'static str,
     pub name: String,
     /// Empty for all.
     pub sites: Vec<SiteId>,
+}
+
+impl Acceptance<'_> {
+    /// The same for as long as its equipment and advisory are.
+    pub fn id(&self) -> String {
+        let Treat { device, advisory, .. } = &self.treatment.treat;
+        let target = self.shared.map_or_else(|| device.to_string(), |row| row.id.clone());
+        HEXLOWER.encode(&Sha256::digest(format!("{target}\0{advisory}"))[..12])
+    }
+
+    /// The change that ends it.
+    pub fn end(&self) -> Intent {
+        let treat = Treat { remedy: None, until: None, ..self.treatment.treat.clone() };
+        match self.shared {
+            None => Intent::Treat(treat),
+            Some(Disposition { target, site, .. }) => Intent::Dispose(Box::new(Dispose {
+                advisory: treat.advisory,
+                target: target.clone(),
+                site: site.clone(),
+                remedy: None,
+                until: None,
+            })),
+        }
+    }
 }
 
 /// The sites that a saved view's query filters by.
@@ -197,7 +226,13 @@ impl View<'_> {
         let own = Treatment::all(&self.state).filter(|one| counts(one)).filter_map(|treatment| {
             let device = self.device(treatment.treat.device)?;
             let sites = device.sites.iter().map(|here| here.site.clone()).collect();
-            Some(Acceptance { treatment, scope: "device", name: display_name(&device), sites })
+            Some(Acceptance {
+                treatment,
+                shared: None,
+                scope: "device",
+                name: display_name(&device),
+                sites,
+            })
         });
         let shared =
             Disposition::all(&self.state).filter(|row| counts(&row.treatment)).filter_map(|row| {
@@ -218,6 +253,7 @@ impl View<'_> {
                     row.site.as_ref().map_or(is_visible, |site| self.principal.sees(site));
                 is_visible.then(|| Acceptance {
                     treatment: &row.treatment,
+                    shared: Some(row),
                     scope,
                     name,
                     sites: row.site.iter().cloned().collect(),

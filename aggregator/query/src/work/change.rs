@@ -210,8 +210,10 @@ async fn describe(api: &QueryApi, asked: &Requester, task: &mut Task) -> Result<
         Origin::Remedy => {
             let key = crate::device_filter::remedy(&task.subject)?;
             // One item covers the product in every version.
-            let whole = key.rsplit_once('@').filter(|(_, end)| end.contains(char::is_numeric));
-            task.subject = whole.map_or(key.as_str(), |(start, _)| start).to_owned();
+            let versioned = Remedy::inexact(&key);
+            let whole =
+                versioned.rsplit_once('@').filter(|(_, end)| end.contains(char::is_numeric));
+            task.subject = whole.map_or(versioned, |(start, _)| start).to_owned();
             let subject = task.subject.clone();
             let filter = remedy_filter(task);
             let found = api.search(asked, move |found| {

@@ -12,20 +12,20 @@ use crate::commands::prelude::*;
 )]
 pub(super) struct Letter {
     /// Name the vendor
-    #[arg(long)]
-    vendor: String,
+    #[arg(long, required_unless_present = "withdraws")]
+    vendor: Option<String>,
     /// Name the model
-    #[arg(long)]
-    model: String,
+    #[arg(long, required_unless_present = "withdraws")]
+    model: Option<String>,
     /// Give the affected versions, such as '<2.5' or '1.0, 1.1' [default: all]
     #[arg(long)]
     versions: Option<String>,
     /// Rate the vulnerability
-    #[arg(long, value_parser = ["low", "medium", "high", "critical"])]
-    severity: String,
+    #[arg(long, value_parser = ["low", "medium", "high", "critical"], required_unless_present = "withdraws")]
+    severity: Option<String>,
     /// Say what the vendor advises
-    #[arg(long)]
-    remedy: String,
+    #[arg(long, required_unless_present = "withdraws")]
+    remedy: Option<String>,
     /// Link to the letter
     #[arg(long, value_name = "URL")]
     link: Option<String>,
@@ -34,16 +34,26 @@ pub(super) struct Letter {
     title: Option<String>,
     /// Name a CVE that the letter gives (repeatable)
     #[arg(long = "cve", value_name = "ID")]
-    cves: Vec<String>,
+    cves: Option<Vec<String>>,
     /// Correct the letter with this ID
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
+    /// Withdraw the letter with this ID instead
+    #[arg(long, value_name = "ID", conflicts_with_all = ["vendor", "model", "replaces"])]
+    #[serde(skip)]
+    withdraws: Option<String>,
 }
 
 impl Letter {
     pub(super) fn run(&self, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
+        if let Some(id) = &self.withdraws {
+            access.client().delete(&format!("/api/v1/letters/{}", segment(id)), &[])?;
+            let message = format!("Withdrew {id}.");
+            return Ok(output::changed(&json!({"withdrawn": id}), &message, access.output, out)?);
+        }
         let answer = access.client().post("/api/v1/letters", &json!(self))?;
         let id = at(&answer, "/id");
+        answer["remarks"].as_array().into_iter().flatten().filter_map(Value::as_str).for_each(note);
         let message = format!(
             "Recorded {id}. See its devices with: wardmesh list exposures --filter advisory:{id}"
         );

@@ -21,7 +21,7 @@ pub(super) struct Args {
     /// Name the advisory by ID, after the last device
     #[arg(value_name = "ADVISORY")]
     rest: Vec<String>,
-    /// Cover every device of this model, including those that appear later
+    /// Cover every device of this model, including later ones unless the state is fixed
     #[arg(long)]
     model: Option<String>,
     /// Limit --model to this vendor
@@ -70,8 +70,18 @@ pub(super) fn run(args: &Args, access: &Access, out: &mut dyn Write) -> Result<(
             ));
         }
     };
-    if model.is_none() && state.is_some() && answers.iter().any(|one| one["treatment"].is_null()) {
-        note("warning: the disposition has no effect, because --until is in the past");
+    for answer in &answers {
+        match (answer["overruled"].as_u64(), answer["state"].as_str()) {
+            (Some(count @ 1..), _) => {
+                note(&format!("devices that keep their own decision: {count}"))
+            }
+            (_, Some(now))
+                if state.map_or(answer["treatment"].is_object(), |state| state != now) =>
+            {
+                note(&format!("{} is {now}: {}", at(answer, "/name"), prevailing(answer)));
+            }
+            _ => {}
+        }
     }
     if let [only] = &answers[..] {
         return Ok(output::changed(
@@ -84,6 +94,14 @@ pub(super) fn run(args: &Args, access: &Access, out: &mut dyn Write) -> Result<(
     let mut lister = Lister::new(access.output, super::columns(access), out);
     lister.page(answers)?;
     Ok(lister.finish()?)
+}
+
+/// The reason for which an exposure has another state than the one that was asked for.
+fn prevailing(exposure: &Value) -> String {
+    match exposure["treatment"]["state"] == exposure["state"] {
+        true => format!("the decision of {} still covers it", at(exposure, "/treatment/by")),
+        false => at(exposure, "/reason"),
+    }
 }
 
 /// Resolves every name, and checks that several devices all have the exposure, before it changes anything.

@@ -289,6 +289,7 @@ pub(super) fn simulation(
     }
     out.flush()?;
     warn(&result["warnings"]);
+    crate::list::without_data(&result["without_data"]);
     Ok(())
 }
 

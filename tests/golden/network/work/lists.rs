@@ -6,7 +6,7 @@ use wardmesh_domain::state::testkit::Dice;
 
 use super::*;
 
-fn encoded(text: &str) -> String {
+pub(super) fn encoded(text: &str) -> String {
     text.bytes().map(|byte| format!("%{byte:02X}")).collect()
 }
 
@@ -408,7 +408,10 @@ fn lists_of_traffic_state_their_records_and_count_each_hour_once() {
             "No traffic is recorded at west.",
             "Traffic at north, south is recorded since 5 Jan 2026."
         ]);
-        assert_eq!(group.listed(kind, "*", "")["summary"]["limits"], limits);
+        let stated = group.listed(kind, "*", "")["summary"]["limits"].take();
+        let (gaps, others) = items(&stated).split_last().unwrap();
+        assert_eq!(others, items(&limits));
+        assert!(text(gaps).starts_with("Data is missing at north from 5 Jan 2026"), "{gaps}");
     }
     assert_ne!(group.listed("policy-rules", "*", "site=west")["summary"]["total"], 0);
     let bytes = |by| -> u64 {

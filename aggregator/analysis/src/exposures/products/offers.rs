@@ -95,6 +95,12 @@ impl Identity<'_> {
         all
     }
 
+    /// The rejected products whose flaws the model still has, because its own name matches them.
+    pub fn rejected_matches(&self) -> Vec<String> {
+        let matched = self.catalogue.matched(self.model).into_iter().map(|one| one.product);
+        matched.filter(|product| Relation::of(self.link, product) == Relation::IsNot).collect()
+    }
+
     fn offer(&self, candidate: Candidate) -> Offer {
         Offer {
             relation: Relation::of(self.link, &candidate.product),

@@ -1,10 +1,11 @@
-//! `POST /letters`: a manufacturer's letter about a flaw, which then acts as an advisory.
+//! `/letters`: a manufacturer's letter about a flaw, which then acts as an advisory.
 
-use wardmesh_analysis::advisories::letter::{Letter, PREFIX};
+use wardmesh_analysis::advisories::letter::{self, Letter, PREFIX};
 use wardmesh_analysis::advisories::range::Range;
 use wardmesh_analysis::advisories::{Csaf, Rating};
 use wardmesh_common::advisory;
 use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
+use wardmesh_domain::state::vulnerabilities::publications::Publication;
 
 use super::import::{Imported, publish};
 use crate::http::body::web_link;
@@ -19,6 +20,7 @@ const CVES_MAX: usize = 100;
 
 operations! {
     POST "/api/v1/letters" => record: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/letters/{id}" => withdraw: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// A manufacturer's statement that some versions of a model have a flaw.
@@ -41,13 +43,24 @@ pub(super) struct NewLetter {
     /// Title. By default it names the manufacturer and the model.
     title: Option<String>,
     /// The CVE IDs that the letter gives, at most 100.
-    #[serde(default)]
-    cves: Vec<String>,
-    /// The ID of an earlier letter that this one corrects.
+    cves: Option<Vec<String>>,
+    /// The ID of an earlier letter that this one corrects. An omitted link, title or list of CVEs then stays as it was.
     replaces: Option<String>,
 }
 
 impl NewLetter {
+    /// Takes the omitted members from the letter that it corrects.
+    fn complete(&mut self, Publication { notice, details }: Publication) {
+        let mut products =
+            notice.products.iter().chain(details.unaffected.iter().map(|(one, _)| one));
+        let title = self.title.take().unwrap_or(notice.title);
+        // A default title follows a corrected vendor or model.
+        let is_default = products.any(|one| title == letter::title(&one.vendor, &one.name));
+        self.title = (!is_default).then_some(title);
+        self.link = self.link.take().or(details.url);
+        self.cves.get_or_insert(notice.cves);
+    }
+
     fn read(self) -> Result<Letter, Problem> {
         let model = read_model(Some(&self.vendor), &self.model, self.versions.as_deref());
         let model = model.map_err(|(name, cause)| {
@@ -69,7 +82,9 @@ impl NewLetter {
         let remedy = remedy
             .filter(|text| !text.is_empty())
             .ok_or_else(|| Problem::field("/remedy", "must not be blank"))?;
-        let mut cves: Vec<_> = self.cves.iter().map(|cve| cve.trim().to_uppercase()).collect();
+        let mut cves: Vec<_> =
+            self.cves.iter().flatten().map(|cve| cve.trim().to_uppercase()).collect();
+        cves.retain(|cve| !cve.is_empty());
         cves.sort();
         cves.dedup();
         if cves.len() > CVES_MAX || cves.iter().any(|cve| advisory::cve(cve).is_none()) {
@@ -93,24 +108,52 @@ impl NewLetter {
 /// Record a manufacturer's letter
 ///
 /// For a flaw that has no published advisory. The letter gets an ID that starts with `LETTER-`, and then acts as any advisory.
+/// Recording the same letter again changes nothing. A remark says if it matches no device.
 /// Returns 409 before apply version 3.
 #[describe(tag = "advisories", operation_id = "record_letter",
     request_body = NewLetter, responses((status = 201, body = Imported)))]
 async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply {
     let replaces = new.replaces.take().map(|id| id.trim().to_uppercase());
-    let letter = new.read()?;
     api.freshen(&asked, Consistency::Leader).await?;
-    let is_stored =
-        |id: &String| id.starts_with(PREFIX) && api.view(&asked).advisory_details(id).is_some();
-    if let Some(id) = replaces.as_ref().filter(|id| !is_stored(id)) {
-        return Err(Problem::no_such("letter", format!("{id:.80}")));
+    if let Some(id) = &replaces {
+        new.complete(find(&api, &asked, id)?);
     }
-    let (id, now) = (replaces.unwrap_or_else(|| letter.id()), api.view(&asked).at());
-    let described = Csaf {
-        publication: letter.into_publication(id, now),
-        descriptions: Descriptions::default(),
-        omissions: Vec::new(),
-    };
-    let (index, imported) = publish(&api, &asked, described).await?;
+    let letter = new.read()?;
+    let is_own =
+        |id: &String| find(&api, &asked, id).ok().is_none_or(|old| letter.is_repeat_of(&old));
+    let id = replaces.or_else(|| letter.ids().find(is_own)).unwrap_or_default();
+    let model = letter.model.name.clone();
+    let publication = letter.into_publication(id, api.view(&asked).at());
+    let (index, mut imported) = store(&api, &asked, publication).await?;
+    imported.remarks.extend(api.unmatched_letter(&asked, &imported.id, model).await?);
     Ok(applied_at(index, (StatusCode::CREATED, Json(imported)).into_response()))
+}
+
+/// Withdraw a manufacturer's letter
+///
+/// Its exposures end. The letter stays among the advisories, and correcting it restores it.
+#[describe(tag = "advisories", operation_id = "withdraw_letter",
+    params(("id" = String, Path, description = "The letter's ID.")),
+    responses((status = 204, description = "The letter was withdrawn.")))]
+async fn withdraw(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+    api.freshen(&asked, Consistency::Leader).await?;
+    let stored = find(&api, &asked, &id.trim().to_uppercase())?;
+    let withdrawn = letter::withdrawn(stored, api.view(&asked).at());
+    let (index, _) = store(&api, &asked, withdrawn).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
+
+fn find(api: &Api, asked: &Asked, id: &str) -> Result<Publication, Problem> {
+    let found = api.view(asked).publication(id).filter(|_| id.starts_with(PREFIX));
+    found.ok_or_else(|| Problem::no_such("letter", format!("{id:.80}")))
+}
+
+async fn store(
+    api: &Api,
+    asked: &Asked,
+    publication: Publication,
+) -> Result<(u64, Imported), Problem> {
+    let described =
+        Csaf { publication, descriptions: Descriptions::default(), omissions: Vec::new() };
+    publish(api, asked, described).await
 }

@@ -90,6 +90,9 @@ struct DeviceCount {
     values: BTreeMap<String, Option<String>>,
     /// Number of devices.
     count: u64,
+    /// Those of them that are listed and may also be among the seen ones. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    listed_twice: Option<u64>,
     /// Highest risk score among them.
     max_risk: u8,
 }
@@ -114,15 +117,18 @@ async fn counts(api: Api, request: ListRequest) -> Reply {
     let mut filter = paging.device_filter(&parameters, &api.view(&asked))?;
     filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
     let counted = api.search(&asked, move |found| {
-        let groups = (0_u64..).zip(found.index.select(&filter).counts(&by));
+        let selection = found.index.select(&filter);
+        let overlaps = selection.overlaps(&by);
+        let groups = (0_u64..).zip(selection.counts(&by));
         let taken = paging.take(
             groups,
             |(rank, _)| rank.to_be_bytes(),
             |(_, (values, tally))| {
+                let listed_twice = overlaps.get(values).copied().filter(|count| *count > 0);
                 let values =
                     values.iter().map(|value| (!value.is_empty()).then(|| (*value).to_owned()));
                 let values = names.iter().map(|name| (*name).to_owned()).zip(values).collect();
-                DeviceCount { values, count: tally.count, max_risk: tally.max_score }
+                DeviceCount { values, count: tally.count, listed_twice, max_risk: tally.max_score }
             },
         );
         taken.map(|taken| (taken.items, paging.page(taken.last, filter.seen_since, None)))

@@ -45,7 +45,7 @@ async fn all(api: Api, request: ListRequest) -> Reply {
 
 /// Delete an equipment list
 ///
-/// Devices keep their labels, and lose the list's tags and custom fields. Returns 409 at apply version 1.
+/// Devices lose the list's values, tags and custom fields, and keep the labels that people gave them. Returns 409 at apply version 1.
 #[describe(tag = "devices", operation_id = "delete_equipment_list",
     params(("name" = String, Path, description = "Name of the list.")),
     responses((status = 204, description = "The list was deleted.")))]

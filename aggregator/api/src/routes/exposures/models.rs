@@ -1,4 +1,4 @@
-//! `/dispositions`: one decision for every unit of a model, including units that appear later.
+//! `/dispositions`: one decision for every unit of a model, including units that appear later unless it records a fix.
 
 use wardmesh_analysis::advisories::range::Range;
 use wardmesh_analysis::exposures::SOFTWARE_PREFIX;
@@ -6,7 +6,7 @@ use wardmesh_analysis::exposures::Survey;
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
 
-use super::treat::{find_advisory, read_remedy, read_time};
+use super::treat::{check_until, find_advisory, read_remedy, read_time};
 use super::view::TreatmentView;
 use crate::http::choices::Dispositions;
 use crate::routes::prelude::*;
@@ -60,6 +60,15 @@ pub(super) struct DispositionScope {
     site: Option<String>,
     /// Number of units that the advisory matches now.
     devices: usize,
+}
+
+/// The effect of a disposition for a model.
+#[derive(Debug, Serialize, ToSchema)]
+struct SetDisposition {
+    #[serde(flatten)]
+    scope: DispositionScope,
+    /// Number of those units that keep another disposition of their own.
+    overruled: usize,
 }
 
 /// A disposition for a model that is in force.
@@ -151,7 +160,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// A device's own disposition takes precedence.
 #[describe(tag = "advisories", operation_id = "set_disposition",
     request_body = ModelDispositionRequest,
-    responses((status = 200, body = DispositionScope)))]
+    responses((status = 200, body = SetDisposition)))]
 async fn set(api: Api, asked: Asked, Body(request): Body<ModelDispositionRequest>) -> Reply {
     let model = read_model(request.vendor.as_deref(), &request.model, request.firmware.as_deref());
     let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
@@ -167,10 +176,7 @@ async fn set(api: Api, asked: Asked, Body(request): Body<ModelDispositionRequest
     let remedy = request.state.as_deref().map(read_remedy).transpose()?;
     let (until, why) =
         (request.until.as_deref().map(read_time).transpose()?, reason(&request.reason, true)?);
-    api.freshen(&asked, Consistency::Leader).await?;
-    if let Some(until) = until.filter(|until| *until <= api.view(&asked).at()) {
-        return Err(Problem::field("/until", format!("{until} is in the past")));
-    }
+    check_until(&api, &asked, until).await?;
     let survey = api.survey(&asked).await?;
     let advisory = find_advisory(&survey.catalogue, &asked, &request.advisory)?.notice.id.clone();
     let advisory = match survey.software_of(&advisory, &model).filter(|_| request.whole_software) {
@@ -187,8 +193,18 @@ async fn set(api: Api, asked: Asked, Body(request): Body<ModelDispositionRequest
             problem.hint("'wardmesh advisories get' lists the matching models and versions.")
         );
     }
+    let overruled = remedy.map_or(0, |remedy| {
+        let treatments = api.view(&asked).treatments();
+        survey.count_overruled(
+            &treatments,
+            &asked.principal.tenant,
+            &advisory,
+            (&model, site.as_ref()),
+            remedy,
+        )
+    });
     let change = Dispose { advisory, target: Target::Model(model), site, remedy, until };
     let (receipt, index) = api.decide(&asked, why, Intent::Dispose(Box::new(change))).await?;
     decided(receipt, "disposition for the model", &scope.model)?;
-    Ok(applied_at(index, Json(scope).into_response()))
+    Ok(applied_at(index, Json(SetDisposition { scope, overruled }).into_response()))
 }

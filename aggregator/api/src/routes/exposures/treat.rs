@@ -7,6 +7,7 @@ use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 
 use super::view::ExposureView;
 use crate::http::choices::{Dispositions, not_among};
+use crate::query::segmentation::refusal;
 use crate::routes::prelude::*;
 
 operations! {
@@ -34,7 +35,7 @@ pub(super) struct TreatmentRequest {
 
 /// Set the disposition of an exposure
 ///
-/// Marks the exposure as mitigated, accepted or fixed, optionally until a given time.
+/// Marks the exposure as mitigated, accepted or fixed, optionally until a given time. Clearing is refused if only a wider disposition covers the exposure.
 #[describe(tag = "advisories", operation_id = "treat",
     request_body = TreatmentRequest,
     params(("id" = String, Path, description = "Exposure ID.")),
@@ -55,6 +56,7 @@ async fn treat(
         .map_err(|cause| Problem::parameter("id", cause))?;
     let remedy = request.state.as_deref().map(read_remedy).transpose()?;
     let until = request.until.as_deref().map(read_time).transpose()?;
+    check_until(&api, &asked, until).await?;
     let why = reason(&request.reason, true)?;
     let advisory = &find_advisory(&catalogue, &asked, advisory)?.notice.id;
     let unseen = match entry {
@@ -71,7 +73,15 @@ async fn treat(
         let assessed = matcher.assess_equipment(&asked.principal.tenant, equipment);
         ExposureView::of(&assessed, &assessed.exposure(matcher.position(advisory)?)?, deadlines)
     };
-    let software = view().ok_or_else(no_such)?.software();
+    let before = view().ok_or_else(no_such)?;
+    if remedy.is_none()
+        && let Some(wider) = before.wider_decision(request.whole_software)
+    {
+        let problem =
+            Problem::from(refusal(format!("The device has no such decision to undo: {wider}.")));
+        return Err(problem.hint("Undo that decision, or record another one for this device."));
+    }
+    let software = before.software();
     let subject = if request.whole_software {
         format!("{SOFTWARE_PREFIX}{software}")
     } else {
@@ -125,6 +135,18 @@ pub(super) fn find_advisory<'a>(
 pub(super) fn read_remedy(word: &str) -> Result<Remedy, Problem> {
     let known = Remedy::ALL.iter().find(|remedy| remedy.as_str() == word);
     known.copied().ok_or_else(|| Problem::field("/state", not_among(word, &Dispositions::words())))
+}
+
+pub(super) async fn check_until(
+    api: &Api,
+    asked: &Asked,
+    until: Option<Timestamp>,
+) -> Result<(), Problem> {
+    api.freshen(asked, Consistency::Leader).await?;
+    match until.filter(|until| *until <= api.view(asked).at()) {
+        Some(until) => Err(Problem::field("/until", format!("{until} is in the past"))),
+        None => Ok(()),
+    }
 }
 
 /// A date means its start in UTC.

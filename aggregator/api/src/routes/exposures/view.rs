@@ -137,8 +137,20 @@ pub(super) struct TreatmentView {
 }
 
 impl ExposureView {
-    pub(super) fn software(self) -> String {
-        self.installed.name
+    pub(super) fn software(&self) -> &str {
+        &self.installed.name
+    }
+
+    /// The decision in force, in words, unless it is the device's own one of this breadth.
+    pub(super) fn wider_decision(&self, is_for_software: bool) -> Option<String> {
+        let TreatmentView { scope, software, state, by, at, .. } = self.treatment.as_ref()?;
+        let breadth = match (*scope, software) {
+            ("model", _) => "the whole model".to_owned(),
+            ("virtual_patch", _) => "a virtual patch".to_owned(),
+            (_, Some(name)) if !is_for_software => format!("all vulnerabilities of {name}"),
+            _ => return None,
+        };
+        Some(format!("{by} recorded '{}' for {breadth} on {at:.10}", (*state)?))
     }
 
     /// A device's exposures, the most urgent first.
@@ -220,7 +232,10 @@ impl ExposureView {
             remedy,
             fixed_version,
             state: exposure.standing.as_str(),
-            reason,
+            reason: match assessed.is_reopened(exposure) {
+                true => format!("{reason}; this was seen after a fix was recorded"),
+                false => reason,
+            },
             priority: PriorityView::of(assessed.priority(exposure)),
             urgency: urgency.map(Urgency::as_str),
             act_within_days: urgency.map(|urgency| urgency.days(deadlines)),

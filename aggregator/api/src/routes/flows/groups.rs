@@ -126,6 +126,7 @@ async fn scan_matrix(
 ) -> Result<ScannedMatrix, Error> {
     let key = api.view_of(&principal).hash_key();
     let extent = query.clone();
+    let (reader, caller) = (api.clone(), principal.clone());
     let (matrix, scanned) = aside(move || {
         let mut matrix = Matrix::new(key);
         let is_wanted = |row: &Row| row.behaviour().is_none() || is_smb_administration(row);
@@ -146,7 +147,8 @@ async fn scan_matrix(
         administration: matrix.administration(cell),
         totals: TotalsView::of(&cell.services, &cell.counts),
     });
-    Ok(ScannedMatrix { cells: cells.collect(), meta: searched(meta, &query, &scanned)? })
+    let meta = searched(&reader.view_of(&caller), meta, &query, &scanned)?;
+    Ok(ScannedMatrix { cells: cells.collect(), meta })
 }
 
 /// A host that relies on a server.
@@ -185,7 +187,8 @@ async fn dependents(api: Api, Path(id): Path<String>, request: ListRequest) -> R
     let all = Dependents { server, with_contacted, found: BTreeMap::new() };
     let (all, scanned) =
         api.fold_traffic(&asked.principal, query.clone(), all, |all, row, _| all.add(row)).await?;
-    let meta = searched(fresh.meta(&api.view(&asked)), &query, &scanned)?;
+    let meta = fresh.meta(&api.view(&asked));
+    let meta = searched(&api.view(&asked), meta, &query, &scanned)?;
     let order: Vec<_> = api.view(&asked).sites().map(|site| site.id.clone()).collect();
     let placed = all.found.iter().filter_map(|(host, one)| {
         let site =

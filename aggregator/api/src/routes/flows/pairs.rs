@@ -140,10 +140,9 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
             ),
         ));
     }
-    let (meta, mut hosts) = (
-        searched(fresh.meta(&api.view(&asked)), &query, &scanned)?,
-        Hosts::new(&api, &asked.principal),
-    );
+    let meta = fresh.meta(&api.view(&asked));
+    let meta = searched(&api.view(&asked), meta, &query, &scanned)?;
+    let mut hosts = Hosts::new(&api, &asked.principal);
     let all =
         pairs.found.iter().map(|(key, pair)| (pair.counts.total_bytes(), key, (&key.0, pair)));
     let taken = ranked(&paging, all, |(site, pair)| PairView {

@@ -32,7 +32,7 @@ pub(super) struct HuntView {
     expires: Option<String>,
     /// Start of the requested time range.
     since: Option<String>,
-    /// Periods that could not be searched, because their events are deleted, unrecorded or unavailable.
+    /// Periods that could not be searched, because their events are deleted, unrecorded or unavailable, or a site had no data.
     /// Complete once the hunt is no longer `running`.
     unsearched: Vec<UnsearchedPeriod>,
     /// Whether ClickHouse was unavailable or lacked events. Repeat such a hunt when it has recovered.
@@ -76,6 +76,10 @@ struct IndicatorRemarks {
 /// A period that a hunt could not search.
 #[derive(Debug, Serialize, ToSchema)]
 struct UnsearchedPeriod {
+    /// The site that had no data; null for a period of all sites.
+    site: Option<String>,
+    /// For a site: `not-begun`, `not-seen` or `incomplete`, as in `meta.without_data`.
+    cause: Option<&'static str>,
     /// Start; null for all earlier time.
     from: Option<String>,
     /// End.
@@ -102,17 +106,21 @@ struct HitView {
     devices: Vec<String>,
     /// Whether further devices matched.
     more_devices: bool,
-    /// Names or addresses of the first three devices.
+    /// Those of the devices that only got the address in a DNS answer, and were not seen to contact it.
+    dns_answer_only: Vec<String>,
+    /// Names or addresses of the first three devices. Devices that only got a DNS answer are named only if there is no other.
     device_names: Vec<String>,
     /// ID of the first matching event in commit order.
     evidence: String,
 }
 
 impl HitView {
-    fn of(state: &View<'_>, hit: &IndicatorHit) -> Self {
+    fn of(state: &View<'_>, hunt: &Search, hit: &IndicatorHit) -> Self {
+        let answered = state.answered_only(hunt, hit);
         let hosts = hit
             .devices
             .iter()
+            .filter(|id| answered.len() == hit.devices.len() || !answered.contains(id))
             .take(NAMED_MAX)
             .filter_map(|id| Some(Host::of(&*state.device(*id)?)));
         Self {
@@ -123,6 +131,7 @@ impl HitView {
             first_seen: time(hit.period.from),
             last_seen: time(hit.period.to),
             devices: hit.devices.iter().map(ToString::to_string).collect(),
+            dns_answer_only: answered.iter().map(ToString::to_string).collect(),
             more_devices: hit.has_more_devices,
             device_names: hosts.filter_map(|host| host.name.or(host.ip).or(host.mac)).collect(),
             evidence: hit.period.evidence.to_string(),
@@ -132,7 +141,7 @@ impl HitView {
 
 impl HuntView {
     pub(super) fn of(state: &View<'_>, hunt: &Search) -> Self {
-        let hits = state.hits_of(hunt).iter().map(|hit| HitView::of(state, hit)).collect();
+        let hits = state.hits_of(hunt).iter().map(|hit| HitView::of(state, hunt, hit)).collect();
         Self { hits, ..Self::without_hits(state, hunt) }
     }
 
@@ -141,10 +150,18 @@ impl HuntView {
     }
 
     pub(super) fn without_hits(state: &View<'_>, hunt: &Search) -> Self {
-        let gaps = hunt
-            .gaps
-            .iter()
-            .map(|gap| UnsearchedPeriod { from: time_of(gap.from), until: time(gap.until) });
+        let gaps = hunt.gaps.iter().map(|gap| UnsearchedPeriod {
+            site: None,
+            cause: None,
+            from: time_of(gap.from),
+            until: time(gap.until),
+        });
+        let gaps = gaps.chain(state.data_gaps_of(hunt).into_iter().map(|gap| UnsearchedPeriod {
+            site: Some(gap.site),
+            cause: Some(gap.cause),
+            from: gap.from,
+            until: gap.until,
+        }));
         Self {
             id: hunt.id,
             state: hunt.state(state.at()),

@@ -12,6 +12,7 @@ use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_domain::state::resources::segmentation::{Entry, Peer, Prefix, Revision};
 
 use super::review::ReviewView;
+use crate::query::data_gaps::PeriodWithoutData;
 use crate::query::simulations::{Outcome, Trial};
 use crate::query::summary::DeviceSummarySchema;
 use crate::routes::prelude::*;
@@ -56,6 +57,8 @@ struct PolicySimulation {
     next_offset: Option<usize>,
     /// Gaps in the recorded traffic, inferred roles and devices that exports leave out.
     warnings: Vec<String>,
+    /// The periods for which a simulated site lacks data.
+    without_data: Vec<PeriodWithoutData>,
 }
 
 impl PolicySimulation {
@@ -82,6 +85,7 @@ impl PolicySimulation {
             blocked: listed.map(|(site, one, entry)| BlockedFlow::of(site, one, entry)).collect(),
             next_offset: offset.checked_add(LISTED_MAX).filter(|next| *next < blocked().count()),
             warnings,
+            without_data: Vec::new(),
         }
     }
 }
@@ -267,6 +271,7 @@ async fn run(
     let format = wanted.format.as_deref().map(str::parse::<Format>).transpose();
     let format = format.map_err(|cause| Problem::field("/format", cause))?;
     let offset = wanted.offset;
+    let mut without_data = extent.without_data(&api.view(&asked));
     let trial = Trial {
         policy: Arc::clone(&policy),
         extent,
@@ -275,5 +280,6 @@ async fn run(
     };
     let show = move |outcomes: &[Outcome<'_>]| PolicySimulation::of(&policy, outcomes, offset);
     let (result, index) = api.simulate_policy(&asked, trial, show).await?;
-    Ok(applied_at(index, Json(result).into_response()))
+    without_data.retain(|gap| result.sites.iter().any(|one| one.site == gap.site));
+    Ok(applied_at(index, Json(PolicySimulation { without_data, ..result }).into_response()))
 }

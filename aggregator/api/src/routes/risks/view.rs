@@ -141,10 +141,7 @@ impl RankedAction {
         let stays_open = action.stays_open.iter().filter_map(|at| catalogue.advisory(*at as usize));
         Self {
             action: remedy.instruction(Some(&action.group())),
-            key: remedy
-                .version
-                .iter()
-                .fold(remedy.key(), |key, version| format!("{key}@{version}")),
+            key: action.key.clone(),
             kind: remedy.kind,
             subject: remedy.subject.clone(),
             version: remedy.version.clone(),

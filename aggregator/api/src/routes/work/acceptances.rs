@@ -1,4 +1,4 @@
-//! `GET /acceptances`: the register of accepted and mitigated risks.
+//! `/acceptances`: the register of accepted and mitigated risks.
 
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
 
@@ -6,12 +6,15 @@ use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/acceptances" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    DELETE "/api/v1/acceptances/{id}" => end: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// A decision to accept or mitigate an exposure.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Acceptance)]
 struct AcceptanceView {
+    /// Its ID.
+    id: String,
     /// Advisory ID.
     advisory: String,
     /// `accepted` or `mitigated`.
@@ -63,6 +66,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         |(_, one)| {
             let treat = &one.treatment.treat;
             AcceptanceView {
+                id: one.id(),
                 advisory: treat.advisory.clone(),
                 state: if treat.remedy == Some(Remedy::Accepted) {
                     "accepted"
@@ -81,4 +85,21 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             }
         },
     )
+}
+
+/// End an accepted or mitigated risk
+///
+/// Its exposures are open again, unless another disposition covers them.
+#[describe(tag = "work", operation_id = "end_acceptance",
+    params(("id" = String, Path, description = "Acceptance ID.")),
+    responses((status = 204, description = "The decision was ended.")))]
+async fn end(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+    api.freshen(&asked, Consistency::Leader).await?;
+    let found =
+        api.view(&asked).acceptances().into_iter().find(|one| one.id() == id).map(|one| one.end());
+    let intent = found.ok_or_else(|| Problem::no_such("acceptance", format!("{id:.80}")))?;
+    let (receipt, index) = api.decide(&asked, "ended".to_owned(), intent).await?;
+    decided(receipt, "acceptance", &id)?;
+    api.applied_here(index, WAIT_DEFAULT).await?;
+    Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
 }

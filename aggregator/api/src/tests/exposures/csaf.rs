@@ -100,6 +100,7 @@ async fn cves_and_scores_belong_to_products() {
     let ward = Ward::new();
     let vulnerability = |cve, product, score| {
         json!({"cve": cve, "product_status": {"known_affected": [product]},
+        "remediations": [{"category": "vendor_fix", "details": "Update.", "product_ids": [product]}],
         "metrics": [{"products": [product], "content": {"cvss_v4": {"baseScore": score}}}]})
     };
     let both =

@@ -147,5 +147,6 @@ async fn unseen_equipment_is_filtered_by_its_catalogued_class() {
 async fn spellings_of_one_model_share_a_remedy() {
     let ward = alaris(&["BD,8015", "CareFusion,Alaris 8015", "BD,ALARIS 8015 PCU"]).await;
     let actions = ward.column("risks/actions?class=infusion-pump", "action").await;
-    assert_eq!(actions, json!(["Update Alaris PC Unit 8015 to 3.0.0 on 3 infusion-pump devices"]));
+    let action = "Ask the vendor about a fix for EX-01 in Alaris PC Unit 8015 on 3 infusion-pump devices, and restrict access";
+    assert_eq!(actions, json!([action]));
 }

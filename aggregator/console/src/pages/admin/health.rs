@@ -65,6 +65,7 @@ fn checks(page: &Page, name: &str, findings: &[Finding]) -> Html {
         td { @match finding.verdict {
             Verdict::Bad => (ui::badge(Tone::Critical, "Failed")),
             Verdict::Doubtful => (ui::badge(Tone::Medium, "Warning")),
+            Verdict::Unknown => (ui::badge(Tone::Neutral, "Not known")),
             Verdict::Good => (ui::badge(Tone::Good, "Passed")),
         } }
         td.name {
@@ -85,14 +86,16 @@ pub(super) async fn show(page: Page) -> Reply {
     let mut findings = tokio::task::spawn_blocking(move || examine(&visitor, &cluster, &runtime))
         .await
         .map_err(Failure::internal)?;
-    let passed = findings.split_off(findings.partition_point(|one| one.verdict != Verdict::Good));
+    let passed = findings.split_off(
+        findings.partition_point(|one| matches!(one.verdict, Verdict::Bad | Verdict::Doubtful)),
+    );
     super::render(
         &page,
         "Health",
         "The cluster, its disks, backups and certificates, and what it exchanges data with.",
         html! {
             (ui::card_with("Needs attention", html! { a href=(page.link("/admin/sensors")) { "State of each sensor" } }, checks(&page, "Checks that need attention", &findings)))
-            (ui::card_with("Passed", if has_others { "Disk and certificates are those of the node that serves this page" } else { "" }, checks(&page, "Passed checks", &passed)))
+            (ui::card_with("Other checks", if has_others { "Disk and certificates are those of the node that serves this page" } else { "" }, checks(&page, "Other checks", &passed)))
         },
     )
 }

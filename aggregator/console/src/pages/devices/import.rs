@@ -5,7 +5,7 @@
 use axum::body::Bytes;
 use data_encoding::BASE64;
 
-use wardmesh_common::wording::{COLUMN_ADVICE, SHEET_ADVICE};
+use wardmesh_common::wording::{COLUMN_ADVICE, SHEET_ADVICE, SKIP_ADVICE};
 
 use crate::prelude::*;
 
@@ -143,6 +143,7 @@ pub(super) async fn submit(page: Page, Upload { form, file_name, bytes }: Upload
 fn without_flags(mut failure: Failure) -> Failure {
     failure.detail = failure
         .detail
+        .replace(SKIP_ADVICE, &format!("by entering {SKIP}"))
         .replace(COLUMN_ADVICE, "enter its heading below")
         .replace(SHEET_ADVICE, "under Worksheet");
     failure
@@ -160,13 +161,20 @@ fn quoted_headings(failure: &Failure) -> Vec<&str> {
     quoted.into_iter().flat_map(|(all, _)| all.split(", ")).filter(|one| !one.is_empty()).collect()
 }
 
+/// Whether the refusal of a file asks for a field's column.
+fn is_missing(outcome: &Result<Value, Failure>, field: &str) -> bool {
+    outcome
+        .as_ref()
+        .is_err_and(|failure| failure.detail.contains(&format!(" for {field} is missing")))
+}
+
 /// A control for each field. If the file could not be read, its headings are only suggestions.
 fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Html {
     let result = outcome.as_ref().ok();
     html! {
         @if let Err(failure) = outcome {
             p { "If no identifying column was recognised, enter the heading of the asset tag, serial number or MAC address." }
-            datalist id="headings" { @for heading in quoted_headings(failure) { option value=(heading) {} } }
+            datalist id="headings" { @for heading in quoted_headings(failure) { option value=(heading) {} } option value=(SKIP) {} }
         }
         div.fields {
             @for name in FIELDS {
@@ -174,7 +182,7 @@ fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Html {
                 @let label = ui::label(match name { "lifecycle" => "status", "nomenclature" => "description", name => name });
                 @let field = Field::new(&key, &label).value(form.get(&key));
                 @if let Some(result) = result { (column_choice(field, name, form.get(&key), result)) }
-                @else if FIELDS[..3].contains(&name) || !form.get(&key).is_empty() { (field.suggesting("headings")) }
+                @else if FIELDS[..3].contains(&name) || !form.get(&key).is_empty() || is_missing(outcome, name) { (field.suggesting("headings")) }
             }
             (Field::new("sheet", "Worksheet").value(form.get("sheet")).placeholder("Automatic").text())
             (destination(page, form.get("site"), form.get("list")))

@@ -160,7 +160,7 @@ pub(super) async fn impact(page: Page) -> Reply {
         }
     };
     let devices = Table::new("Affected devices").columns(&["Medical device", "Location", "Depends through"]).numbers(&["Weeks in use at that hour"])
-        .empty("No medical device was seen to depend on it", "See what was not checked.")
+        .empty(if impact["unplaced"].number() > 0 { "It is not known whether a medical device depends on it" } else { "No medical device was seen to depend on it" }, "See what was not checked.")
         .rows(impact["devices"].items(), |one| html! {
             td { (ui::device_link(one)) @if one["life_support"].flag() { " " (ui::badge(Tone::Critical, "Life support")) } small { (ui::label(one["class"].text())) } }
             td { (ui::or_dash(one["location"].text())) }

@@ -69,6 +69,13 @@ pub(super) async fn show(page: Page) -> Reply {
         .parent(title.trim(), super::link(&page, &model))
         .lead(LEAD);
     page.render(heading, html! { div.stack {
+        @if !model["still_matched"].items().is_empty() { (ui::card("Rejected, but still matched", html! {
+            (names(&model["still_matched"]))
+            p {
+                "The model's own name matches these names or their family, so its exposures and actions stay. If an advisory does not apply, "
+                a href=(super::link(&page, &model)) { "open it from the model's page" } " and record a decision for the whole model."
+            }
+        })) }
         form.filters method="get" action="/console/models/products" {
             (named) (Field::new("q", "Search all products").value(page.query("q")).input("search")) button { "Search" }
         }

@@ -50,7 +50,7 @@ pub(super) async fn run(page: Page, Path(name): Path<String>, form: Form) -> Rep
             @let (forecast, limits) = split(&page.all_prose(&result["warnings"]));
             div role="status" data-url=(page.back()) { (verdict(&page, &result, &forecast)) }
             @if !limits.items().is_empty() { (ui::card("Limits of this simulation", parts::bullets(&page, &limits))) }
-            (ui::card("Result by site", totals(&page, &result)))
+            (ui::card("Result by site", html! { (totals(&page, &result)) (ui::without_data(&page, &result["without_data"])) }))
             (super::levels::comparison(&page, &policy, &result))
             @if !result["blocked"].items().is_empty() { (ui::card("Connections that would have been blocked", blocked(&page, &result))) }
         },

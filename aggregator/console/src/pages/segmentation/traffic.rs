@@ -51,6 +51,7 @@ pub(super) async fn show(page: Page) -> Reply {
             p.muted { "The table has the " (TABLE_ROWS_MAX) " most serious of the " (ui::number(pairs.len() as u64)) " busiest pairs. The export has all." }
         }
         (rows(&page, table, &pairs[..pairs.len().min(TABLE_ROWS_MAX)], hosts))
+        (ui::without_data(&page, &list["meta"]["without_data"]))
     })
 }
 
@@ -78,6 +79,7 @@ pub(super) async fn download(page: Page) -> Reply {
                 "Patient data in other encrypted traffic, and traffic that reaches no sensor, is not shown."
                 @if !partial.is_empty() { " Data is missing from " (partial) "." }
             }
+            (ui::without_data(&page, &list["meta"]["without_data"]))
             @if !pairs.is_empty() { (matrix::draw(&page, &pairs, |_| None)) }
             (rows(&page, Table::new(TITLE).empty("No such traffic was seen", ""), &pairs, |_| None))
         } }

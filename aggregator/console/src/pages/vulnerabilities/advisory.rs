@@ -1,6 +1,6 @@
 //! One advisory: its impact, CVEs, remedies, products and exposed devices.
 
-use super::{counts, cvss, decisions, exploited};
+use super::{counts, cvss, decisions, exploited, letters};
 use crate::page::ROWS_PER_PAGE;
 use crate::pages::devices::version;
 use crate::pages::lists::{self, DEVICES_OF_ADVISORY, List, Part, Supplement};
@@ -24,14 +24,17 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let has_patch = page.optional(Link::api("/policies").join(id)).await?["kind"] == "patch";
     let (here, is_matched) =
         (page.link("/vulnerabilities").join(id), !advisory["installed"].items().is_empty());
+    let work = match is_matched {
+        true => crate::pages::work::offer(&page, "advisory", id).await?,
+        false => Html::default(),
+    };
     let heading = Heading::new(advisory["title"].or(id))
         .parent("Vulnerabilities", page.link("/vulnerabilities"))
-        .actions(if is_matched {
-            crate::pages::work::offer(&page, "advisory", id).await?
-        } else {
-            Html::default()
-        })
-        .lead(html! { span { (id) } " " (cvss(&advisory)) " " (exploited(&advisory)) });
+        .actions(html! { (work) (letters::actions(&page, &advisory)) })
+        .lead(html! {
+            span { (id) } " " (cvss(&advisory)) " " (exploited(&advisory))
+            @if advisory["withdrawn"].flag() { " " (ui::badge(Tone::Info, "Withdrawn")) }
+        });
     list.reply(page.render(heading, html! {
         div.split {
             div.stack {
@@ -74,7 +77,7 @@ fn impact(advisory: &Value) -> Html {
     let worst = advisory["vulnerabilities"][0]["description"]
         .or("The publisher does not describe the impact.");
     html! {
-        @if advisory["withdrawn"].flag() { p { (ui::badge(Tone::Info, "Withdrawn")) " Its publisher has rejected or withdrawn this record." } }
+        @if advisory["withdrawn"].flag() { p { "It was rejected or withdrawn, and matches no device." } }
         @for paragraph in parts::lines(advisory["summary"].or(worst)) { p { (paragraph) } }
     }
 }

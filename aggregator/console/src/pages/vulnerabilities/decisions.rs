@@ -31,7 +31,7 @@ pub(super) fn summary(treatment: &Value) -> Html {
             small {
                 (ui::label(state)) " by " (treatment["by"].text())
                 @if treatment["scope"] == "model" { " for the whole model" }
-                @if treatment["until"].is_string() { " until " (ui::time(&treatment["until"])) }
+                @if treatment["until"].is_string() { " until " (ui::date(&treatment["until"])) }
                 ": " (treatment["reason"].text())
             }
         }
@@ -43,7 +43,7 @@ pub(super) fn model_form(page: &Page, advisory: &Value) -> Html {
         advisory["installed"].items().iter().map(|product| product["name"].text()).collect();
     let action = Link::console("/vulnerabilities").join(advisory["id"].text()).join("model");
     ui::disclosure("Accept the risk or record a fix for a whole model", page.form(action, html! {
-        p.muted { "This also covers devices that appear later. A decision about a single device takes precedence." }
+        p.muted { "This also covers devices that appear later, unless it is a fix. A decision about a single device takes precedence." }
         div.fields {
             (Field::new("model", "Device model").value(models.first().copied().filter(|_| models.len() == 1).unwrap_or_default()).required().text())
             (Field::new("firmware", "Firmware").placeholder("All versions").text())
@@ -73,28 +73,47 @@ pub(super) async fn for_devices(page: Page, form: Form) -> Reply {
     if ids.is_empty() {
         return Err(Failure::invalid("Select at least one device."));
     }
+    let mut unchanged = Vec::new();
     for (done, id) in ids.iter().enumerate() {
-        if let Err(mut failure) =
-            page.send("PATCH", Link::api("/exposures").join(id), &request).await
-        {
-            if done > 0 {
-                failure.detail = format!(
-                    "{} The others are unchanged: {}",
-                    recorded(done as u64),
-                    failure.detail
-                );
+        match page.send("PATCH", Link::api("/exposures").join(id), &request).await {
+            Ok(exposure) if request["state"].is_null() && exposure["treatment"].is_null() => {}
+            Ok(exposure) if exposure["state"] == request["state"] => {}
+            Ok(exposure) => unchanged.push(exposure),
+            Err(mut failure) => {
+                if done > 0 {
+                    failure.detail = format!(
+                        "{} The others are unchanged: {}",
+                        recorded(done as u64),
+                        failure.detail
+                    );
+                }
+                return Err(failure);
             }
-            return Err(failure);
         }
     }
-    page.done(page.back(), &recorded(ids.len() as u64))
+    let mut message = recorded((ids.len() - unchanged.len()) as u64);
+    if let Some(first) = unchanged.first() {
+        let cause = match first["treatment"]["state"] == first["state"] {
+            true => format!("the wider decision of {} prevails", first["treatment"]["by"].text()),
+            false => first["reason"].plain(),
+        };
+        let count = ui::plural(unchanged.len() as u64, "device");
+        message +=
+            &format!(" It has no effect on {count}, such as {}: {cause}.", first["name"].text());
+    }
+    page.done(page.back(), &message)
 }
 
 pub(super) async fn for_model(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let mut request = disposition(&form, &["until", "model", "firmware", "site"]);
     request["advisory"] = id.into();
     let scope = page.send("POST", Link::api("/dispositions"), &request).await?;
-    page.done(page.back(), &recorded(scope["devices"].number()))
+    let overruled = scope["overruled"].number();
+    let mut message = recorded(scope["devices"].number().saturating_sub(overruled));
+    if overruled > 0 {
+        message += &format!(" Their own decisions prevail on {}.", ui::plural(overruled, "device"));
+    }
+    page.done(page.back(), &message)
 }
 
 pub(super) async fn patch_form(page: Page, Path(id): Path<String>) -> Reply {

@@ -3,7 +3,7 @@
 use std::ops::Bound::{Excluded, Included};
 use std::time::Duration;
 
-use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::findings::EventRef;
@@ -11,6 +11,7 @@ use super::indicator_hits::{IndicatorHit, Match};
 use super::v1::hunts::{self, HUNTS_MAX, Hunt};
 use crate::state::actor::{CONNECTOR, Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
+use crate::state::sensing::periods::DataGap;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
@@ -26,6 +27,10 @@ pub const LIST_ENTRIES_MAX: usize = 100_000;
 
 /// Bytes of one hunt's indicators, which travel in one command.
 pub const LIST_BYTES_MAX: usize = 7 << 20;
+
+/// Ends the indicator of a further hit on an address, which has only the devices that did more than get it in a DNS answer.
+/// It follows the hit itself, and is reported from apply version 7 on.
+pub const CONTACTS: &str = " contacts";
 
 /// Hits listed for one hunt. Further ones still raise findings.
 const HITS_MAX: u32 = if cfg!(test) { 16 } else { 16_384 };
@@ -219,9 +224,11 @@ impl Entity for Search {
 pub(in crate::state) struct SearchList {
     hunt: (TenantId, u64),
     list: String,
+    /// The periods for which its sites lacked data when the search of the archive began. Since apply version 7.
+    gaps: Option<Vec<DataGap>>,
 }
 
-record!(SearchList { hunt, list });
+record!(SearchList { hunt, list } trailing { gaps });
 
 impl Removable for SearchList {}
 
@@ -303,9 +310,41 @@ impl State {
                 BUDGET[1], BUDGET[2]
             ));
         }
-        self.tables.search_lists.insert(SearchList { hunt: search.key(), list: new.list.clone() });
+        self.store_list(&search, new.list.clone(), true);
         self.tables.searches.insert(search);
         Receipt::Accepted
+    }
+
+    /// Events that arrive later are not searched, so the gaps are those at the start of a search.
+    fn store_list(&mut self, search: &Search, list: String, starts_search: bool) {
+        let gaps = match starts_search && self.has(Feature::DataPeriods) {
+            true => Some(self.gaps_within(search, search.options.since, search.at)),
+            false => self.tables.search_lists.get(&search.key()).and_then(|row| row.gaps.clone()),
+        };
+        self.tables.search_lists.insert(SearchList { hunt: search.key(), list, gaps });
+    }
+
+    fn gaps_within(
+        &self,
+        search: &Search,
+        since: Option<Timestamp>,
+        until: Timestamp,
+    ) -> Vec<DataGap> {
+        let own = &search.options.sites;
+        let sites = self.sites(&search.tenant).map(|site| &site.id);
+        let sites = sites.filter(|site| own.is_empty() || own.contains(site));
+        self.data_gaps(&search.tenant, sites, since, until)
+    }
+
+    /// The periods of a hunt, and of its watch so far, for which its sites lack data.
+    pub fn data_gaps_of(&self, search: &Search) -> Vec<DataGap> {
+        let stored = self.tables.search_lists.get(&search.key()).and_then(|row| row.gaps.clone());
+        let mut gaps =
+            stored.unwrap_or_else(|| self.gaps_within(search, search.options.since, search.at));
+        if let Some(until) = search.options.watch_until {
+            gaps.extend(self.gaps_within(search, Some(search.at), until));
+        }
+        gaps
     }
 
     fn make_room_for_search(&mut self, new: &Search) -> bool {
@@ -354,6 +393,18 @@ impl State {
         }
         let mut totals = Vec::with_capacity(report.hits.len());
         for reported in &report.hits {
+            if let Some(indicator) = reported.indicator.strip_suffix(CONTACTS) {
+                let key = |indicator: &str| {
+                    (hunt.clone(), Some((indicator.to_owned(), reported.site.clone())))
+                };
+                let rows = &mut self.tables.search_hits;
+                if rows.get(&key(indicator)).is_some() {
+                    let mut hit = reported.clone();
+                    hit.continue_from(rows.get(&key(&reported.indicator)).map(|known| &known.hit));
+                    rows.insert(SearchHit { hunt: hunt.clone(), hit });
+                }
+                continue;
+            }
             let Match { hit, terms } = Match::of(reported, has_terms);
             let mut row = SearchHit { hunt: hunt.clone(), hit: hit.clone() };
             let known = self.tables.search_hits.get(&row.key());
@@ -423,6 +474,19 @@ impl State {
         released
             .map(IndicatorHit::of_v1)
             .chain(self.hit_rows(search).map(|row| row.hit.clone()))
+            .filter(|hit| !hit.indicator.ends_with(CONTACTS))
+            .collect()
+    }
+
+    /// The devices of a hit that had the address only in a DNS answer. Empty if that is not known.
+    pub fn answered_only(&self, search: &Search, hit: &IndicatorHit) -> Vec<DeviceId> {
+        let key = (search.key(), Some((format!("{}{CONTACTS}", hit.indicator), hit.site.clone())));
+        let contacts = self.tables.search_hits.get(&key).filter(|row| !row.hit.has_more_devices);
+        let Some(SearchHit { hit: contacts, .. }) = contacts else { return Vec::new() };
+        hit.devices
+            .iter()
+            .copied()
+            .filter(|id| contacts.devices.binary_search(id).is_err())
             .collect()
     }
 }

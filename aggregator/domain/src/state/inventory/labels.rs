@@ -4,17 +4,20 @@ use wardmesh_common::id::{DeviceId, SensorId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::devices::Device;
-use super::evidence::{Evidence, Field, clipped};
+use super::evidence::{Evidence, Field, Lifecycle, clipped};
 use super::profile::Category;
 use super::source::Source;
-use crate::state::State;
 use crate::state::actor::{Handler, Scope};
 use crate::state::effects::Effects;
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::{record, words};
+use crate::state::{Feature, State};
 
 /// Labels that are remembered after they were replaced, for one device.
 const FORMER_MAX: usize = 32;
+
+/// The weight of a person's lifecycle label once a list has retired the device: below the list's.
+const OVERTAKEN: u16 = 960;
 
 /// Who says it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -207,7 +210,35 @@ impl State {
                 }
             }
         }
+        if self.has(Feature::ValuesFollowLists)
+            && label.values.iter().any(|(field, _)| *field == Field::Lifecycle)
+        {
+            self.rank_lifecycles(tenant, id, label.speaker);
+        }
         effects.refaceted.push((tenant.clone(), id));
         receipt
+    }
+
+    /// Lets the later count of a list's retirement and a person's lifecycle. The person's counts again when the list's goes.
+    fn rank_lifecycles(&mut self, tenant: &TenantId, id: DeviceId, speaker: Speaker) {
+        let is_by = |one: &Evidence, speaker: Speaker| {
+            one.field == Field::Lifecycle && one.source == speaker.source()
+        };
+        let retired_at = self.device(tenant, id).and_then(|device| {
+            let listed = device.evidence.iter().find(|one| is_by(one, Speaker::Inventory))?;
+            (*listed.value == *Lifecycle::Retired.as_str()).then_some(listed.first_seen)
+        });
+        let at = self.core.at;
+        for row in self.parts(tenant, id).into_iter().chain([id]) {
+            let Some(row) = self.tables.devices.get_mut(&(tenant.clone(), row)) else { continue };
+            for said in row.evidence.iter_mut().filter(|one| is_by(one, Speaker::People)) {
+                if speaker == Speaker::People {
+                    said.last_seen = at;
+                }
+                let is_overtaken =
+                    speaker == Speaker::Inventory && retired_at >= Some(said.last_seen);
+                said.weight = if is_overtaken { OVERTAKEN } else { Speaker::People.weight() };
+            }
+        }
     }
 }

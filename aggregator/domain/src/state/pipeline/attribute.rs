@@ -22,7 +22,7 @@ use crate::state::{Feature, State};
 
 /// Two addresses that a station uses within this time count as concurrent. Sensors repeat sightings
 /// every ten minutes.
-const CONCURRENT: Duration = Duration::from_mins(30);
+pub(super) const CONCURRENT: Duration = Duration::from_mins(30);
 
 /// After a DHCP lease ends, its holder keeps the address until the address has been unused for this
 /// long, because the sensor may not see renewals.
@@ -303,6 +303,11 @@ impl State {
             holder.is_some_and(|holder| self.whole_of(holder.id) == self.whole_of(host.id));
         let is_on_subnet =
             others.iter().any(|(held, is_neighbour)| *held >= Proof::Reply && *is_neighbour);
+        // A router does not forward between hosts of one link, so this is a second interface.
+        let is_beside_own = proof == Proof::Direct
+            && self.has(Feature::RedundantHosts)
+            && others.iter().any(|(_, is_neighbour)| *is_neighbour)
+            && self.has_other_gateway(step, ip);
         // A station is an end host, not a router, if it leases its address, or has claimed the
         // address and is a client of an external service.
         let is_end_host = others.iter().any(|(held, _)| {
@@ -323,9 +328,23 @@ impl State {
             _ if is_joined || step.event.kind() == EventKind::Signal => Relation::Holder,
             _ if hint == Hint::Bare => Relation::Unproven,
             Proof::Broadcast => Relation::Secondary,
-            Proof::Direct | Proof::Seen if is_on_subnet || is_end_host => Relation::Secondary,
+            Proof::Direct | Proof::Seen if is_on_subnet || is_end_host || is_beside_own => {
+                Relation::Secondary
+            }
             Proof::Direct | Proof::Seen => Relation::Behind,
         }
+    }
+
+    /// Whether another station has claimed one of the usual gateway addresses of an address's subnet.
+    fn has_other_gateway(&self, step: &Step<'_, '_>, ip: IpAddr) -> bool {
+        let IpAddr::V4(ip) = ip else { return false };
+        let [a, b, c, _] = ip.octets();
+        let tenures =
+            [1, 254].map(|host| self.tenure(step.realm(), [a, b, c, host].into(), step.at));
+        tenures
+            .into_iter()
+            .flatten()
+            .any(|one| one.proof >= Proof::Reply && one.mac != step.party.mac)
     }
 
     /// Handles a packet with an external source address: adds the station that sent the frame, and

@@ -1,11 +1,14 @@
 //! Finds harmless explanations for sensor signals: authorised hosts, gateways, monitoring and
 //! failover.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::str::FromStr;
 
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::time::Timestamp;
 
+use super::attribute::CONCURRENT;
 use super::observe::Step;
 use crate::state::detection::learning::ADMINISTRATION_PORTS;
 use crate::state::detection::routine::{KNOWN_ANSWERED_MIN, is_dock, is_virtual};
@@ -24,6 +27,13 @@ const AGENT_PORTS: [u16; 8] = [4_949, 5_666, 5_693, 6_556, 9_100, 9_182, 10_050,
 /// because some of the computers that a server manages are switched off.
 const MANAGED_ANSWERED_MIN: u8 = 75;
 const SERVER_AGE_MIN: std::time::Duration = std::time::Duration::from_hours(24);
+
+/// The subnets that make a station a router, with one host number and with any.
+const SAME_NUMBER_MIN: usize = 3;
+const CONCURRENT_SUBNETS_MIN: usize = 5;
+
+/// A holder that has been silent for this long may have left its address to another.
+const LEFT_AFTER: std::time::Duration = std::time::Duration::from_mins(1);
 
 impl Step<'_, '_> {
     fn port(&self) -> Option<u16> {
@@ -50,6 +60,31 @@ impl Device {
         let has_other_address = |guest| self.ips.iter().any(|own| own.on_link && own.ip != guest);
         self.mac().is_some_and(is_virtual)
             || (self.router && self.sole_guest().is_none_or(has_other_address))
+    }
+
+    /// Whether it claims addresses as a router does: one host number in three subnets, or any in five at once.
+    pub fn is_in_many_subnets(&self) -> bool {
+        if self.ips.len() < SAME_NUMBER_MIN {
+            return false;
+        }
+        let claimed = Vec::from_iter(self.ips.iter().filter_map(|own| match own.ip {
+            IpAddr::V4(ip) if own.on_link && !ip.is_link_local() => {
+                Some((ip.octets(), own.last_seen))
+            }
+            _ => None,
+        }));
+        claimed.iter().any(|([.., number], at)| {
+            let is_concurrent = |other: Timestamp| (*at..at.plus(CONCURRENT)).contains(&other);
+            let concurrent = claimed.iter().filter(|(_, other)| is_concurrent(*other));
+            let subnets = BTreeSet::from_iter(concurrent.map(|([a, b, c, _], _)| [a, b, c]));
+            subnets.len() >= CONCURRENT_SUBNETS_MIN
+                || claimed.iter().filter(|([.., own], _)| own == number).count() >= SAME_NUMBER_MIN
+        })
+    }
+
+    /// Whether it is one of a group of routers, of which a standby forwards nothing.
+    fn is_redundant_router(&self) -> bool {
+        self.is_in_many_subnets() || self.facts_of("hsrp.role").next().is_some()
     }
 }
 
@@ -114,7 +149,8 @@ impl State {
                 let is_conventional = |ip: std::net::Ipv4Addr| matches!(ip.octets(), [.., 1 | 254]);
                 let looks_like_one = step.answered() >= KNOWN_ANSWERED_MIN
                     && step.attribute("signal.address").any(is_conventional);
-                (device.is_gateway() || looks_like_one)
+                let is_standby = self.has(Feature::RedundantHosts) && device.is_redundant_router();
+                (device.is_gateway() || looks_like_one || is_standby)
                     .then_some("a gateway refreshes its ARP cache")
             }
             "host-scan" if self.is_monitoring(step, device, step.answered()) => {
@@ -216,8 +252,15 @@ impl State {
         }
         let has_same_name =
             old.into_iter().flat_map(Device::hostnames).any(|name| new.hostnames().contains(&name));
-        (has_same_name || macs.into_iter().any(is_dock))
-            .then_some("a computer was docked or undocked")
+        if has_same_name || macs.into_iter().any(is_dock) {
+            return Some("a computer was docked or undocked");
+        }
+        // If the earlier holder claims the address again, that is a contested signal of its own.
+        let has_left = old.is_some_and(|old| {
+            step.at.since(old.last_seen) >= LEFT_AFTER && old.services.iter().all(|one| !one.serves)
+        });
+        (has_left && self.has(Feature::RedundantHosts))
+            .then_some("the earlier holder has fallen silent")
     }
 }
 

@@ -41,7 +41,12 @@ impl State {
         }
         let is_service = holder.sharing() == Some(Sharing::Service);
         let is_claimed = is_claim || holder.ips.iter().any(|own| own.on_link);
-        let is_carrier = holder.carriers().any(|id| id == station.id);
+        // A router's claim takes back an address that was set apart when it was recognised.
+        let is_reclaimed = self.has(Feature::RedundantHosts)
+            && station.router
+            && self.whole_of(holder.id) == holder.id
+            && holder.carriers().count() == 1;
+        let is_carrier = !is_reclaimed && holder.carriers().any(|id| id == station.id);
         is_service && is_claim
             || is_carrier && (is_service || is_claimed || !self.has_hosts_behind_proxy_arp(station))
             || self

@@ -8,7 +8,11 @@ use wardmesh_common::wire::v1::{ArchivedCounter, ArchivedEvent};
 use super::run::BatchContext;
 use crate::state::detection::disk_space::DISK_FULL_SECONDS;
 use crate::state::inventory::track::Place;
+use crate::state::sensing::periods::minute_of;
 use crate::state::{Entry, Feature, State};
+
+/// Begins the names of the counters of events that a spool refused or lost.
+const SPOOL_LOSS: &str = "dropped.spool.";
 
 /// A `Drops` fault, if the kernel dropped at least one packet in a thousand during capture.
 fn drops(dropped: u64, frames: u64) -> Option<MirrorFault> {
@@ -27,7 +31,7 @@ impl State {
         &mut self,
         entry: &mut Entry,
         place: &Place<'_>,
-        run: &BatchContext<'_>,
+        run: &mut BatchContext<'_>,
         event: &ArchivedEvent,
         at: Timestamp,
     ) {
@@ -59,6 +63,7 @@ impl State {
         };
         if has_sight {
             sensor.last_frames = Some(entry.at);
+            run.tally.sighted.push(minute_of(at));
         }
         if frames > 0 {
             sensor.cover((interface, vlan), frames, count("bytes").unwrap_or(0), at);
@@ -74,6 +79,8 @@ impl State {
             sensor.count_health(name, value);
             if name == DISK_FULL_SECONDS {
                 waited = value;
+            } else if value > 0 && name.starts_with(SPOOL_LOSS) {
+                run.tally.losses.push(minute_of(at));
             }
         }
         if waited > 0 {

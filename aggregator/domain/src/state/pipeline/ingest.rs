@@ -164,17 +164,19 @@ impl State {
     ) -> bool {
         let Header { epoch, lane, seq, chain, events, .. } = *header;
         let needs_unicast = self.has(Feature::BroadcastsAreNoSight);
+        let Some(sensor) = self.tables.sensors.get(&submission.sensor) else { return false };
+        // Broadcasts reveal devices even without a working mirror port. So if the sensor reports a
+        // count of mirrored unicast packets, only that count shows that it sees traffic.
+        let is_graded =
+            needs_unicast && sensor.health.contains_key(wardmesh_common::doctor::MIRRORED);
+        let minutes = if is_graded { &tally.sighted } else { &tally.minutes };
+        self.note_periods((sensor.tenant.clone(), sensor.site.clone()), minutes, &tally.losses);
         let Some(sensor) = self.tables.sensors.get_mut(&submission.sensor) else { return false };
         sensor.detect_clone((epoch, lane, seq), entry.at, first_event(entry));
         sensor.epochs.advance(epoch, lane, seq, chain, events);
         sensor.note_clock(submission.clock_offset, entry.at);
         let is_first = sensor.last_received.is_none();
         sensor.last_received = Some(entry.at);
-        // Broadcasts reveal devices even without a working mirror port. So if the sensor reports a
-        // count of mirrored unicast packets, seeing devices does not update `last_frames`;
-        // `count_health` updates it from that count.
-        let is_graded =
-            needs_unicast && sensor.health.contains_key(wardmesh_common::doctor::MIRRORED);
         if is_first || !is_graded && !tally.devices.is_empty() {
             sensor.last_frames = Some(entry.at);
         }

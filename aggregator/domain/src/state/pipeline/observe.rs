@@ -139,6 +139,7 @@ impl State {
         if kind == EventKind::Health {
             return self.count_health(entry, place, run, event, at);
         }
+        run.tally.note_minute(at);
         let merged =
             run.merges(place, || duplicate_key(self.hash_key(), event, &mut self.scratch.row), at);
         run.tally.merged += u64::from(merged);

@@ -14,7 +14,7 @@ use crate::state::inventory::identity::Identity;
 use crate::state::inventory::plan::is_link_local;
 use crate::state::inventory::presence::VISIT_GAP;
 use crate::state::storage::pages::Slot;
-use crate::state::{Known, State};
+use crate::state::{Feature, Known, State};
 
 impl State {
     /// The anonymous rows that are merged into a station and whose addresses it has not claimed.
@@ -104,9 +104,11 @@ impl State {
         let is_sole = !row.router
             && strangers.is_empty()
             && guests.iter().all(|guest| step.party.ip == Some(guest.ip));
-        strangers
-            .into_iter()
-            .for_each(|part| self.unjoin(realm.tenant, part, &mut step.run.effects));
+        // The router may yet claim one of their addresses.
+        let take_off = if self.has(Feature::RedundantHosts) { Self::release } else { Self::unjoin };
+        for part in strangers {
+            take_off(self, realm.tenant, part, &mut step.run.effects);
+        }
         guests.iter().for_each(|guest| self.unbind(realm, guest.ip, station));
         match guests.as_slice() {
             [guest] if has_spoken && (guest.ip.is_ipv4() || !has_own) => {

@@ -21,6 +21,7 @@ use crate::state::effects::Effects;
 use crate::state::inventory::batch_keys::Words;
 use crate::state::inventory::identity::{Identities, Mark};
 use crate::state::inventory::track::{News, Place};
+use crate::state::sensing::periods::minute_of;
 use crate::state::sensing::sensors::Sensor;
 
 /// The counters, time spans and device lists accumulated over one batch.
@@ -41,6 +42,12 @@ pub(super) struct Tally {
     pub(super) span: Option<(Timestamp, Timestamp)>,
     /// Earliest and latest observation time by the sensor's clock.
     pub(super) observed: Option<(Timestamp, Timestamp)>,
+    /// The minutes of its events about devices.
+    pub(super) minutes: Vec<Timestamp>,
+    /// The minutes of its health events that count traffic between other hosts.
+    pub(super) sighted: Vec<Timestamp>,
+    /// The minutes of those that count events which the spool lost.
+    pub(super) losses: Vec<Timestamp>,
     pub(super) devices: Vec<DeviceId>,
     /// Devices to reindex and reclassify. May contain duplicates.
     pub(super) refaceted: Vec<DeviceId>,
@@ -56,6 +63,14 @@ impl Tally {
         self.time_suspects += u64::from(suspect);
         self.span = wider(self.span, at);
         self.cover(observed);
+    }
+
+    #[inline]
+    pub(super) fn note_minute(&mut self, at: Timestamp) {
+        let minute = minute_of(at);
+        if self.minutes.last() != Some(&minute) {
+            self.minutes.push(minute);
+        }
     }
 
     /// Extends the batch's span of observation times, by which the archive finds its events.

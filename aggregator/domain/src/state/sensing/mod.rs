@@ -10,6 +10,7 @@
 //!   restored backup.
 //! - `dedup` keeps each sensor's `Epochs` and decides whether a batch is the next in its lane.
 //! - `retirement` retires and reopens sites, and `mirrors` stores mirror port faults.
+//! - `periods` keeps each site's periods with data.
 //!
 //! The registry, not the certificate, determines a sensor's site and whether it may send.
 //! Watermarks are replicated and advance in the command that applies the batch, so a resent batch
@@ -20,6 +21,7 @@
 pub mod dedup;
 pub mod enrolment;
 pub(super) mod mirrors;
+pub mod periods;
 pub(super) mod registry;
 pub mod retirement;
 mod sensor_keys;

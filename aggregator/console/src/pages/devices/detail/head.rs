@@ -12,6 +12,7 @@ const FINDINGS_MAX: usize = 50;
 const NO_DEPENDENTS: &str = "No medical device was seen to depend on it.";
 const TOO_EARLY: &str = "It is too early to say whether a medical device depends on it: under a week of traffic is stored.";
 const KEEP_RUNNING: &str = "Do not switch off, restart or unplug it.";
+const ASK_THE_WARD: &str = "Ask the ward first: it may be treating a patient.";
 
 /// A medical server that a device has used recently.
 struct Server {
@@ -110,16 +111,49 @@ pub(super) async fn show(
     }
     let latest =
         device["presence"].items().iter().max_by_key(|here| ui::timestamp(&here["last_seen"]));
-    if let Some(site) = latest.and_then(|here| here["site"].as_str()) {
-        let contacts = page.optional(Link::api("/sites").join(site).join("contacts")).await?;
-        head.contacts = contacts["contacts"].clone();
-    }
+    head.contacts = contacts(page, latest.and_then(|here| here["site"].as_str())).await?;
     Ok(head.render())
+}
+
+async fn contacts(page: &Page, site: Option<&str>) -> Result<Value, Failure> {
+    let Some(site) = site else { return Ok(Value::Null) };
+    Ok(page.optional(Link::api("/sites").join(site).join("contacts")).await?["contacts"].take())
+}
+
+/// The head of medical equipment that only a list knows.
+pub(super) async fn listed(page: &Page, device: &Value) -> Result<Html, Failure> {
+    if !device["in_effect"]["life_support"].flag() && device["category"] != "medical" {
+        return Ok(Html::default());
+    }
+    let contacts = contacts(page, device["sites"][0].as_str()).await?;
+    Ok(html! {
+        section.stake aria-label="Patient safety" {
+            p.keep-running.medium { strong { (KEEP_RUNNING) } " " (ASK_THE_WARD) }
+            div.stake-body { div { (whom_to_call(&contacts, false)) } }
+        }
+    })
+}
+
+/// Without an alarm, a question about a medical device goes to biomedical engineering.
+fn whom_to_call(contacts: &Value, has_alarm: bool) -> Html {
+    let all = contacts.items().iter().filter(|one| one["role"] != "privacy");
+    let has_biomedical = all.clone().any(|one| one["role"] == "biomedical");
+    let wanted = all.filter(|one| has_alarm || !has_biomedical || one["role"] == "biomedical");
+    let wanted: Value = wanted.cloned().collect();
+    html! {
+        div.card-head { h3 { "Whom to call" } }
+        @if wanted.items().is_empty() { p.muted { "This site has no contacts yet." } } @else { (ui::contacts(&wanted)) }
+    }
 }
 
 impl Head<'_> {
     fn is_medical(&self) -> bool {
         self.is_life_support || self.device["category"] == "medical"
+    }
+
+    /// Whether it is in a clinical network, and nothing has shown that it is no equipment.
+    fn may_be_medical(&self) -> bool {
+        self.device["zone"] == "clinical" && matches!(self.device["class"].text(), "" | "computer")
     }
 
     /// The incident's advice prevails, since it does not count the intruder's own connections as dependence.
@@ -141,7 +175,8 @@ impl Head<'_> {
     }
 
     fn render(&self) -> Html {
-        let is_clinical = self.is_medical() || !self.dependents().is_empty();
+        let is_clinical =
+            self.is_medical() || self.may_be_medical() || !self.dependents().is_empty();
         if !is_clinical && self.alarm.is_null() {
             return html! { p { (self.dependence()) " " (self.impact_link()) @if let Some(owner) = self.device["owner"].as_str() { br; "Owner: " (owner) } } };
         }
@@ -153,7 +188,7 @@ impl Head<'_> {
                 }
                 div.stake-body {
                     div { (self.relatives()) (self.steps()) }
-                    div { (self.advice()) (self.whom_to_call()) }
+                    div { (self.advice()) (whom_to_call(&self.contacts, !self.alarm.is_null())) }
                 }
             }
         }
@@ -177,7 +212,16 @@ impl Head<'_> {
                     subject(unidentified, "unidentified device")
                 )
             }
+            (0, 0) if impact["unplaced"].number() > 0 => format!(
+                "It is not known whether a medical device depends on it: the port of {} is unknown.",
+                ui::plural(impact["unplaced"].number(), "medical device")
+            ),
             (0, 0) if impact["short_history"].flag() => TOO_EARLY.to_owned(),
+            (0, 0)
+                if impact["without_data"].items().iter().any(|one| one["cause"] != "not-begun") =>
+            {
+                format!("{NO_DEPENDENTS} Its site's data has gaps.")
+            }
             (0, 0) => NO_DEPENDENTS.to_owned(),
             (0, medical) => format!("{} on it.", subject(medical, "medical device")),
             (vital, _) => format!("{} on it.", subject(vital, "life-support device")),
@@ -189,6 +233,9 @@ impl Head<'_> {
         let role = match (self.is_life_support, self.is_medical()) {
             (true, _) => "Life support",
             (false, true) if self.dependents().is_empty() => "Medical device",
+            (false, false) if self.may_be_medical() && self.dependents().is_empty() => {
+                "Possibly a medical device"
+            }
             _ => return String::new(),
         };
         let state = match self.usage["state"].text() {
@@ -249,7 +296,7 @@ impl Head<'_> {
         match (self.dependents(), self.usage["state"].text()) {
             ([_, ..], _) => "The devices that depend on it may be treating patients.",
             (_, "in-use") => "It is in use.",
-            _ => "Ask the ward first: it may be treating a patient.",
+            _ => ASK_THE_WARD,
         }
     }
 
@@ -309,19 +356,6 @@ impl Head<'_> {
                 @for step in self.guide["first"].items() { li { span { (ui::advice(self.page, step.text())) } } }
             }
         } }
-    }
-
-    /// Without an alarm, a question about a medical device goes to biomedical engineering.
-    fn whom_to_call(&self) -> Html {
-        let all = self.contacts.items().iter().filter(|one| one["role"] != "privacy");
-        let has_biomedical = all.clone().any(|one| one["role"] == "biomedical");
-        let wanted = all
-            .filter(|one| !self.alarm.is_null() || !has_biomedical || one["role"] == "biomedical");
-        let wanted: Value = wanted.cloned().collect();
-        html! {
-            div.card-head { h3 { "Whom to call" } }
-            @if wanted.items().is_empty() { p.muted { "This site has no contacts yet." } } @else { (ui::contacts(&wanted)) }
-        }
     }
 }
 

@@ -68,7 +68,7 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
     let table = Table::new("Peers")
         .columns(&["Peer", "Class", "Direction", "Services"])
         .numbers(&["Traffic"])
-        .empty("No sensor saw a connection in this period", "The device may have been silent, or its sensor. Use shows the hours that were observed.")
+        .empty("No sensor saw a connection in this period", "")
         .export(&source)
         .rows(peers.iter().take(ROWS_MAX), |peer| html! {
             td.name { (ui::device_link(peer.host)) @if peer.host["ip"] != ui::device_name(peer.host) { small { (address::link(page, peer.host["ip"].text())) } } }
@@ -87,6 +87,7 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
             p.muted { "Only the busiest connections are listed. The export has all of them." }
         }
         (table)
+        (ui::without_data(page, &flows["meta"]["without_data"]))
     })
 }
 

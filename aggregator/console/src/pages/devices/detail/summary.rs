@@ -40,6 +40,7 @@ pub(super) async fn tab(page: &Page, device: &Value, usage: &Value) -> Result<Ht
 /// The summary of equipment that only a list knows.
 pub(super) async fn listed(page: &Page, device: &Value) -> Result<Html, Failure> {
     Ok(html! {
+        (head::listed(page, device).await?)
         p.muted { "No sensor has seen this device. It is known from the equipment list “" (device["list"].text()) "”. Once it is seen, it keeps its labels, and this page adds its traffic and findings." }
         div.split {
             div.stack { (remedies(page, device).await?) (risk(&device["risk"], super::software::gap(page, device).await?)) }

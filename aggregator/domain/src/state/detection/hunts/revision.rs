@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::time::Timestamp;
 
-use super::{BUDGET, EventRef, LIST_BYTES_MAX, SearchList};
+use super::{BUDGET, EventRef, LIST_BYTES_MAX};
 use crate::state::actor::{Call, Handler, Scope};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
-use crate::state::storage::table::Entity;
 use crate::state::{Feature, State};
 
 /// A change of a watch's list.
@@ -71,7 +70,7 @@ impl State {
         if let Some(feed) = search.feed().filter(|_| self.has(Feature::IndicatorTerms)) {
             revision.removed.iter().for_each(|one| self.withdraw_indicator(tenant, feed, one));
         }
-        self.tables.search_lists.insert(SearchList { hunt: search.key(), list });
+        self.store_list(&search, list, !revision.lines.is_empty());
         self.tables.searches.insert(search);
         Receipt::Accepted
     }

@@ -1,19 +1,21 @@
 //! Applies imports and late matches to equipment lists.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
 
-use super::{DEFAULT_LIST, List, ListEntry, ListedDevice, Locator};
-use crate::state::State;
+use super::{DEFAULT_LIST, List, ListEntry, ListedDevice, Locator, entries_after};
 use crate::state::actor::{Handler, Scope};
 use crate::state::effects::Effects;
 use crate::state::inventory::assets::{ASSETS_MAX, Asset, Listed};
+use crate::state::inventory::evidence::{Field, clipped};
 use crate::state::inventory::labels::{Label, Speaker};
 use crate::state::inventory::v1::assets::latest;
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Table};
+use crate::state::{Feature, State};
 
 /// Lists of all tenants.
 const LISTS_MAX: usize = 4_096;
@@ -72,6 +74,21 @@ pub(in crate::state) const JOIN: Handler<Joins> = Handler {
     scope: |_| Scope::Tenant,
 };
 
+/// A field that a former entry gave a device, and the value of the latest remaining entry.
+#[derive(Default)]
+struct Refill {
+    old: String,
+    new: String,
+    since: Option<Timestamp>,
+}
+
+/// An entry's values. One without a lifecycle states that the equipment is in use, which is an empty value.
+fn stated(listed: &Listed) -> impl Iterator<Item = (Field, String)> {
+    let in_use =
+        listed.value(Field::Lifecycle).is_none().then(|| (Field::Lifecycle, String::new()));
+    listed.values().into_iter().chain(in_use)
+}
+
 impl State {
     fn change_list(
         &mut self,
@@ -103,8 +120,14 @@ impl State {
                 "CMMS inventories hold at most {ASSETS_MAX} entries in total"
             ));
         }
-        let gone =
-            removed.iter().filter(|_| self.is_v4_or_later()).filter_map(|key| entries.get(key));
+        let values_follow = self.has(Feature::ValuesFollowLists);
+        let outgoing = change.set.iter().map(|(locator, _)| key(&locator.key));
+        let outgoing = removed.iter().cloned().chain(outgoing).filter(|_| values_follow);
+        let former = Vec::from_iter(outgoing.filter_map(|key| {
+            Some(&entries.get(&key)?.asset.listed).filter(|old| old.device.is_some()).cloned()
+        }));
+        let gone = removed.iter().filter(|_| self.is_v4_or_later() && !values_follow);
+        let gone = gone.filter_map(|key| entries.get(key));
         let by_address = gone.filter(|entry| self.device_at_address(entry).is_some());
         for old in by_address.map(|entry| entry.asset.listed.clone()).collect::<Vec<_>>() {
             self.withdraw_entry_labels(tenant, &old, effects);
@@ -117,7 +140,7 @@ impl State {
             let old = self.tables.list_entries.get(&key(&locator.key));
             if let Some(old) = old.map(|old| old.asset.listed.clone()) {
                 released.push(old.device);
-                if old.device != listed.device {
+                if old.device != listed.device && !values_follow {
                     self.withdraw_entry_labels(tenant, &old, effects);
                 }
             }
@@ -125,7 +148,48 @@ impl State {
             self.store_entry(&mut list, locator.clone(), listed.clone());
         }
         self.release_entries(list, &released);
+        self.withdraw_values(tenant, &former, effects);
         Receipt::Accepted
+    }
+
+    /// Takes the values of former entries from their devices. The latest remaining entry that has such a field fills it.
+    fn withdraw_values(&mut self, tenant: &TenantId, former: &[Listed], effects: &mut Effects) {
+        let speaker = Speaker::Inventory;
+        let mut left = BTreeMap::<DeviceId, BTreeMap<Field, Refill>>::new();
+        for old in former {
+            let whole = old.device.and_then(|id| self.device(tenant, self.whole_of(id)));
+            let Some(device) = whole.and_then(|row| self.shown(row)) else { continue };
+            for (field, value) in stated(old) {
+                let mut labels =
+                    device.evidence.iter().filter(|one| one.source == speaker.source());
+                let label = labels.find(|one| one.field == field).map_or("", |one| &one.value);
+                if *clipped(&value) == *label {
+                    let refill = Refill { old: value, ..Refill::default() };
+                    left.entry(device.id).or_default().insert(field, refill);
+                }
+            }
+        }
+        if left.is_empty() {
+            return;
+        }
+        for ListEntry { asset, .. } in entries_after(&self.tables.list_entries, tenant, ("", "")) {
+            let own = asset.listed.device.and_then(|id| left.get_mut(&self.whole_of(id)));
+            let Some(fields) = own else { continue };
+            for (field, value) in stated(&asset.listed) {
+                let since = Some(asset.listed_at);
+                if let Some(refill) = fields.get_mut(&field).filter(|one| one.since <= since) {
+                    (refill.since, refill.new) = (since, value);
+                }
+            }
+        }
+        for (device, fields) in left {
+            let changed = fields.into_iter().filter(|(_, refill)| refill.new != refill.old);
+            let values = Vec::from_iter(changed.map(|(field, refill)| (field, refill.new)));
+            if !values.is_empty() {
+                let label = Label { device, expected: Vec::new(), speaker, values };
+                let _ = self.label(tenant, &label, effects);
+            }
+        }
     }
 
     fn join_entries(&mut self, tenant: &TenantId, joins: &Joins, effects: &mut Effects) -> Receipt {
@@ -220,7 +284,7 @@ impl State {
         }
     }
 
-    /// Takes an entry's labels from its former device, unless another entry has labelled that since.
+    /// Before apply version 7: takes an entry's labels from its former device, unless another entry has labelled that since.
     fn withdraw_entry_labels(&mut self, tenant: &TenantId, old: &Listed, effects: &mut Effects) {
         let Some(device) = old.device.and_then(|id| self.device(tenant, id)) else { return };
         let (speaker, mut values) = (Speaker::Inventory, old.values());
