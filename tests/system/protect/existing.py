@@ -115,7 +115,11 @@ def check_policy(lab: Lab, router: Filter, hospital: Hospital, own: Firewall, po
     rendered, _ = aclgen.render(lab, lab.export(policy, "aerleon-stateful"))
     in_firewall(own, equipment.palo_alto(rendered[".xml"]), verdicts)
     in_firewall(own, equipment.aruba(rendered[".aacl"]), verdicts)
-    in_ios(as_ios(own), lab.export(policy, "cisco-acl --precede"), verdicts)
+    preceding = attempt(lab.command(f"policies export {policy} --site local --format cisco-acl --precede --enforce"))
+    if preceding.returncode:
+        assert policy == "network-boundary" and "use the format aerleon-stateful" in preceding.stderr, preceding
+    else:
+        in_ios(as_ios(own), preceding.stdout, verdicts)
     # Only `pass` would keep a packet from the hospital's own signatures, and Suricata forwards nothing by itself.
     assert {line.split()[0] for line in lab.export(policy, "suricata").splitlines()} == {"#", "drop"}
     for form, limit in ONLY_LIST.items():

@@ -184,8 +184,7 @@ impl Scans {
     /// Adds an advisory for each flaw that has none. Keeps the order by ID.
     pub(super) fn add_advisories(&self, advisories: &mut Vec<Advised>) {
         let mut missing = BTreeMap::<_, Vec<&Check>>::new();
-        // A check without a site has results only on hosts that are no known device.
-        for check in self.checks.iter().filter(|check| !check.sites.is_empty()) {
+        for check in &self.checks {
             let is_new =
                 |id: &String| advisories.binary_search_by(|one| one.notice.id.cmp(id)).is_err();
             check

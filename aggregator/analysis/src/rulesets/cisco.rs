@@ -142,7 +142,7 @@ fn list_entries(
                 );
                 if list.len() > ACL_ENTRIES_MAX {
                     return Err(format!(
-                        "the access list exceeds {ACL_ENTRIES_MAX} entries: export one ward with --network"
+                        "the access list exceeds {ACL_ENTRIES_MAX} entries: export one ward with --network, or use the format aerleon-stateful"
                     ));
                 }
             }
