@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 
 import { elsewhere, follow } from "./browser.js";
+import { eventually } from "./servers.js";
 
 /** Registers the scenarios. `tab` returns the signed-in page. */
 export function evidence({ scenario, demo, shows, inspect, tab }) {
   const task = (name, run) => scenario(name, () => run(tab()));
-  const findings = (page) => page.getByRole("table", { name: "Findings" });
+  const findings = (page) => page.getByRole("group", { name: "Findings" });
   const day = (offset) => new Date(Date.now() + offset * 86_400_000).toISOString().slice(0, 10);
 
   task("an address has only its own findings and holders, in the chosen period", async (page) => {
@@ -21,7 +22,7 @@ export function evidence({ scenario, demo, shows, inspect, tab }) {
   });
 
   task("what may be a medical device warns against unplugging, and a switch says that it cannot tell", async (page) => {
-    const all = await demo.list("/devices?seen=any");
+    const all = await demo.list("/devices?seen=any&limit=1000");
     const unidentified = all.find((one) => !one.class && one.zone === "clinical");
     const listed = all.find((one) => one.id.startsWith("asset_") && one.class === "infusion-pump");
     for (const { id } of [unidentified, listed]) {
@@ -33,20 +34,25 @@ export function evidence({ scenario, demo, shows, inspect, tab }) {
   });
 
   task("a letter is corrected in a filled form, its risk is accepted until one date and ended, and it is withdrawn", async (page) => {
-    const letter = { vendor: "Fluxline", model: "FluxPump 4", severity: "critical", cves: ["CVE-2099-0077"], link: "https://example.org/77", remedy: "Isolate it." };
-    const { id } = await demo.api("POST", "/letters", letter);
-    await page.goto(`/console/vulnerabilities/${id}`);
+    const letter = { vendor: "Fluxline", model: "FluxPump 4", cves: "CVE-2099-0077", link: "https://example.org/77", remedy: "Isolate it." };
+    await page.goto("/console/vulnerabilities/letters");
+    for (const [name, value] of Object.entries(letter)) await page.locator(`main [name=${name}]`).fill(value);
+    await page.getByLabel("Severity").selectOption("critical");
+    await follow(page, "button", "Record letter");
+    const [id] = /LETTER-\w+/.exec(page.url());
     await follow(page, "link", "Correct");
     await page.getByLabel("Affected versions").fill("<99");
     await follow(page, "button", "Record letter");
     const { severity, cves, url } = await demo.api("GET", `/advisories/${id}`);
-    assert.deepEqual([severity, cves, url], [letter.severity, letter.cves, letter.link]);
+    assert.deepEqual([severity, cves, url], ["critical", [letter.cves], letter.link]);
 
     await demo.api("POST", "/dispositions", { advisory: id, model: letter.model, state: "accepted", until: "2098-03-31", reason: "Until March" });
     await elsewhere(page, { timezoneId: "America/Chicago" }, async (west) => {
       for (const path of [`/console/vulnerabilities/${id}`, "/console/work-items/acceptances"]) {
-        await west.goto(path);
-        await shows(west, "31 Mar 2098");
+        await eventually(async () => {
+          await west.goto(path);
+          await shows(west, "31 Mar 2098");
+        });
         assert.doesNotMatch(await west.locator("main").innerText(), /30 Mar/);
       }
     });

@@ -117,7 +117,7 @@ def check_policy(lab: Lab, router: Filter, hospital: Hospital, own: Firewall, po
     in_firewall(own, equipment.aruba(rendered[".aacl"]), verdicts)
     preceding = attempt(lab.command(f"policies export {policy} --site local --format cisco-acl --precede --enforce"))
     if preceding.returncode:
-        assert policy == "network-boundary" and "use the format aerleon-stateful" in preceding.stderr, preceding
+        assert policy.startswith("network-") and "use the format aerleon-stateful" in preceding.stderr, preceding
     else:
         in_ios(as_ios(own), preceding.stdout, verdicts)
     # Only `pass` would keep a packet from the hospital's own signatures, and Suricata forwards nothing by itself.

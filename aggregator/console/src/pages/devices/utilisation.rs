@@ -175,7 +175,7 @@ pub(super) async fn impact(page: Page) -> Reply {
             (ui::stat("Usually in use", expected(&impact["usually_in_use"]), &hour, Tone::Neutral, None))
             (ui::stat("Use unknown", ui::number(impact["unknown"].number()), "Treat these as in use", Tone::Neutral, None))
         }
-        (ui::notice(Tone::Info, "Not checked", html! { ul { @for gap in impact["not_checked"].items() { li { (ui::sentence(gap.text())) } } } (impact["caution"].text()) }))
+        (ui::notice(Tone::Info, "Not checked", html! { ul { @for gap in impact["not_checked"].items() { li { (ui::sentence(&page.prose(gap.text()))) } } } (impact["caution"].text()) }))
         @if !impact["devices"].items().is_empty() { (quietest(&impact, true)) }
         (devices)
         @if !impact["unidentified"].items().is_empty() {

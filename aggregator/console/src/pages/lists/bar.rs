@@ -95,7 +95,7 @@ impl List<'_> {
                 div.row { (self.group_menu(&sets)) (self.column_menu(&sets)) @if self.kind.is_part { (self.export_menu()) } }
             }
             (self.correction())
-            @for text in self.summary()["limits"].items() { small { (text.text()) } }
+            @for text in self.summary()["limits"].items() { small { (self.page.prose(text.text())) } }
             @if self.filters_by("exposed") { p { (ui::gap(self.page.link("/coverage"), "Unchecked devices may be vulnerable too")) } }
             @for text in caveats { small { (text) } }
         }

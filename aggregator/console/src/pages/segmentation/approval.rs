@@ -103,6 +103,7 @@ fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Html {
     let may_approve = page.may("POST", "/policies/{name}/approve");
     let may_revise = page.may("POST", "/policies/{name}/answers");
     let is_approved = site["approved_revision"] == policy["revision"];
+    let is_complete = is_approved && site["missing_approver"].is_null();
     let id = site["site"].text();
     let form = html! {
         (ui::hidden("site", id))
@@ -118,7 +119,7 @@ fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Html {
                     (ui::hidden("short_history", "true"))
                     (Field::new("accept", "Approve on this short history").value("short-history").hint("The rules may block rare traffic that it lacks.").checkbox(false))
                 }
-                @if site["may_approve_alone"].flag() {
+                @if site["may_approve_alone"].flag() && !is_complete {
                     (Field::new("accept", "Approve alone").value("no-second-approver").hint("Nobody else can approve here. The audit log and the export say so.").checkbox(false))
                 }
                 div.filters {
@@ -126,7 +127,7 @@ fn decision(page: &Page, policy: &Value, site: &Value, review: &Value) -> Html {
                     button.primary.approves { "Approve" }
                     button.primary.revises { "Save a new revision" }
                 }
-                small { "Approval unlocks the export, and blocks nothing yet." @if !may_revise { " An engineer for all sites can add rules." } }
+                @if !is_complete { small { "Approval unlocks the export, and blocks nothing yet." @if !may_revise { " An engineer for all sites can add rules." } } }
             } @else { p { "Ask a clinical or network engineer to approve this revision." } }
             @if is_approved { (policy::next_step(page, policy, "approve")) }
         }
