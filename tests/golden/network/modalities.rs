@@ -209,3 +209,20 @@ fn a_worklist_server_is_no_archive_although_toolkits_propose_their_whole_list() 
     }
     Cluster::of(&traffic.events()).inventory().assert_class("10.0.0.10", "clinical-server");
 }
+
+#[test]
+fn a_late_copy_of_an_acceptance_does_not_take_the_callers_next_proposal() {
+    let associate = |traffic: Traffic, class: &str| {
+        let mut acceptance = request(&[]);
+        acceptance[0] = 2;
+        traffic.tcp(104, &request(&[class]), &acceptance)
+    };
+    let first = || associate(Traffic::local(CLIENT, "10.0.0.10"), "2");
+    let next = first().after(Duration::from_secs(1)).on_link(End::Server, "10.0.0.11");
+    let mut cluster = Cluster::new();
+    cluster.replay("a", &associate(next, "4").events());
+    cluster.replay("a", &first().events());
+    cluster.offline.settle();
+    // With both kinds of image, it would be an archive.
+    cluster.inventory().assert_class("10.0.0.10", "dicom-node");
+}

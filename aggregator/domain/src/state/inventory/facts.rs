@@ -4,6 +4,7 @@
 //! becomes a `Fact`. The classifier reads both.
 
 use wardmesh_common::event::EventKind;
+use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::v1::ArchivedEvent;
 
 use super::batch_keys::{Word, Words};
@@ -69,7 +70,8 @@ fn verbatim((source, says): (Source, &[Says])) -> Option<(Source, Field, u16)> {
 pub(in crate::state) struct PeerFacts(String);
 
 impl PeerFacts {
-    pub(in crate::state) fn of(peer: &Device) -> Self {
+    /// A proposal after `accepted_at` is another association's, which a faster sensor has reported.
+    pub(in crate::state) fn of(peer: &Device, accepted_at: Option<Timestamp>) -> Self {
         let proposals = peer.profile().facts.iter().filter(|fact| fact.key() == PROPOSES);
         let latest = proposals.max_by_key(|fact| fact.last_seen);
         // A later association proposed nothing but verification or private classes.
@@ -77,6 +79,7 @@ impl PeerFacts {
             let mut titles =
                 peer.evidence.iter().filter(|one| one.source.as_str() == "dicom.calling_ae");
             titles.all(|title| title.last_seen <= fact.last_seen)
+                && accepted_at.is_none_or(|at| fact.last_seen <= at)
         };
         Self(latest.filter(is_latest).map(Fact::value).unwrap_or_default().to_owned())
     }

@@ -268,7 +268,11 @@ impl State {
         let (event, origin) = (step.event, step.origin());
         let caller =
             step.run.words.accepts(event).then(|| self.locate(step.realm(), step.peer(), step.at));
-        let caller = caller.flatten().map(|(_, caller)| PeerFacts::of(caller)).unwrap_or_default();
+        let accepted_at = || self.has(Feature::OneNetwork).then_some(step.at);
+        let caller = caller
+            .flatten()
+            .map(|(_, caller)| PeerFacts::of(caller, accepted_at()))
+            .unwrap_or_default();
         let slot = sender.slot();
         let mut device = self.tables.devices.at_mut(slot)?;
         let is_overlapped = step.run.may_overlap
